@@ -2,7 +2,7 @@
  * Resume: which nodes a flow takes up again with some of its failed jobs, while its other branches stay as they are.
  * @module
  */
-import type { FlowState } from "./state.ts";
+import { admits, type FlowState, isSettled, type NodeStatus } from "./state.ts";
 
 /** Why the flow can't go on from single jobs; null: it can. */
 export function whyNoResume(flow: FlowState): string | null {
@@ -40,4 +40,29 @@ export function aftermathOf({ graph, nodes }: FlowState, failed: readonly number
     }
   }
   return { reopened, started };
+}
+
+/** How a node depends on those above it. */
+export interface Dependence {
+  /** One of its parents runs or waits again, or has ended so that the node is skipped. */
+  readonly isBlocked: boolean;
+  /** The failed nodes in whose aftermath it is. */
+  readonly failed: readonly number[];
+}
+
+/** By all of the node's edges, or by those that make it a compensation. */
+export function dependenceOf(
+  { graph, nodes }: FlowState,
+  { node, by }: { readonly node: number; readonly by: "all" | "compensate" },
+): Dependence {
+  const edges = graph.edgesOf(node).filter(({ policy }) => by === "all" || policy === by);
+  const above = new Set(edges.map(({ parent }) => parent));
+  for (const one of above) {
+    if ("sf".includes(nodes[one]!)) graph.edgesOf(one).forEach(({ parent }) => above.add(parent));
+  }
+  const isBlocked = edges.some(({ parent, policy }) => {
+    const status = nodes[parent] as NodeStatus;
+    return !isSettled(status) || !admits(policy, status);
+  });
+  return { isBlocked, failed: [...above].filter((one) => "fx".includes(nodes[one]!)) };
 }

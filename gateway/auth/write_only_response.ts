@@ -4,18 +4,19 @@
  * Intuition: the answer to a write shows what was written: a cancelled job with its payload, a replayed one
  * with its result. Whoever may not read gets the ids, states and counts of it, no more.
  *
- * Invariant: auth.WR1. Only members of {@link VISIBLE_FIELDS} get through, at the top of the answer, and only ids and
- * places within.
+ * Invariant: auth.WR1. Only members of {@link VISIBLE_FIELDS} get through, at the top of the answer, and only ids,
+ * places and fixed texts within.
  * @module
  */
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
+import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
 
 /** What is told. */
 const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["id", "state", "jobId", "jobIds", "next", "cursor"],
   ...["accepted", "rejected", "jobs", "errors", "omitted", "incomplete", "outcomes", "early"],
   ...["matched", "done", "refused", "refusals", "spared", "preview", "asOf"],
-  ...["alreadyRerun", "withoutStep", "outsidePeriod", "flowJobs", "descendants"],
+  ...["alreadyRerun", "withoutStep", "outsidePeriod", "flowJobs", "descendants", "warnings"],
 ]);
 
 /** `response` to a write, cut down to what may be told (auth.WR1). Refusals and streams of ids stay as they are. */
@@ -35,6 +36,10 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "jobs") return visibleItemsOf(value);
   if (name === "preview") return namelessPreview(value as Preview);
   if (name === "descendants") return { ...value as object, unfinished: [] };
+  if (name === "warnings") {
+    const warnings = namelessFlowWarnings(value as string[]);
+    return warnings.length > 0 ? warnings : undefined;
+  }
   if (name === "refusals") {
     return (value as object[]).map((one) => ({ ...one, example: undefined, ids: undefined }));
   }

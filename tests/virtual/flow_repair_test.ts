@@ -1,9 +1,15 @@
 /** The retry of a flow's failed job says that the flow won't go on, or resumes it. */
 import assert from "node:assert/strict";
+import { writeOnlyResponse } from "../../gateway/auth/write_only_response.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
 type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
 const CHAIN = { fetch: [], store: ["fetch"], mail: ["store"] };
+
+const COMPENSATED: Record<string, Edge[]> = {
+  fetch: [],
+  refund: [{ key: "fetch", onFailure: "compensate" }],
+};
 
 function pipeline() {
   const terms = { isDown: true, hasStep: true };
@@ -18,7 +24,10 @@ function pipeline() {
       Object.values(ctx.parents).some(({ state }) => state !== "completed")
         ? fail()
         : done.push(ctx.jobId),
-    refund: (ctx) => terms.isDown ? fail() : done.push(ctx.jobId),
+    async refund(ctx) {
+      await ctx.step("load", () => 1);
+      return terms.isDown ? fail() : done.push(ctx.jobId);
+    },
     store: (ctx) => done.push(ctx.jobId),
     mail: (ctx) => done.push(ctx.jobId),
     slow: (ctx) => ctx.waitFor("go"),
@@ -87,6 +96,25 @@ Deno.test("a dry run and a terminal warn too", async () => {
   assert.equal(err.match(/won't go on/g)?.length, 1);
 });
 
+Deno.test("a key that may not read is warned too, without any names", async () => {
+  const { failed, send } = pipeline();
+  const warningsOf = async (path: string, json: object) => {
+    const [headers, body] = [{ "content-type": "application/json" }, JSON.stringify(json)];
+    const answer = await send(`http://localhost${path}`, { method: "POST", headers, body });
+    return (await (await writeOnlyResponse(answer)).json()).warnings;
+  };
+  for (const id of ["one", "many"]) await failed(id, { fetch: [], mail: COMPENSATED.refund! });
+  const stops = [
+    "the flow won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
+  ];
+  assert.deepEqual(await warningsOf("/job/one,fetch/retry", {}), stops);
+  assert.deepEqual(await warningsOf("/jobs/retry", { state: "failed" }), stops);
+  assert.deepEqual(await warningsOf("/job/one,fetch/retry", { resumeFlow: true }), [
+    "a later job has already started after the failure, and is neither taken back nor repeated",
+  ]);
+  assert.equal(await warningsOf("/job", { name: "mail", timeout: 30 }), undefined);
+});
+
 Deno.test("one branch is resumed while another waits, and a third stays failed", async () => {
   const { failed, client, pass, orrery, stateOf, done } = pipeline();
   await failed("f", { ...CHAIN, slow: [], fetch2: [], store2: ["fetch", "fetch2"] });
@@ -146,7 +174,7 @@ Deno.test("a job stays as it is if its flow was cancelled, or lacks a deleted jo
 
 Deno.test("a repeated command doesn't run the failed compensation of a flow that it has completed", async () => {
   const { failed, orrery, stateOf, done } = pipeline();
-  await failed("f", { fetch: [], refund: [{ key: "fetch", onFailure: "compensate" }] });
+  await failed("f", COMPENSATED);
   await orrery("retry-all --state failed --resume-flow");
   for (const line of ["retry-all --state failed", "retry f/refund"]) {
     const { out, err } = await orrery(`${line} --resume-flow`);
@@ -154,6 +182,59 @@ Deno.test("a repeated command doesn't run the failed compensation of a flow that
     assert.match(out + err, /no longer needs this job/);
   }
   assert.match((await orrery("retry f/refund --dry-run")).err, /no longer needs this job/);
+});
+
+for (const terms of [{}, { fromStart: true }, { fromStep: "load" }]) {
+  Deno.test(`a bulk resumption with {${Object.keys(terms)}} neither runs nor counts the compensation of its job`, async () => {
+    for (const limit of [1, 500]) {
+      const { failed, client, pass, stateOf, done } = pipeline();
+      await failed("f", COMPENSATED);
+      for (const dryRun of [true, false]) {
+        const filter = { state: "failed", resumeFlow: true, limit, dryRun, ...terms } as const;
+        const answer = await client.matching(filter).apply("retry");
+        assert.deepEqual([answer.preview?.total ?? answer.done, answer.refused], [1, 1]);
+        assert.equal(answer.refusals![0]!.example!.id, "f/refund");
+      }
+      await pass("1s");
+      assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch"]]);
+    }
+  });
+}
+
+Deno.test("a compensation is resumed only while the job before it stays failed", async () => {
+  for (const line of ["retry f/refund", "retry-all --name refund --from-start"]) {
+    for (const isRetried of [false, true]) {
+      const { failed, orrery, done } = pipeline();
+      await failed("f", COMPENSATED);
+      if (isRetried) await orrery("retry f/fetch");
+      const { out, err } = await orrery(`${line} --resume-flow`);
+      assert.deepEqual(done, [isRetried ? "f/fetch" : "f/refund"]);
+      assert.equal(/is retried too/.test(out + err), isRetried);
+    }
+  }
+});
+
+Deno.test("later jobs of a bulk retry from the start wait for the first", async () => {
+  const { failed, orrery, client, stateOf, done } = pipeline();
+  await failed("f", { ...CHAIN, total: [{ key: "mail", onFailure: "ignore" }] });
+  await orrery("retry-all --state failed --from-start --resume-flow");
+  assert.deepEqual([await stateOf("f"), done.at(-1)], ["completed", "f/total"]);
+  assert.equal((await client.job("f/total").get()).attempt, 2);
+});
+
+Deno.test("a compensation that has outlasted the repair is skipped, and the answer says so", async () => {
+  for (const line of ["retry f/slow", "retry-all --state cancelled"]) {
+    const { failed, orrery, client, stateOf } = pipeline();
+    await failed("f", { fetch: [], slow: COMPENSATED.refund! });
+    await orrery("retry f/fetch --resume-flow");
+    await orrery("cancel f/slow");
+    await orrery(`${line} --resume-flow --from-start`);
+    const { out, err } = await orrery(`${line} --resume-flow`);
+    assert.match(out + err, /goes on without this compensation/);
+    assert.doesNotMatch(out, /1 done/);
+    const { state } = await client.job("f/slow").get();
+    assert.deepEqual([await stateOf("f"), state], ["completed", "cancelled"]);
+  }
 });
 
 Deno.test("a job that is held after a retry without its flow is tried again with it", async () => {

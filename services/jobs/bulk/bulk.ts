@@ -22,6 +22,7 @@ import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import {
   hasNothingToResume,
+  isChosen,
   isDoneByParent,
   isPassedOver,
   isSpared,
@@ -166,7 +167,11 @@ class BulkCall {
     pageIds: readonly string[],
   ): Promise<void> {
     const flows = this.request.command === "retry"
-      ? await Outlooks.read(this.deps.system, pageIds, this.request)
+      ? await Outlooks.read(this.deps.system, pageIds, {
+        ...this.request,
+        isChosen: (stored, job) =>
+          isChosen(stored, job, this.request) && !isPassedOver(job, this.request),
+      })
       : undefined;
     const outlooks = new Map<ActorId, Outlook | undefined>();
     const outcomes = new Map<ActorId, Unmet | undefined>();
@@ -220,7 +225,8 @@ class BulkCall {
     this.used += outcomes.size + spared.filter((ms) => ms < this.request.asOfMs!).length;
     for (const [id, unmet] of outcomes) {
       if (this.#first.length < AUDIT_IDS_MAX) this.#first.push(id);
-      if (unmet !== undefined) this.#refusals.add(id, unmet);
+      const refusal = unmet ?? outlooks.get(id)?.skip;
+      if (refusal !== undefined) this.#refusals.add(id, refusal);
       else this.#note(outlooks.get(id));
     }
   }
@@ -239,7 +245,7 @@ class BulkCall {
     const isRetried = outlook?.resumption?.retry === "done";
     const refusal = outlook?.refusal ??
       (isRetried ? undefined : ownRefusalOf(job, this.request, { id, nowMs })) ??
-      await this.#dryRun?.take(id, job, this.#warnOfRerun);
+      (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
     if (refusal !== undefined) return refusal;
     for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
   }

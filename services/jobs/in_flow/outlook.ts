@@ -2,24 +2,37 @@
  * Outlook: what the retry of a job means for its flow. It only reads, so a dry run and the real one agree.
  *
  * Intuition: a flow that has taken a job's failure no longer follows that job (flow.F3). So a retry either says that, or
- * resumes the flow.
+ * resumes the flow. If a job before it is retried too, only the flow knows whether and when it is to run.
  * @module
  */
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../../actors/flow/codec.ts";
-import { callbackId, flowActorId, flowIdOf, isFlowId } from "../../../actors/flow/ids.ts";
-import { aftermathOf, whyNoResume } from "../../../actors/flow/resume.ts";
+import {
+  callbackId,
+  flowActorId,
+  flowIdOf,
+  flowJobId,
+  isFlowId,
+} from "../../../actors/flow/ids.ts";
+import { aftermathOf, dependenceOf, whyNoResume } from "../../../actors/flow/resume.ts";
 import type { FlowState } from "../../../actors/flow/state.ts";
 import { isHeld } from "../../../actors/job/failure/hold.ts";
+import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { readEach } from "../read_each.ts";
 import type { RetryOptions, Unmet } from "../requests.ts";
+import { FLOW_WARNINGS } from "./warnings.ts";
 
 const GONE = "the flow no longer exists, or the key may not see it";
 const SKIPPED = "the flow has skipped this job: resume it from the job that has failed before";
 const NEEDLESS = "the flow has completed, and no longer needs this job: dismiss its failure";
+const FOLLOWS =
+  "a job before it in its flow is retried too: once the flow is resumed from that one, " +
+  "it retries this one if needed, with its stored steps";
 
 /** How a flow goes on from one of its jobs. */
 export interface Resumption {
@@ -35,15 +48,25 @@ export interface Outlook {
   /** With `resumesFlow`, at most one of these two. */
   readonly resumption?: Resumption;
   readonly refusal?: Unmet;
+  /** With a resumption: why that doesn't count as a retry of this job. */
+  readonly skip?: Unmet;
+}
+
+interface Terms extends RetryOptions {
+  /** Tells whether the request means this job too. Absent: it is for one job. */
+  readonly isChosen?: (stored: Snapshot, job: JobState) => boolean;
 }
 
 /** A job as its flow has it. */
 interface Standing {
-  readonly flow: Pick<FlowState, "state" | "createdAtMs">;
+  readonly flow: Pick<FlowState, "state" | "createdAtMs"> & { readonly id: string };
   readonly status: string;
   readonly whyNoResume: string | null;
   /** The handlers of the jobs that were started after its failure. */
   readonly started: readonly string[];
+  /** These two as in `Dependence`. Flows order plain retries themselves, so there only compensations have them. */
+  readonly isBlocked: boolean;
+  readonly failedBefore: readonly ActorId[];
 }
 
 /** Tells whether the request leaves the job's payload and history as they are. */
@@ -62,64 +85,91 @@ export function flowOfId(id: string): string | undefined {
 /** The outlooks of some jobs. It keeps none of their flows in memory. */
 export class Outlooks {
   readonly #standings = new Map<string, Standing>();
+  /** Those of `failedBefore` that are retried by this request, or were by an earlier one. */
+  readonly #retried = new Set<ActorId>();
 
-  private constructor(private readonly terms: RetryOptions, private readonly isForOne: boolean) {}
+  private constructor(private readonly terms: Terms) {}
 
   /** Rejects with `Fault`. */
   static async read(
     system: Pick<ActorSystem, "readAll">,
     ids: readonly string[],
-    terms: RetryOptions & { readonly isForOne?: boolean },
+    terms: Terms,
   ): Promise<Outlooks> {
-    const outlooks = new Outlooks(terms, terms.isForOne ?? false);
+    const outlooks = new Outlooks(terms);
     const flowIds = ids.map(flowOfId);
     const actors = [...new Set(flowIds)].flatMap((id) => id === undefined ? [] : flowActorId(id));
     for await (const stored of readEach(system, actors)) {
       const flow = stored.kind === FLOW_KIND && ifReadable(() => decodeFlow(stored));
       const flowId = flowIdOf(stored.id);
-      if (flow) outlooks.#add(flow, ids.filter((_, at) => flowIds[at] === flowId));
+      if (flow) {
+        outlooks.#add(
+          { ...flow, id: flowId },
+          ids.filter((_, at) => flowIds[at] === flowId),
+        );
+      }
     }
+    if (terms.resumesFlow) await outlooks.#readRetried(system);
     return outlooks;
   }
 
   /** Undefined: no flow has taken a failure of this job. */
   of(id: string, job: JobState): Outlook | undefined {
-    const { spec, state, createdAtMs } = job;
+    const { spec, createdAtMs } = job;
     const { flowId } = spec;
     if (flowId === undefined || flowId !== flowOfId(id)) return undefined;
     const found = this.#standings.get(id);
     const standing = found && found.flow.createdAtMs <= createdAtMs ? found : undefined;
-    const hasFailed = state === "failed" || state === "cancelled";
     const status = standing?.status;
-    if (status === "c" || !hasFailed && status !== "f" && status !== "x") return undefined;
+    if (status === "c" || !hasFailed(job) && status !== "f" && status !== "x") return undefined;
     const { resumesFlow } = this.terms;
-    const subject = this.isForOne ? `the flow ${flowId}` : "the flows of retried jobs";
+    const isForOne = this.terms.isChosen === undefined;
+    const subject = isForOne ? `the flow ${flowId}` : "the flows of retried jobs";
     const why = standing === undefined ? GONE : standing.whyNoResume;
     if (why !== null) {
       const isIgnored = standing?.flow.state === "completed" && status !== "s";
-      return resumesFlow && !isIgnored
-        ? { warnings: [], refusal: { kind: "refused", state, why, general: why } }
-        : { warnings: [`${subject} won't go on${this.isForOne ? ", because" : " where"} ${why}`] };
+      return resumesFlow && !isIgnored ? { warnings: [], refusal: refusalOf(job, why) } : {
+        warnings: [
+          `${subject} ${FLOW_WARNINGS.notResumable}${isForOne ? ", because" : " where"} ${why}`,
+        ],
+      };
     }
-    if (resumesFlow) {
-      const isFirst = !isPlainRetry(this.terms) || isHeld(job);
-      const retry = isFirst ? "first" : hasFailed ? "by-flow" : "done";
-      const warnings = standing!.started.map((name) =>
-        `${name} has already started after the failure, and is neither taken back nor repeated`
-      );
-      return { warnings, isResumable: true, resumption: { flowId, retry } };
-    }
+    if (resumesFlow) return this.#resuming(job, standing!);
     if (status === "v" || status === "r") return undefined; // The flow is about to retry it.
-    const later = this.isForOne
+    const later = isForOne
       ? `After a retry without it, run: orrery retry ${id}`
       : `After a retry without it, let the jobs complete, and run: orrery retry-all --queue ${spec.queue} --name ${spec.name} --state completed`;
-    const warning = `${subject} won't go on without the option resumeFlow (--resume-flow), ` +
-      `so later jobs stay skipped. ${later} --resume-flow`;
+    const warning = `${subject} ${FLOW_WARNINGS.notResumed}. ${later} --resume-flow`;
     return { warnings: [warning], isResumable: true };
   }
 
+  #resuming(job: JobState, { flow, started, isBlocked, failedBefore }: Standing): Outlook {
+    const isFirst = !isPlainRetry(this.terms) || isHeld(job);
+    const retry = isFirst ? "first" : hasFailed(job) ? "by-flow" : "done";
+    const resumption = { flowId: flow.id, retry } as const;
+    if (isBlocked && retry === "by-flow") {
+      const why = `the flow ${FLOW_WARNINGS.skipped}`;
+      return { warnings: [why], resumption, skip: refusalOf(job, why) };
+    }
+    if (retry !== "done" && (isBlocked || failedBefore.some((id) => this.#retried.has(id)))) {
+      return { warnings: [], refusal: refusalOf(job, FOLLOWS) };
+    }
+    const warnings = started.map((name) => `${name} ${FLOW_WARNINGS.started}`);
+    return { warnings, isResumable: true, resumption };
+  }
+
+  /** They may be on other pages of the request. */
+  async #readRetried(system: Pick<ActorSystem, "readAll">): Promise<void> {
+    const ids = new Set([...this.#standings.values()].flatMap(({ failedBefore }) => failedBefore));
+    for await (const stored of readEach(system, [...ids])) {
+      const job = ownJob(stored, this.terms.onBehalfOf ?? {});
+      if (job === undefined || job.spec.flowId !== flowOfId(stored.id)) continue;
+      if (!hasFailed(job) || this.terms.isChosen?.(stored, job)) this.#retried.add(stored.id);
+    }
+  }
+
   /** A key resumes only a flow that it could retry (access.N2, access.KL1). */
-  #add(flow: FlowState, ids: readonly string[]): void {
+  #add(flow: FlowState & { readonly id: string }, ids: readonly string[]): void {
     const { state, createdAtMs, spec: { nodes, callback } } = flow;
     const { onBehalfOf, allowedHandlers } = this.terms;
     const jobs = [...nodes.map(({ job }) => job), ...callback ? [callback] : []]
@@ -129,17 +179,29 @@ export class Outlooks {
     const why = whyNoResume(flow) ??
       (isAllowed ? null : "the key may not run all jobs of the flow");
     const whySkipped = state === "completed" ? NEEDLESS : why ?? SKIPPED;
+    const by = isPlainRetry(this.terms) ? "compensate" : "all";
     for (const id of ids) {
       const node = flow.graph.placeOf(id.slice(id.indexOf("/") + 1));
       if (node === undefined) continue;
       const status = flow.nodes[node]!;
       const started = Array.from(aftermathOf(flow, [node]).started, (one) => jobs[one]!.name);
+      const { isBlocked, failed } = dependenceOf(flow, { node, by });
       this.#standings.set(id, {
-        flow: { state, createdAtMs },
+        flow: { id: flow.id, state, createdAtMs },
         status,
         whyNoResume: status === "s" ? whySkipped : why,
         started: [...new Set(started)],
+        isBlocked,
+        failedBefore: failed.map((one) => flowJobId(flow.id, nodes[one]!.key)),
       });
     }
   }
+}
+
+function hasFailed({ state }: JobState): boolean {
+  return state === "failed" || state === "cancelled";
+}
+
+function refusalOf({ state }: JobState, why: string): Unmet {
+  return { kind: "refused", state, why, general: why };
 }

@@ -18,6 +18,7 @@ import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
 import type { CommandOutcome, JobRecord, RequestedBy, RetryOptions, Unmet } from "../requests.ts";
 import { Outlooks, type Resumption } from "./outlook.ts";
+import { FLOW_WARNINGS } from "./warnings.ts";
 
 /** Flows that are asked at once: each is in memory for it. */
 const FLOWS_IN_FLIGHT_MAX = 32;
@@ -45,10 +46,7 @@ export async function retryInFlow(
   const { system, retryAlone } = deps;
   const before = await deps.read();
   if (before?.job.spec.flowId === undefined) return await retryAlone();
-  const outlook = (await Outlooks.read(system, [id], { ...terms, isForOne: true })).of(
-    id,
-    before.job,
-  );
+  const outlook = (await Outlooks.read(system, [id], terms)).of(id, before.job);
   if (outlook === undefined) return await retryAlone();
   const { refusal, resumption } = outlook;
   const warnings = [...outlook.warnings];
@@ -66,9 +64,9 @@ export async function retryInFlow(
   }
   const resumed = await resume(system, [{ id, ...resumption }], terms);
   if (resumed.kind !== "resumed") return resumed;
-  if (resumption.retry === "by-flow") record = await onceRetried(deps, before);
+  if (resumption.retry === "by-flow" && !outlook.skip) record = await onceRetried(deps, before);
   const others = /[fx]/.test(decodeFlow(resumed.flow).nodes)
-    ? [`the flow ${resumption.flowId} has other failed jobs, which stay as they are`]
+    ? [`the flow ${resumption.flowId} ${FLOW_WARNINGS.otherFailures}`]
     : [];
   return { kind: "done", record, warnings: [...warnings, ...others] };
 }

@@ -1,0 +1,24 @@
+/**
+ * Warnings: what the retry of a job says about its flow, in words that name nothing.
+ * @module
+ */
+
+/** Each warning is built around one of these. */
+export const FLOW_WARNINGS = {
+  notResumed:
+    "won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
+  notResumable: "won't go on",
+  otherFailures: "has other failed jobs, which stay as they are",
+  skipped: "goes on without this compensation, unless the job before it fails again",
+  started: "has already started after the failure, and is neither taken back nor repeated",
+} as const;
+
+/** Those about flows, for a key that may not read. No text of `warnings` gets through (auth.WR1). */
+export function namelessFlowWarnings(warnings: readonly string[]): string[] {
+  const found = warnings.flatMap((text) =>
+    Object.values(FLOW_WARNINGS).find((words) => text.includes(words)) ?? []
+  );
+  return [...new Set(found)].map((words) =>
+    `${words === FLOW_WARNINGS.started ? "a later job" : "the flow"} ${words}`
+  );
+}
