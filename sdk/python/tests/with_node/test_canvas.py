@@ -129,12 +129,12 @@ def clean() -> Iterator[None]:
 
 
 @pytest.fixture(params=["real node", "test node"])
-def node(request: pytest.FixtureRequest) -> Iterator[None]:
+def node(request: pytest.FixtureRequest) -> Iterator[TestNode | None]:
     if request.param == "real node":
-        yield
+        yield None
     else:
-        with TestNode(raise_failures=False):
-            yield
+        with TestNode(raise_failures=False) as test_node:
+            yield test_node
 
 
 on_both = pytest.mark.usefixtures("node")
@@ -452,6 +452,7 @@ def test_the_manuals_examples(capsys: pytest.CaptureFixture[str]) -> None:
         assert job.get().raw["metadata"] == {"release": "7"}
 
 
+@on_both
 def test_a_skipped_task_succeeds_only_when_its_chain_is_resumed(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
@@ -466,6 +467,41 @@ def test_a_skipped_task_succeeds_only_when_its_chain_is_resumed(
         result.get(HANGS_AFTER_SECONDS)
     first.retry(resume_flow=True)
     assert (result.get(HANGS_AFTER_SECONDS), result.state) == (3, "SUCCESS")
+
+
+def test_a_flow_is_resumed_branch_by_branch(
+    node: TestNode | None, caplog: pytest.LogCaptureFixture
+) -> None:
+    def one(key: str, task: Any, **parents: str) -> dict[str, Any]:
+        edges = [{"key": key, "onFailure": how} for key, how in parents.items()]
+        return {"key": key, "job": task.s(1), "dependsOn": edges}
+
+    def states_after(callback: str) -> str:
+        if node is not None:
+            node.advance("1s")
+        path = f"/flow/{flow_id}"
+        until(lambda: client.request("GET", path)["callbackJobId"] == f"{flow_id}/{callback}")
+        return " ".join(job["state"] for job in client.request("GET", path)["jobs"])
+
+    jobs = [
+        one("a", mended),
+        one("b", mended),
+        one("both", add, a="fail", b="fail"),
+        one("anyway", mended, a="ignore"),
+        one("refund", mended, a="compensate"),
+        one("alarm", add, b="compensate"),
+    ]
+    client = orrery.default_client()
+    flow_id = client.submit_flow({"jobs": jobs, "callback": {"name": summarize}})["id"]
+    assert states_after("~callback") == "failed failed skipped failed failed completed"
+    client.job(f"{flow_id}/a").retry(resume_flow=True)
+    assert "other failed jobs" in caplog.text
+    assert states_after("~callback-2") == "completed failed skipped completed skipped completed"
+    with pytest.raises(orrery.RefusedError, match="has skipped this job"):
+        client.job(f"{flow_id}/refund").retry(resume_flow=True)
+    client.job(f"{flow_id}/b").retry(resume_flow=True, from_start=True)
+    assert "add has already started" in caplog.text
+    assert states_after("~callback-3") == "completed " * 4 + "skipped completed"
 
 
 def test_a_chord_with_an_error_callback_is_resumed_from_its_failed_task() -> None:

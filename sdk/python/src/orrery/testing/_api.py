@@ -19,7 +19,7 @@ from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
-from ._flows import Flows
+from ._flows import Flows, RetryWish
 from ._jobs import Jobs
 from ._replays import replay_page, replay_verdict
 from ._requests import not_modelled, parts_of, read_body
@@ -136,13 +136,9 @@ class Api:
             case ["POST", "job", job_id, "run"]:
                 jobs.run_now(job := self._find(job_id))
             case ["POST", "job", job_id, "retry"]:
-                fields, payload = read_body(body if request.body else "{}")
-                if "fromStep" in fields:
-                    raise not_modelled("retry from a step")
-                if fields.get("resumeFlow"):
-                    raise not_modelled("resuming of flows")
-                flags = fields.get("fromStart", False), fields.get("acceptChange", False)
-                jobs.retry(job := self._find(job_id), payload, *flags)
+                warnings = self._retry(job := self._find(job_id), body if request.body else "{}")
+                touched[job.agenda] = None
+                return parse(job.text()) | ({"warnings": warnings} if warnings else {})
             case ["POST", "job", job_id, "signal", name]:
                 if len(request.body or b"") > _SIGNAL_BYTES_MAX:
                     raise Refusal(413, f"a signal's body can have {_SIGNAL_BYTES_MAX} bytes")
@@ -156,6 +152,18 @@ class Api:
         if (job := self._jobs.by_id.get(job_id.replace(",", "/"))) is None:
             raise Refusal(404, f"the test node has no job {job_id}")
         return job
+
+    def _retry(self, job: StoredJob, body: str) -> list[str]:
+        fields, payload = read_body(body)
+        if "fromStep" in fields:
+            raise not_modelled("retry from a step")
+        flags = fields.get("fromStart", False), fields.get("acceptChange", False)
+        wish = RetryWish(
+            retry_alone=lambda: self._jobs.retry(job, payload, *flags),
+            resumes_flow=fields.get("resumeFlow", False),
+            is_plain=payload is None and not any(flags),
+        )
+        return self._flows.retry(job, wish)
 
     def _submit(
         self, body: str, key: str | None, agenda: Agenda[StoredJob]

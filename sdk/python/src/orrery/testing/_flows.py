@@ -5,6 +5,7 @@ from __future__ import annotations
 import graphlib
 import json
 from collections import Counter, deque
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -13,7 +14,7 @@ from .._tasks.flow_plan import FLOW_EDGES_MAX, FLOW_JOBS_MAX
 from .._tasks.job_rules import SHARED_KEYS, Refusal, check
 from ._agenda import Agenda
 from ._jobs import FINISHED_KEPT_MAX, Jobs
-from ._requests import parts_of, read_body
+from ._requests import not_modelled, parts_of, read_body
 from ._stored_job import StoredJob, _iso
 
 _RUNS_AFTER = {
@@ -22,6 +23,7 @@ _RUNS_AFTER = {
     "compensate": ("failed", "cancelled"),
 }
 _STATES = ("waiting", "active", *_RUNS_AFTER["ignore"])
+_FAILED = _RUNS_AFTER["compensate"]
 _FAILED_LISTED_MAX = 100
 
 
@@ -38,6 +40,14 @@ class _Node:
     job: StoredJob | None = None
 
 
+@dataclass(frozen=True)
+class RetryWish:
+    retry_alone: Callable[[], None]
+    resumes_flow: bool
+    is_plain: bool
+    """It leaves the job's payload and history as they are."""
+
+
 class Flow:
     """Reads the body of `POST /flow`, and raises a `Refusal` for a wrong one."""
 
@@ -48,6 +58,7 @@ class Flow:
         self.ended_ms: int | None = None
         self._jobs = jobs
         self._state = "running"
+        self._run = 1
         self._created_ms = agenda.now_ms
         self._on_failure = _policy(json.loads(texts.get("onFailure", '"fail"')))
         self._callback = _job_of(texts["callback"]) if "callback" in texts else None
@@ -78,6 +89,21 @@ class Flow:
             if node.job is not None and not node.job.is_finished:
                 self._jobs.cancel(node.job)
 
+    def retry(self, job: StoredJob, wish: RetryWish) -> list[str]:
+        """Retries a job that may be one of its own. Returns the warnings."""
+        node = self._nodes.get(job.id.partition("/")[2])
+        if node is None or node.job is not job or node.state in ("active", "completed"):
+            wish.retry_alone()
+            return []
+        why = self._why_no_resume(node)
+        if wish.resumes_flow and why is None:
+            return self._resume(node, job, wish)
+        if wish.resumes_flow and why and (self._state != "completed" or node.state == "skipped"):
+            raise Refusal(409, why)
+        wish.retry_alone()
+        reason = f", because {why}" if why else " without resume_flow, so later jobs stay skipped"
+        return [f"the flow {self.id} won't go on{reason}"]
+
     def view(self) -> dict[str, Any]:
         """The answer to `GET /flow/{id}`."""
         has_called_back = self.ended_ms is not None and self._callback is not None
@@ -93,9 +119,47 @@ class Flow:
         ]
         return self._summary() | {
             "onFailure": self._on_failure,
-            "callbackJobId": f"{self.id}/~callback" if has_called_back else None,
+            "callbackJobId": self._callback_id if has_called_back else None,
             "jobs": jobs,
         }
+
+    @property
+    def _callback_id(self) -> str:
+        return f"{self.id}/~callback" + (f"-{self._run}" if self._run > 1 else "")
+
+    def _why_no_resume(self, node: _Node) -> str | None:
+        if self._state == "completed":
+            return "the flow has completed without this job"
+        if self._state in ("cancelled", "cancelling"):
+            return "the flow was cancelled"
+        if node.state == "skipped":
+            return "the flow has skipped this job: resume it from the job that has failed before"
+        return None
+
+    def _resume(self, node: _Node, job: StoredJob, wish: RetryWish) -> list[str]:
+        for parent in (self._nodes[key] for key in node.parents):
+            is_retried = parent.job and parent.state in _FAILED and parent.job.state not in _FAILED
+            if is_retried or parent.state not in _RUNS_AFTER[node.parents[parent.key]]:
+                raise not_modelled("resuming of a flow from a job whose parent was retried")
+        if job.state in _FAILED or not wish.is_plain:
+            wish.retry_alone()
+        self._run += self.ended_ms is not None
+        self._state, self.ended_ms = "running", None
+        started = _reopen(node)
+        # The ends that stay decide anew which of the waiting nodes are skipped.
+        nodes = self._nodes.values()
+        self._unfinished = len(nodes)
+        for one in nodes:
+            one.ended_parents = 0
+        self._follow(node, job)
+        self._pass_on([one for one in nodes if one.state not in ("waiting", "active")])
+        warnings = [
+            f"{name} has already started after the failure, and is neither taken back nor repeated"
+            for name in started
+        ]
+        if any(one.state in _FAILED for one in nodes):
+            warnings.append(f"the flow {self.id} has other failed jobs, which stay as they are")
+        return warnings
 
     def _summary(self) -> dict[str, Any]:
         counts = Counter(node.state for node in self._nodes.values())
@@ -138,14 +202,28 @@ class Flow:
             raise Refusal(422, "have a dependency cycle", "jobs") from None
 
     def _create(self, node: _Node) -> None:
-        job = self._jobs.create(f"{self.id}/{node.key}", node.request, node.payload, self.agenda)
-        node.state, node.job = "active", job
+        """After a resumption, its job may exist."""
+        job_id = f"{self.id}/{node.key}"
+        job = node.job or self._jobs.create(job_id, node.request, node.payload, self.agenda)
+        if job.state in _FAILED:
+            self._jobs.retry(job, None, from_start=False, accept_change=False)
+        self._follow(node, job)
+
+    def _follow(self, node: _Node, job: StoredJob) -> None:
+        """One that was retried alone may have completed already."""
+        node.state, node.job = job.state if job.is_finished else "active", job
+        if job.is_finished:
+            return
         outcomes = (f"{json.dumps(key)}:{_outcome(self._nodes[key])}" for key in node.parents)
         job.parents = f"{{{','.join(outcomes)}}}"
         job.on_finish = lambda: self._end(node, job.state)
 
-    def _end(self, first: _Node, state: str) -> None:
-        first.state, ended = state, deque([first])
+    def _end(self, node: _Node, state: str) -> None:
+        node.state = state
+        self._pass_on([node])
+
+    def _pass_on(self, nodes: list[_Node]) -> None:
+        ended = deque(nodes)
         while ended:
             node = ended.popleft()
             self._unfinished -= 1
@@ -156,13 +234,15 @@ class Flow:
                     ended.append(child)
                 elif child.ended_parents == len(child.parents):
                     self._create(child)
+                    if child.state != "active":
+                        ended.append(child)
         if not self._unfinished:
             self._finish()
 
     def _finish(self) -> None:
         def fails_flow(node: _Node) -> bool:
             rules = [child.parents[node.key] for child in node.children] or [self._on_failure]
-            return node.state in ("failed", "cancelled") and set(rules) != {"ignore"}
+            return node.state in _FAILED and set(rules) != {"ignore"}
 
         outcome = "failed" if any(map(fails_flow, self._nodes.values())) else "completed"
         self._state = "cancelled" if self._state == "cancelling" else outcome
@@ -173,7 +253,7 @@ class Flow:
             summary = json.dumps(self._summary() | {"failed": failed[:_FAILED_LISTED_MAX]})
             texts = ({} if payload == "null" else _fields_of(payload)) | {"flow": summary}
             payload = ",".join(f"{json.dumps(name)}:{text}" for name, text in texts.items())
-            self._jobs.create(f"{self.id}/~callback", request, f"{{{payload}}}", self.agenda)
+            self._jobs.create(self._callback_id, request, f"{{{payload}}}", self.agenda)
 
 
 class Flows:
@@ -192,10 +272,30 @@ class Flows:
             self._by_id.pop(next(ended, ""), None)
         return flow
 
+    def retry(self, job: StoredJob, wish: RetryWish) -> list[str]:
+        """Retries any job. Returns the warnings about its flow."""
+        if (flow := self._by_id.get(job.id.partition("/")[0])) is not None:
+            return flow.retry(job, wish)
+        wish.retry_alone()
+        return []
+
     def find(self, flow_id: str) -> Flow:
         if (flow := self._by_id.get(flow_id)) is None:
             raise Refusal(404, f"the test node has no flow {flow_id}")
         return flow
+
+
+def _reopen(failed: _Node) -> list[str]:
+    """Lets the skipped and failed nodes below it wait. Returns the names of started ones."""
+    started, left = set(), [failed]
+    while left:
+        for child in left.pop().children:
+            if child.state in ("skipped", "failed"):
+                child.state = "waiting"
+                left.append(child)
+            elif child.state in ("active", "completed"):
+                started.add(child.request["name"])
+    return sorted(started)
 
 
 def _fields_of(text: str, known: set[str] | None = None) -> dict[str, str]:
@@ -229,6 +329,6 @@ def _outcome(node: _Node) -> str:
     """An entry of `ctx.parents`. A result keeps its digits."""
     if node.job is not None and node.state == "completed":
         return f'{{"state":"completed","result":{node.job.result}}}'
-    error = node.job and node.job.error
+    error = node.job.error if node.job and node.state in _FAILED else None
     told = {"error": {name: error[name] for name in ("name", "message")}} if error else {}
     return json.dumps({"state": node.state, **told})
