@@ -31,7 +31,7 @@ export class Balancer implements AsyncDisposable {
   /** Returns what a request waits for before it is refused or passed on. */
   holds: (request: Seen) => Promise<void> | void = () => {};
   /** Returns true to close the connection instead of passing on the node's answer. */
-  drops: (request: Seen, answer: string) => boolean = () => false;
+  drops: (request: Seen, answer: string, status: number) => boolean = () => false;
   /** Returns another body for the node, and the function that changes its answer. */
   edits: ((body: string) => { body: string; answer: (text: string) => string }) | undefined;
   /** Returns what the last byte of an answer waits for. */
@@ -88,7 +88,7 @@ export class Balancer implements AsyncDisposable {
       return void answer.pipe(outgoing.writeHead(answer.statusCode!, answerHeaders));
     }
     const text = await buffer(answer);
-    if (this.drops(seen, text.toString())) return void outgoing.destroy();
+    if (this.drops(seen, text.toString(), answer.statusCode!)) return void outgoing.destroy();
     const seconds = this.prepares(text.toString());
     if (seconds > 0) {
       for (let left = seconds; left > 0; left--) {

@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { Balancer } from "./balancer.ts";
+import type { Balancer, Seen } from "./balancer.ts";
 import type { Program } from "./program.ts";
 import { AWKWARD, FAIL, type Scene, UNTIL_STOPPED } from "./scene.ts";
 
@@ -28,15 +28,24 @@ function submit(...args: Parameters<typeof job>): Promise<string> {
   return ok(args[0], { call: "submit", ...job(...args) });
 }
 
-/** Drops the answer to the next request. Returns a count of the requests of its kind since. */
+/**
+ * Drops the next answer that isn't a 503. Returns a count of the requests of its kind since, without those whose client
+ * got a 503 or 504: a node that stalls on a busy machine answers so, and the client must then ask again.
+ */
 function dropNextAnswer({ balancer }: ClientScene): () => number {
   const from = balancer.seen.length;
-  balancer.drops = (request) => request === balancer.seen[from];
-  return () => {
-    const seen = balancer.seen.slice(from);
-    return seen.filter(({ method, path }) => method === seen[0]?.method && path === seen[0].path)
-      .length;
+  const ofItsKind = () =>
+    balancer.seen.slice(from).filter(({ method, path }, _, [first]) =>
+      method === first!.method && path === first!.path
+    );
+  const unavailable = new Set<Seen>();
+  let dropped: Seen | undefined;
+  balancer.drops = (request, _, status) => {
+    if (status !== 503 && ofItsKind().includes(request)) dropped ??= request;
+    if (request !== dropped && (status === 503 || status === 504)) unavailable.add(request);
+    return request === dropped;
   };
+  return () => ofItsKind().filter((request) => !unavailable.has(request)).length;
 }
 
 async function countWith({ scene }: ClientScene, payload: string): Promise<number> {
