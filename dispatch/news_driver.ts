@@ -37,11 +37,12 @@ export class NewsSender<Attempt extends NewsSource> {
     this.#sendLater();
   }
 
-  news(attempt: Attempt, { status, begun }: AttemptNews): void {
+  news(attempt: Attempt, { status, beforeError, begun }: AttemptNews): void {
     const nowMs = this.clock.wallMs();
     attempt.news = {
       ...attempt.news,
       ...(status !== undefined && { status }),
+      ...(beforeError !== undefined && { beforeError }),
       ...(begun && { begun: begun.map((step) => begunStepOf(step, nowMs)) }),
     };
     this.#repeat(attempt);

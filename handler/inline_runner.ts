@@ -213,6 +213,7 @@ export class InlineRunner {
       begun: attempt.order.begun,
       stepKeys: attempt.order.stepKeys,
       restoresStatus: attempt.order.restoresStatus,
+      initialStatus: attempt.order.initialStatus,
       concurrencyKey: attempt.order.concurrencyKey,
       job: jobFactsOf(attempt.order),
       waits: attempt.order.waits,

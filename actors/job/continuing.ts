@@ -40,6 +40,7 @@ export function nextRun(
     attempts: [{ ...last, error: continuedReport(run) }],
     error: null,
     progress: null,
+    statusBeforeError: undefined,
     begun: undefined,
     checkpoint: "null",
     checkpointNote: undefined,

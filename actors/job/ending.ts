@@ -67,6 +67,7 @@ import {
   LOST_ATTEMPTS_MAX,
   type RunningAttempt,
 } from "./state.ts";
+import { patchOfNews } from "./status.ts";
 
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
@@ -112,7 +113,9 @@ export function ended(
   const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
     hasRunToItsEnd(outcome);
   const past = isPastHold ? released(cleared) : cleared;
-  const judged = message.news === undefined ? past : { ...past, ...message.news };
+  const judged = message.news === undefined
+    ? past
+    : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
   const concluded = conclude(

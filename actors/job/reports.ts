@@ -10,6 +10,7 @@ import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import { type JobState, LOG_STREAM } from "./state.ts";
+import { patchOfNews } from "./status.ts";
 import { NO_WAITS } from "./waits/state.ts";
 
 type Report<Kind extends JobMessage["kind"]> = Extract<JobMessage, { kind: Kind }>;
@@ -44,8 +45,10 @@ export function news(
   { nowMs }: ReducerContext,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
-  const isKnown = news.status === job.status && news.begun === undefined;
-  return isKnown ? unchanged(job) : transitionTo(job, news, { nowMs });
+  const patch = patchOfNews(job, news);
+  const isKnown = patch.status === job.status &&
+    patch.statusBeforeError === job.statusBeforeError && news.begun === undefined;
+  return isKnown ? unchanged(job) : transitionTo(job, patch, { nowMs });
 }
 
 /** `checkpoint`: stored for later attempts, at most `CHECKPOINT_CHARS_MAX` long. */

@@ -25,7 +25,7 @@ import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
 import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
-import { WAITING } from "./attempt/suspension.ts";
+import { staleStatusOf } from "./status.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
 import { isInStepBackoff } from "./waits/step_backoff.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
@@ -165,23 +165,13 @@ export function orderOf(
   if (job.run !== undefined) order.run = job.run;
   if (job.checkpointNote !== undefined) order.checkpointNote = job.checkpointNote;
   const staleStatus = staleStatusOf(job);
-  if (staleStatus !== undefined) order.staleStatus = staleStatus;
+  if (staleStatus !== undefined) Object.assign(order, staleStatus);
   if (waits === undefined) return order;
   order.waitSummary = summaryOf(waits);
   if (waits.checkpointFinal) order.checkpointFinal = true;
   if (waits.undoRounds || waits.fromStep) order.idempotencyKey = id + keySuffixOf(job);
   if (waits.stepKeys) order.stepKeys = stepKeysOf(id, waits.stepKeys);
   return order;
-}
-
-/** A checkpoint or cursor may skip the code that has set the status. */
-function staleStatusOf(
-  { status, waits, attempts, checkpoint }: JobState,
-): AttemptOrder["staleStatus"] {
-  if (status === undefined) return waits?.fromStep && "rerun";
-  if (checkpoint !== "null" || waits?.cursors?.length) return undefined;
-  if (attempts.at(-1)?.error?.name === WAITING.name) return undefined;
-  return waits?.fromStep ? "rerun" : "retry";
 }
 
 /** Less is not worth a copy of the order. */

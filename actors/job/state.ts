@@ -94,6 +94,8 @@ export interface JobState {
   readonly progress: number | null;
   /** What its handler has last given to `ctx.status`, JSON text. */
   readonly status?: string | undefined;
+  /** Only if the status was set after the error of a step or child: the one before that error. */
+  readonly statusBeforeError?: string | undefined;
   /** As an attempt has last reported them. Those that were stored since are in its journal too. */
   readonly begun?: readonly BegunStep[] | undefined;
   /** JSON text; `null` when there is none. */
@@ -128,7 +130,10 @@ export interface JobState {
 }
 
 /** What an attempt has reported about itself, with the node's times. */
-export type JobNews = Pick<JobState, "status" | "begun">;
+export type JobNews = Pick<JobState, "status" | "begun"> & {
+  /** As in `AttemptNews`. */
+  readonly beforeError?: string | undefined;
+};
 
 /** The deadlines that a job can miss: of its start, its end, its success. */
 export type ServiceLevel = "start" | "finish" | "success";

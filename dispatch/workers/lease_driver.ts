@@ -300,7 +300,9 @@ export class Lease implements Execution {
         if (this.#isNew(report)) reports.progress(attempt, report.percent);
         return answer(OK);
       case "status":
-        if (this.#isNew(report)) reports.news(attempt, { status: report.value });
+        if (this.#isNew(report)) {
+          reports.news(attempt, { status: report.value, beforeError: report.beforeError });
+        }
         return answer(OK);
       case "begun":
         if (this.#isNew(report)) reports.news(attempt, { begun: report.steps });

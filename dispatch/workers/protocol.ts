@@ -84,6 +84,7 @@ export interface HandedAttempt {
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
   readonly restoresStatus?: true | undefined;
+  readonly initialStatus?: string | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
@@ -125,6 +126,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     begun: order.begun,
     stepKeys: order.stepKeys,
     restoresStatus: order.restoresStatus,
+    initialStatus: order.initialStatus,
     hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
     historyChars: order.historyChars || undefined,
     waitSummary: order.waitSummary,
@@ -136,7 +138,7 @@ export type Report =
   & { readonly token: string; readonly seq?: number | undefined }
   & (
     | { readonly kind: "progress"; readonly percent: number }
-    | { readonly kind: "status"; readonly value: string }
+    | { readonly kind: "status"; readonly value: string; readonly beforeError?: string | undefined }
     | { readonly kind: "begun"; readonly steps: readonly BegunReport[] }
     | { readonly kind: "log"; readonly lines: readonly string[] }
     | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks

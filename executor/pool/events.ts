@@ -126,6 +126,7 @@ export function wireOrderOf(
     begun: order.begun,
     stepKeys: order.stepKeys,
     restoresStatus: order.restoresStatus,
+    initialStatus: order.initialStatus,
     waits: order.waits,
     historyChars: historyChars > SMALL_BYTES ? historyChars : undefined,
     exclusive: profile.exclusive === true,

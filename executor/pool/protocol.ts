@@ -80,6 +80,7 @@ export interface WireOrder {
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
   readonly restoresStatus?: true | undefined;
+  readonly initialStatus?: string | undefined;
   readonly concurrencyKey?: string | undefined;
   readonly job?: JobFacts;
   /** It needs a sandbox of its own. */
@@ -307,9 +308,14 @@ export function isAttemptReport(value: unknown): value is AttemptReport {
 
 function isNews(value: unknown): value is AttemptNews {
   if (!isRecord(value)) return false;
-  const { status = "null", begun = [] } = value;
-  return isText(status, STATUS_CHARS_MAX) && isJson(status as string) && Array.isArray(begun) &&
+  const { status = "null", beforeError = "", begun = [] } = value;
+  return isStatus(status) && (beforeError === "" || isStatus(beforeError)) &&
+    Array.isArray(begun) &&
     begun.length <= BEGUN_STEPS_MAX && Array.from(begun).every(isBegunStep);
+}
+
+function isStatus(value: unknown): boolean {
+  return isText(value, STATUS_CHARS_MAX) && isJson(value as string);
 }
 
 function isBegunStep(value: unknown): boolean {
@@ -359,7 +365,7 @@ function isStepEffects(value: unknown): value is StepEffects {
   return [position, value.try, backoffMs].every((number) =>
     number === undefined || isCount(number)
   ) &&
-    isCallOrder(value) && (value.status === undefined || isNews({ status: value.status })) &&
+    isCallOrder(value) && (value.status === undefined || isStatus(value.status)) &&
     isFlag(value.retryable) && isFlag(value.nested) && value.again === undefined &&
     (error === undefined || isErrorReport(error)) && Array.isArray(submitted) &&
     submitted.length <= SUBMITTED_ACTORS_MAX &&

@@ -273,7 +273,10 @@ const reportSchema = z.discriminatedUnion(
   [
     report("progress", { percent: z.number().min(0).max(100) }),
     report("check", {}),
-    report("status", { value: jsonText(STATUS_CHARS_MAX) }),
+    report("status", {
+      value: jsonText(STATUS_CHARS_MAX),
+      beforeError: z.literal("").or(jsonText(STATUS_CHARS_MAX)).optional(),
+    }),
     report("begun", { steps: z.array(begunSchema).max(BEGUN_STEPS_MAX) }),
     report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
     report("checkpoint", {

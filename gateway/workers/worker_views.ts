@@ -62,6 +62,7 @@ export const workAnswerSchema = z.object({
     begun: z.array(z.object(useShape)).optional(),
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
     restoresStatus: z.literal(true).optional(),
+    initialStatus: z.string().optional(),
     waits: z.object({
       ended: z.array(z.object({ ...waitShape, ...endShape, position: z.int() })),
       open: z.array(z.object(waitShape)),

@@ -127,6 +127,7 @@ export class Attempt implements StepHost, CheckpointHost {
       waits: facts.waits,
     });
     this.steps.restoreSubmissions();
+    if (facts.initialStatus !== undefined) this.status.repeat(facts.initialStatus);
     if (facts.checkpoint !== "null" || facts.waits?.cursors?.length) this.steps.noteAllReceived();
   }
 
@@ -213,8 +214,8 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   get status(): StatusReports {
-    return this.#status ??= new StatusReports((status) => {
-      if (this.#hasStartsRevision) this.#parts.sink.news({ status });
+    return this.#status ??= new StatusReports((news) => {
+      if (this.#hasStartsRevision) this.#parts.sink.news(news);
     }, this.#facts.restoresStatus === true);
   }
 

@@ -44,6 +44,7 @@ export interface AttemptFacts {
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;
   readonly restoresStatus?: true | undefined;
+  readonly initialStatus?: string | undefined;
   readonly waits?: StoredWaits | undefined;
   /** JSON text; absent: the job had no parents. */
   readonly parents?: string | undefined;

@@ -198,7 +198,9 @@ export class Steps {
 
   /** The handler gets an error from the step or call of this name. */
   noteFailure(name: string): void {
-    this.#parts.host.guard.thrown(name);
+    const { host } = this.#parts;
+    host.guard.thrown(name);
+    if (host.hasOrderRevision) host.status.noteError();
     this.#running?.noteFailure();
   }
 

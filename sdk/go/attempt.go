@@ -40,7 +40,9 @@ type attempt struct {
 	callsOwn         int    // how many submissions were made outside of steps
 	newJob           string // the name of the first submitted job that repeats no earlier attempt's
 	hasIgnoredStatus bool
-	repeatedStatus   string // see [attempt.noteStatus]
+	repeatedStatus   string  // see [attempt.noteStatus]
+	reachedStatus    string  // the last one that was set or repeated
+	statusAtError    *string // see [attempt.noteStatusAtError]
 	received         received
 	doomed           error       // fails the attempt, whatever the handler returns
 	halting          *reportBody // the end that follows when the running steps have finished
@@ -83,6 +85,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
 	a.isStrict, a.received = a.worker.isStrict(handler), receivedAtStart(a.assignment)
+	a.noteStatus(a.InitialStatus, nil, true)
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {

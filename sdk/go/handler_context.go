@@ -121,11 +121,20 @@ func (a *attempt) noteStatus(text string, within *runningStep, isRepeated bool) 
 	for step := within; step != nil && a.hasOrderRevision(); step = step.outer {
 		step.status = text
 	}
+	a.reachedStatus = text
 	if isRepeated && a.RestoresStatus {
 		a.repeatedStatus = text
 	} else if !isRepeated && a.hasStartsRevision() {
 		a.repeatedStatus = ""
-		a.worker.queueLatest(a, &a.lastStatus, reportBody{Kind: "status", Value: text})
+		a.worker.queueLatest(a, &a.lastStatus, reportBody{Kind: "status", Value: text, BeforeError: a.statusAtError})
+	}
+}
+
+// noteStatusAtError is called with a.mu, when the handler gets the error of a step or child. Any later status may
+// only report that error.
+func (a *attempt) noteStatusAtError() {
+	if status := a.reachedStatus; a.statusAtError == nil && a.hasOrderRevision() {
+		a.statusAtError = &status
 	}
 }
 

@@ -83,6 +83,7 @@ type assignment struct {
 	Begun           []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
 	StepKeys        []keptKey         `json:"stepKeys"`
 	RestoresStatus  bool              `json:"restoresStatus"`
+	InitialStatus   string            `json:"initialStatus"`
 }
 
 // isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
@@ -250,6 +251,7 @@ type reportBody struct {
 	Percent      *float64      `json:"percent,omitempty"`
 	Lines        []string      `json:"lines,omitempty"`
 	Value        string        `json:"value,omitempty"`
+	BeforeError  *string       `json:"beforeError,omitempty"`
 	Name         string        `json:"name,omitempty"`
 	Turn         int           `json:"turn,omitempty"`
 	Result       string        `json:"result,omitempty"`

@@ -265,6 +265,7 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 			a.guard.noteStoredError(step.use())
 		}
 		a.noteFailure()
+		a.noteStatusAtError()
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err

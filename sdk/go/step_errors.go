@@ -148,6 +148,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 		return err
 	}
 	a.mu.Lock()
+	a.noteStatusAtError()
 	isOver := a.isOver()
 	if !isOver {
 		a.noteFailure()

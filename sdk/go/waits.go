@@ -280,6 +280,9 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	}
 	if winner.outcome.Error != nil {
 		a.noteFailure()
+		if winner.hasChildren {
+			a.noteStatusAtError()
+		}
 	}
 	if winner.use.key != "" && winner.outcome.Error != nil {
 		a.stepErrors.hasItemFailed = true

@@ -47,6 +47,8 @@ export interface StepKey extends StepUse {
 export interface AttemptNews {
   /** JSON text of up to `STATUS_CHARS_MAX`. */
   readonly status?: string | undefined;
+  /** With each status after its first error of a step or child: the last status before that. Empty: it had come to none. */
+  readonly beforeError?: string | undefined;
   /** All its tries that have begun and are not stored, `BEGUN_STEPS_MAX` at most. */
   readonly begun?: readonly BegunReport[] | undefined;
 }
@@ -123,6 +125,8 @@ export interface AttemptOrder {
   readonly staleStatus?: "rerun" | "retry";
   /** From the dispatcher: so the replay sets the status again when it has caught up. */
   readonly restoresStatus?: true | undefined;
+  /** From the job: what such a replay sets if it comes to no status, JSON text. Absent: the status stays. */
+  readonly initialStatus?: string | undefined;
   /** From the job; absent: it has had no waits and no signals. */
   readonly waitSummary?: WaitSummary;
   /** What the dispatcher makes of that and of the job's journal. */

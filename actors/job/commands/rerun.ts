@@ -69,6 +69,7 @@ export function rerun(
     runAtMs: Math.max(nowMs, atMs),
     ...newBudget(job),
     status: undefined,
+    statusBeforeError: undefined,
     result: "null",
     checkpoint: "null",
     checkpointNote: undefined,

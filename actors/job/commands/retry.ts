@@ -90,6 +90,7 @@ function freshRun(job: JobState): JobPatch {
   const { startedAtMs, submitted, waits, checkpointNote, status, begun } = job;
   return {
     ...((status ?? begun) !== undefined && { status: undefined, begun: undefined }),
+    ...(job.statusBeforeError && { statusBeforeError: undefined }),
     result: "null",
     checkpoint: "null",
     ...(checkpointNote !== undefined && { checkpointNote: undefined }),

@@ -52,7 +52,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
- * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs.
+ * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
+ * f status before an error.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuid_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -96,6 +97,7 @@ export function encodeHead(job: JobState): string {
     i: job.changedBy,
     d: job.cancelledBy,
     s: job.status,
+    f: job.statusBeforeError,
     b: job.begun,
     c: job.keyWarning,
     r: job.returns,
@@ -123,6 +125,7 @@ export function decodeHead(
   const changedBy = annotations.text("i", fields.text("i", null));
   const cancelledBy = annotations.text("d", fields.text("d", null));
   const status = annotations.text("s", null);
+  const statusBeforeError = annotations.text("f", null);
   const keyWarning = annotations.text("c", null);
   const returns = annotations.number("r", null);
   const job: Mutable<JobState> = {
@@ -163,6 +166,7 @@ export function decodeHead(
   if (changedBy !== null) job.changedBy = changedBy;
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;
   if (status !== null) job.status = status;
+  if (statusBeforeError !== null) job.statusBeforeError = statusBeforeError;
   if (returns !== null) job.returns = returns;
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);

@@ -323,6 +323,24 @@ def test_what_it_lacks_is_refused(node: TestNode) -> None:
             call()
 
 
+@pytest.mark.parametrize("first", [None, "kept"])
+def test_a_retry_takes_back_only_the_status_from_except(first: str | None) -> None:
+    @orrery.handler
+    def stumble(ctx: orrery.Context, _: None) -> None:
+        if first and ctx.attempt == 1:
+            ctx.status(first)
+        try:
+            ctx.step("ship", lambda: 1 / (ctx.attempt - 1))
+        except Exception:
+            ctx.status("error")
+            raise
+
+    with TestNode(handlers=[stumble]):
+        job = EARLY_CLIENT.submit(stumble, None)
+        job.result()
+        assert job.get().status == first
+
+
 def pass_with_plugin(path: Path) -> None:
     """Runs all tests of a file in another process, with the plugin that the package declares."""
     plugin = re.search(r'pytest11\]\norrery = "(.*)"', (ROOT / "pyproject.toml").read_text())

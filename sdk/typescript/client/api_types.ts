@@ -4541,6 +4541,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -4721,6 +4722,7 @@ export interface components {
             readonly kind: "status";
             readonly seq?: number;
             readonly value: string;
+            readonly beforeError?: "" | string;
         } | {
             readonly token: string;
             /** @constant */
@@ -5150,6 +5152,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;

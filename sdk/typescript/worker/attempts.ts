@@ -196,9 +196,11 @@ export class Attempts {
     );
   }
 
-  #news(token: string, { status, begun }: AttemptNews): void {
+  #news(token: string, { status, beforeError, begun }: AttemptNews): void {
     if (begun !== undefined && this.#held.has(token)) this.#parts.begun.set(token, begun);
-    if (status !== undefined) this.#sendLatest(token, { kind: "status", value: status });
+    if (status !== undefined) {
+      this.#sendLatest(token, { kind: "status", value: status, beforeError });
+    }
   }
 
   /** Takes the place of a report of this kind that is still waiting. */

@@ -28,6 +28,7 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     begun: attempt.begun,
     stepKeys: attempt.stepKeys,
     restoresStatus: attempt.restoresStatus,
+    initialStatus: attempt.initialStatus,
     waits: attempt.waits,
     exclusive: false,
     // Also without a parent: the application may trace a job that the node doesn't.

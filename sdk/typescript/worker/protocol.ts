@@ -73,6 +73,7 @@ export interface Attempt {
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
   readonly restoresStatus?: true | undefined;
+  readonly initialStatus?: string | undefined;
   readonly concurrencyKey?: string;
   readonly tags?: readonly string[];
   readonly metadata?: Readonly<Record<string, string>>;
@@ -118,7 +119,7 @@ export type Report =
   | End
   | WaitRequest
   | { readonly kind: "progress"; readonly percent: number }
-  | { readonly kind: "status"; readonly value: string }
+  | { readonly kind: "status"; readonly value: string; readonly beforeError?: string | undefined }
   | { readonly kind: "begun"; readonly steps: readonly BegunReport[] }
   | { readonly kind: "log"; readonly lines: readonly string[] }
   | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks

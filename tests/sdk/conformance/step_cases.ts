@@ -19,7 +19,7 @@ import {
   UNTIL_STOPPED,
   work,
 } from "./scene.ts";
-import { signal, sleep } from "./wait_cases.ts";
+import { call, signal, sleep } from "./wait_cases.ts";
 
 const BUSY_MS = 300;
 /** Timers and clocks round. */
@@ -153,12 +153,14 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const balancer = await watchedWorker(scene, { revision: 4 });
     const id = await scene.script([
       step("a", status(1), caught(step("b", FAIL)), step("c")),
+      caught(call(scene, "script", { do: [{ ...FAIL, retryable: false }] })),
+      status(2),
       sleep(1),
     ]);
     await scene.ends(id);
     assert.doesNotMatch(
       JSON.stringify(requestsOf(balancer, id)),
-      /"(after|outer|afterError|status)":/,
+      /"(after|outer|afterError|beforeError|status)":/,
     );
     assert.equal(reportsOf(balancer, id, "step").length, 2);
   },
@@ -233,6 +235,28 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const sent = reportsOf(balancer, id, "status").map(({ value }) => value);
       assert.deepEqual(sent, sent.toSorted());
     }));
+  },
+
+  async "attempt: a retry takes back the status of a catch, and no other"(scene) {
+    await scene.worker();
+    const guarded = (one: Action): Action => ({
+      op: "rethrow",
+      do: [one],
+      catch: [status("error")],
+    });
+    const [once, ship] = [{ ...status("kept"), attempt: 1 }, step("ship", FAIL_FIRST)];
+    const scripts = [[guarded(ship)], [work("a"), guarded(ship)], [once, guarded(ship)], [
+      once,
+      ship,
+    ]];
+    const jobs = await Promise.all(scripts.map(async (one) => scene.ends(await scene.script(one))));
+    assert.deepEqual(jobs.map(statusOf), [null, null, "kept", "kept"]);
+
+    const child = call(scene, "script", { do: [{ ...FAIL_FIRST, retryable: false }] });
+    const id = await scene.script([guarded(child)]);
+    assert.equal(statusOf(await scene.ends(id, "failed")), "error");
+    await scene.api("POST", `/job/${id}/retry`);
+    assert.equal(statusOf(await scene.ends(id)), null);
   },
 
   async "attempt: a status between two waits that have ended together is set"(scene) {

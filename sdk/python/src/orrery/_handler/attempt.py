@@ -157,7 +157,10 @@ class Attempt:
         self._next_payload: str | None = None
         """The job continues as new with it."""
         self._calls: SubmitCalls | None = None
-        self._repeated_status: str | None = None
+        initial_status = data.get("initialStatus") if data.get("restoresStatus") else None
+        self._repeated_status: str | None = initial_status
+        self._last_status: str = initial_status or ""
+        self._status_fields = {"kind": "status"}
         self._explained: set[str] = set()
         self._refusal: Exception | None = None
         """It fails the attempt even if the handler catches it."""
@@ -552,13 +555,19 @@ class Attempt:
         with self.lock:
             for step in () if (within := current_step.get()) is None else within.outwards():
                 step.status = text
+            self._last_status = text
             if not is_repeated:
                 self._repeated_status = None
-                self.notify({"kind": "status", "value": text})
+                self.notify(self._status_fields | {"value": text})
             elif (
                 self.data.get("restoresStatus") or self._has_just_resumed()
             ) and self.has_revision_4:
                 self._repeated_status = text
+
+    def note_status_at_error(self) -> None:
+        """The handler gets the error of a step or child. A later status may only report that."""
+        if self.revision >= 5:
+            self._status_fields.setdefault("beforeError", self._last_status)
 
     def _has_just_resumed(self) -> bool:
         """It is beyond where its job was suspended, and no attempt has stored a step since."""
@@ -570,7 +579,7 @@ class Attempt:
         """The replay has caught up. The caller holds the lock."""
         text, self._repeated_status = self._repeated_status, None
         if text is not None and not self._ended:
-            self._session.report(Report(self.token, {"kind": "status", "value": text}))
+            self._session.report(Report(self.token, self._status_fields | {"value": text}))
 
     def explain(self, line: str) -> None:
         """Writes a line of the library's own to the job's log, also during a replay."""

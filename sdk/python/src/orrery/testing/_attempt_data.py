@@ -47,6 +47,8 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any]) -> dict[str, Any]:
     may_skip = job.history.checkpoint or job.history.cursors
     if job.counted > 0 and job.status != "null" and not may_skip:
         data["restoresStatus"] = True
+        if job.history.status_before_error is not None:
+            data["initialStatus"] = job.history.status_before_error
     if job.parents is not None:
         data["parents"] = job.parents
     if timeout := job.request.get("timeout") or handler.declaration.get("timeout"):

@@ -59,6 +59,7 @@ class History(Generic[J]):
         self.begun = 0
         self.seen: int | None = None
         """How many outcomes its handler had when it was last suspended."""
+        self.status_before_error: str | None = None
         self.not_begun: list[str] = []
         """The ids of the new waits of that suspension, if it was outdated."""
         self.has_news = False

@@ -108,7 +108,9 @@ class Host:
             case "progress":
                 job.progress = report["percent"]
             case "status":
-                job.status = report["value"]
+                if (before := report.get("beforeError")) == "":
+                    before = job.history.status_before_error or job.status
+                job.status, job.history.status_before_error = report["value"], before
             case "log":
                 job.log += report["lines"]
                 self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])

@@ -93,6 +93,7 @@ class Steps:
                     self.guard.note_error(step.name)
                     if step.outer is None:
                         self.errors.note_error()
+                        attempt.note_status_at_error()
                     if step.error is not None:
                         self.guard.note_stored_error(step)
                 self.errors.note_raised(step, error)

@@ -181,6 +181,8 @@ class Waits:
         if "error" in (wait.outcome or {}):
             self._attempt.step_errors.note_error()
             self._attempt.guard.note_error(wait.identity["name"])
+            if wait.identity["kind"] == "call":
+                self._attempt.note_status_at_error()
         if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
             self._attempt.step_errors.note_completed_child()
 
