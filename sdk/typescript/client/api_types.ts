@@ -4573,6 +4573,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -4753,6 +4754,7 @@ export interface components {
             readonly kind: "status";
             readonly seq?: number;
             readonly value: string;
+            readonly beforeError?: "" | string;
         } | {
             readonly token: string;
             /** @constant */
@@ -5205,6 +5207,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
