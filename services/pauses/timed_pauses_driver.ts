@@ -4,7 +4,8 @@
  * Invariants: pause.TP3. A job's cooldown holds before it is stored: here at once, and elsewhere one message later.
  * It is stored as soon as the store allows. pause.TP4. A pause ends without the store, and follows a jump of the clock
  * within `LOOK_MS_MAX`. pause.TP5. The start of a tenant's pause costs O(1): slots refuse its jobs at once, and
- * `onChange`, which goes through all waiting tenants, follows with the next look.
+ * `onChange`, which goes through all waiting tenants, follows with the next look. pause.TP6. Another node's cooldown
+ * lasts only if it gets stored: that node may have died, or an operator's end may have overtaken its message.
  * @module
  */
 import {
@@ -50,6 +51,8 @@ const LOOK_MS_MAX = 1_000;
 const LOOK_MS_PER_PAUSE = 0.2;
 /** How long a job's end waits for its cooldown to be stored, and the time between the tries, ms. */
 const STORE_MS = 1_000;
+/** How long another node's word is enough (pause.TP6), ms: its record may have to wait for a failover. */
+const ANNOUNCED_MS_MAX = 30_000;
 
 const KIND: SettingKind<Committed<TimedPause>> = {
   stored: { kind: TIMED_PAUSE_KIND, label: LABEL_TIMED_PAUSE },
@@ -94,8 +97,11 @@ export class TimedPauses {
   constructor(options: TimedPausesOptions) {
     this.#options = options;
     this.inForce = options.inForce;
-    this.#announcements = options.nodes
-      .channel("pause/announced", (change: TimedChange) => this.#anticipate(change));
+    const { nodes, clock } = options;
+    this.#announcements = nodes.channel("pause/announced", (change: TimedChange, from) => {
+      const latestMs = from === nodes.self ? Infinity : clock.wallMs() + ANNOUNCED_MS_MAX;
+      this.#anticipate({ ...change, untilMs: Math.min(change.untilMs, latestMs) });
+    });
   }
 
   /** Why the target can't be paused; undefined: it can. */

@@ -4,7 +4,7 @@ import { TimedPausesInForce } from "../../actors/timed_pause/in_force.ts";
 import { cooldownOf, KEPT_MS, TIMED_PAUSES_MAX } from "../../actors/timed_pause/state.ts";
 import { FakeJobService } from "../../gateway/testing/fake_jobs.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
-import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { type Members, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { type NodeVersion, VersionGate } from "../versions/version_gate.ts";
@@ -14,7 +14,7 @@ import { TimedPauses } from "./timed_pauses_driver.ts";
 const HOUR_MS = 3_600_000;
 const MAIL = cooldownOf("mail");
 
-function setup() {
+function setup(nodes = new Nodes("a" as InstanceId)) {
   const clock = new VirtualClock();
   const system = new FakeSystem(clock.wallMs()).host(timedPauseBehaviour);
   const others: NodeVersion[] = [];
@@ -25,7 +25,7 @@ function setup() {
     clock,
     system,
     inForce,
-    nodes: new Nodes("a" as InstanceId),
+    nodes,
     versions: new VersionGate(() => others),
     onChange: () => notices.push(inForce.overQueue("mail") !== undefined),
   });
@@ -75,6 +75,34 @@ Deno.test("a cooldown that is ended before it was stored doesn't come back", asy
   await timed.set(MAIL, 0);
   await clock.pass(5_000);
   assert.deepEqual(notices, [true, false]);
+});
+
+Deno.test("another node's cooldown that is never stored doesn't last (pause.TP6)", async () => {
+  let announce = (_change: object): unknown => undefined;
+  const { clock, timed, notices } = setup(
+    new Nodes("a" as InstanceId, {
+      calls: {
+        serve: (_, handle) => void (announce = (change) => handle(change, { boot: "b" } as never)),
+      } as Members["calls"],
+      peers: () => [],
+      isAlive: () => true,
+      versions: () => [],
+    }),
+  );
+  const change = { ...MAIL, jobId: "refused", untilMs: clock.wallMs() + HOUR_MS };
+  announce(change);
+  await clock.pass(KEPT_MS);
+  assert.deepEqual(notices.splice(0), [true, false], "that node has died");
+
+  announce(change);
+  timed.stored.apply({ state: { ...change, sinceMs: 0, count: 1 }, createdAtMs: 0, version: 0 });
+  await clock.pass(KEPT_MS);
+  assert.deepEqual(notices, [true], "it was stored");
+
+  await timed.set(MAIL, 0);
+  announce(change);
+  await clock.pass(KEPT_MS);
+  assert.equal(notices.at(-1), false, "the message came after an operator had ended it");
 });
 
 Deno.test("a pause follows a clock that jumps ahead and back (pause.TP4)", async () => {
