@@ -7,7 +7,7 @@ import { INTRODUCED, STORED_KINDS } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
-import { TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
+import { decodeTimedPause, TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { isOlder } from "../../runtime/version_order.ts";
@@ -29,7 +29,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   [FLOW_KIND]: "let these flows end, or cancel them",
   [SCHEDULE_KIND]: "replace or delete these schedules",
   [QUEUE_KIND]: "remove that setting from these queues, or end the pauses that orrery pauses lists",
-  [TIMED_PAUSE_KIND]: "end the pauses that orrery pauses lists with an end, and wait a minute",
+  [TIMED_PAUSE_KIND]: "end the pauses that orrery pauses lists with an end",
   [SETTINGS_KIND]: "change or delete those alert rules and channels",
   ...Object.fromEntries(
     INTRODUCED.flatMap(({ kinds, rollbackAdvice }) => kinds.map((kind) => [kind, rollbackAdvice])),
@@ -92,6 +92,8 @@ function testOf(snapshot: Snapshot): ((feature: Feature) => boolean) | null {
       const settings = decodeQueue(snapshot);
       return ({ queue }) => queue?.(settings) === true;
     }
+    case TIMED_PAUSE_KIND:
+      return decodeTimedPause(snapshot).untilMs <= Date.now() ? null : () => false;
     default:
       return () => false;
   }
