@@ -47,7 +47,7 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly listWorkers: () => Promise<WorkerList>;
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
-  readonly queues: Pick<QueueSettingsCache, "isPaused" | "settings">;
+  readonly queues: Pick<QueueSettingsCache, "isPausedByOperator" | "hasCooldown" | "settings">;
   readonly permits: Pick<PermitsDriver, "held">;
 }
 
@@ -115,7 +115,8 @@ export class Metrics {
       clock,
       store,
       registry,
-      isPaused: (queue) => queues.isPaused(queue),
+      isPaused: (queue) => queues.isPausedByOperator(queue),
+      hasCooldown: (queue) => queues.hasCooldown(queue),
       isMissing: (handler, queue) => parts.dispatcher.isMissing(handler, queue),
     });
     return [

@@ -70,7 +70,8 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     attempts: { unacknowledged: 0, laneOf: () => laneOf(specOf().queue) },
     alerts: { raised: new Map() },
     queues: {
-      isPaused: () => false,
+      isPausedByOperator: () => false,
+      hasCooldown: () => false,
       settings: (name) => ({
         ...defaultQueueSettings(name),
         concurrency: 5,

@@ -23,7 +23,9 @@ export interface QueueMetricsOptions {
   readonly clock: Clock;
   readonly store: DueReader & Pick<Store, "tallies" | "labelCounts">;
   readonly registry: JobSeriesRegistry;
+  /** Alerts leave out paused queues, so a cooldown, which jobs can renew for ever, must not count. */
   readonly isPaused: (queue: string) => boolean;
+  readonly hasCooldown: (queue: string) => boolean;
   /** Tells whether no live node has this handler. */
   readonly isMissing: (handler: string, queue: string) => boolean;
 }
@@ -50,7 +52,12 @@ export class QueueMetrics {
   }
 
   metrics(): Metric[] {
-    const { registry, isPaused } = this.#options;
+    const { registry, isPaused, hasCooldown } = this.#options;
+    const oneWhere = (holds: (queue: string) => boolean) => async () => {
+      // The store may have queues that this node doesn't know yet.
+      await this.#read().catch(() => {});
+      return registry.queues().map((queue) => ({ labels: { queue }, value: holds(queue) ? 1 : 0 }));
+    };
     return [
       {
         kind: "gauge",
@@ -98,14 +105,13 @@ export class QueueMetrics {
         kind: "gauge",
         name: "orrery_queue_paused",
         help: "1 while the queue is paused.",
-        read: async () => {
-          // The store may have queues that this node doesn't know yet.
-          await this.#read().catch(() => {});
-          return registry.queues().map((queue) => ({
-            labels: { queue },
-            value: isPaused(queue) ? 1 : 0,
-          }));
-        },
+        read: oneWhere(isPaused),
+      },
+      {
+        kind: "gauge",
+        name: "orrery_queue_cooldown",
+        help: "1 during the queue's cooldown, which doesn't count as paused.",
+        read: oneWhere(hasCooldown),
       },
     ];
   }

@@ -39,6 +39,7 @@ function setup(configured: readonly string[] = ["default"]) {
     },
     registry: new JobSeriesRegistry(configured),
     isPaused: (name) => name === "paused",
+    hasCooldown: () => false,
     isMissing: (handler) => handler === "gone",
   });
   const exposition = new Exposition(metrics.metrics());

@@ -22,6 +22,7 @@ import { covers, namespacesOver } from "../../actors/queue/namespaces.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../actors/queue/pauses.ts";
 import { isLimited, limitsOfKey, UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
+import { cooldownOf } from "../../actors/timed_pause/state.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { QueueSettings } from "./service.ts";
@@ -105,6 +106,18 @@ export class QueueSettingsCache {
   /** Whether due jobs of the queue must wait. */
   isPaused(name: string): boolean {
     return this.isPausedUntilResumed(name) || this.pauses.timed.overQueue(name) !== undefined;
+  }
+
+  /** Whether the queue has a pause other than a cooldown. */
+  isPausedByOperator(name: string): boolean {
+    const { timed } = this.pauses;
+    const pause = timed.get({ kind: "queue", name, place: name, isCooldown: false }) ??
+      timed.over({ kind: "queues", name: "" }, name);
+    return pause !== undefined || this.isPausedUntilResumed(name);
+  }
+
+  hasCooldown(name: string): boolean {
+    return this.pauses.timed.get(cooldownOf(name)) !== undefined;
   }
 
   /** Whether the queue has a pause without an end. */

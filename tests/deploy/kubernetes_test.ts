@@ -84,6 +84,7 @@ Deno.test("the scaler counts jobs that more nodes would help", needs("promtool")
     given({ ...waiting, queue_concurrency_limit: 20 }, 20),
     given({ ...waiting, queue_rate_limit: 5 }, 20),
     given({ ...waiting, queue_paused: 1 }, 20),
+    given({ ...waiting, queue_cooldown: 1 }, 20),
     given({ ...waiting, queue_without_handler: 450 }, 70),
   ];
   await using folder = await tempFolder();

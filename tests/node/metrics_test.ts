@@ -244,3 +244,20 @@ async function assertDashboardAnswered(prometheus: PrometheusProcess): Promise<v
     if (type === "stat") assert.ok(isInstant && samples.length === 1, `${title}: ${expression}`);
   }
 }
+
+Deno.test("a cooldown doesn't count as a pause, which would silence the alert of a stuck queue", async () => {
+  await using workspace = await Workspace.create();
+  const { client } = await workspace.serve();
+  await client.submit({ name: "noop", queue: "mail" });
+  const after = async (method: string, path: string, json: object) => {
+    assert.equal((await client.send(path, { method, json })).status, 200);
+    const { metrics } = await scrape(client);
+    return ["paused", "cooldown"]
+      .map((name) => valueOf(metrics, `orrery_queue_${name}`, { queue: "mail" }));
+  };
+  assert.deepEqual(await after("PUT", "/queue/mail/cooldown", { for: "2h" }), [0, 1]);
+  assert.deepEqual(await after("PUT", "/queue/mail", { paused: true, for: "1h" }), [1, 1]);
+  assert.deepEqual(await after("PUT", "/queue/mail", { paused: false }), [0, 1]);
+  assert.deepEqual(await after("POST", "/queues/pause", { for: "1h" }), [1, 1]);
+  assert.deepEqual(await after("PUT", "/queue/mail/cooldown", { for: 0 }), [1, 0]);
+});

@@ -25,6 +25,7 @@ spec:
             sum(
               max by (queue) ((orrery_queue_depth - orrery_queue_without_handler) or orrery_queue_depth)
               unless on (queue) orrery_queue_paused == 1
+              unless on (queue) orrery_queue_cooldown == 1
               unless on (queue) orrery_queue_rate_limit
               unless on (queue) sum by (queue) (orrery_slots_taken) >= 0.9 * max by (queue) (orrery_queue_concurrency_limit)
             ) or vector(0)
