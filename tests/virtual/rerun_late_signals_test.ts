@@ -10,6 +10,10 @@ const WORKS: Record<string, Work> = {
   "a child": (ctx) => ctx.call("tax"),
   "a step and a sleep": (ctx) =>
     ctx.step("tax", () => "taxed").then((tax) => ctx.sleep("5s").then(() => tax)),
+  "a step and a time-out": (ctx) =>
+    ctx.step("tax", () => "taxed").then((tax) =>
+      ctx.waitFor("ok", { timeout: "5s" }).then(() => tax)
+    ),
 };
 
 /** A completed job that got the signal `stop` after a minute. */

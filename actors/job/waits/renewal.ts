@@ -24,7 +24,9 @@ export function endRenewal(change: WaitsChange): void {
   if (fromStep === undefined || change.hasNews) return;
   const isOld = (wait: OpenWait) => wait.renewal || fromStep.awaited?.includes(waitId(wait));
   // Another signal may never come without the one that is held back.
-  if (awaitedOf(change.waits).every((wait) => isOld(wait) || wait.kind === "signal")) {
+  const mayBeStuck = ({ kind, untilMs, lateUpToMs }: OpenWait) =>
+    kind === "signal" && (untilMs === undefined || lateUpToMs !== undefined);
+  if (awaitedOf(change.waits).every((wait) => isOld(wait) || mayBeStuck(wait))) {
     releaseLateSignals(change);
   }
   const awaited = awaitedOf(change.waits);
