@@ -27,7 +27,7 @@ export function retentionBy(
 ): { completed?: 0; failed?: 0 } | undefined {
   if (!job.jobId) return undefined;
   const [completed, failed] = (["removeOnComplete", "removeOnFail"] as const)
-    .map((option) => job[option] === undefined && keepOf(worker[option]).count === 0);
+    .map((option) => job[option] == null && keepOf(worker[option]).count === 0);
   if (!completed && !failed) return undefined;
   return { ...(completed && { completed: 0 }), ...(failed && { failed: 0 }) };
 }

@@ -460,7 +460,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       const option = state === "completed" ? "removeOnComplete" : "removeOnFail";
       const own = job.opts[option];
       // The node applies a job's own age, and its count of 0.
-      const keep = own === undefined
+      const keep = own == null
         ? keepOf(this.opts[option])
         : { count: keepOf(own).count || undefined };
       if (keep.count === 0) {
