@@ -36,7 +36,11 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
     ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
-    ...["GET /jobs queued", "POST /jobs/purge queued"],
+    ...[
+      "GET /jobs queued",
+      "POST /jobs/purge queued",
+      "POST /schedule/{id}/trigger unlessRunSince",
+    ],
     ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],

@@ -34,6 +34,24 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.6.0"],
+    test: "the manual has the table of differences",
+    failure: /^- +'flows and `parent`',\n- +'warns'/m,
+    reason: "lifted: orrery/bullmq has flows and more, so its table is not that of the old manual",
+  },
+  {
+    releases: ["0.6.0"],
+    test: "each refusal throws, and names the alternative",
+    failure: /Missing expected rejection \(NotSupportedError\)/,
+    reason: "lifted: queue.client, FlowProducer and several other calls of BullMQ work",
+  },
+  {
+    releases: ["0.6.0"],
+    test: "each approximation warns, once",
+    failure: /\+ +duration: 100,\n\+ +max: 1\n- +duration: 1000,/,
+    reason: "wrong: getGlobalRateLimit returned another limit than the one that was set",
+  },
+  {
+    releases: ["0.6.0"],
     test: "_finish_their_steps_when_one_fails",
     failure: /At index 1 diff: '[^']*the step "[^"]+" was stored/,
     reason:

@@ -34,6 +34,9 @@ const CANDIDATES: readonly string[] = [
   ...["node/test_node/**", "sdk/typescript/**", "cli/**"],
 ];
 
+/** These take seeds and the table of differences from private modules, but call only `orrery/bullmq`. */
+const PUBLIC_ANYWAY: readonly string[] = ["tests/sdk/bullmq/**"];
+
 /** These are about the repository: they lint it, clone it or run its benchmarks. */
 const ABOUT_THE_SOURCE: readonly string[] = [
   "tests/sdk/conformance/libraries_test.ts",
@@ -49,7 +52,7 @@ export function publicTests({ folder, files }: Stage): string[] {
   const isPublic = (test: string) => {
     const reached = new Set([test]);
     for (const path of reached) {
-      if (matchesAny(path, [...PUBLIC, ...SCAFFOLDING])) continue;
+      if (matchesAny(path, [...PUBLIC, ...SCAFFOLDING, ...PUBLIC_ANYWAY])) continue;
       if (!matchesAny(path, TEST_SIDE)) return false;
       if (!imports.has(path)) imports.set(path, importsOf(path, folder));
       for (const one of imports.get(path)!) reached.add(one);
