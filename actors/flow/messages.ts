@@ -49,7 +49,7 @@ export type FlowMessage =
 export interface JobReport {
   readonly jobId: ActorId;
   readonly version: number;
-  /** `detail`: its result or error, as JSON text. `keptToMs`: when it is deleted. Absent: it has not ended. */
+  /** `detail`: its result or error, as JSON text. `keptToMs`: when it is deleted, or 0. Absent: it has not ended. */
   readonly end?: { readonly status: JobEnd; readonly detail: string; readonly keptToMs: number };
 }
 

@@ -50,7 +50,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "forget-parent": { kind: "forget-parent", key: "a" },
   "observe": { kind: "observe", observer: actorId("key@unique") },
   "key-free": { kind: "key-free" },
-  "join-flow": { kind: "join-flow", flow: "f", node: 0, queue: "another" },
+  "join-flow": { kind: "join-flow", flow: "f", node: 0, queue: "another", handlers: null },
   "release": { kind: "release", flow: "f" },
   "amend": { kind: "amend", amendment: { status: "1" } },
   "your-turn": { kind: "your-turn", ticket: "t" },

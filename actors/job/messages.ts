@@ -197,6 +197,8 @@ type JobOrder =
     readonly flow: string;
     readonly node: number;
     readonly queue: string;
+    /** The handlers that the flow's key may run; null: all. */
+    readonly handlers: readonly string[] | null;
   }
   /** That flow no longer holds it back. */
   | { readonly kind: "release"; readonly flow: string; readonly isEarly?: true | undefined }

@@ -30,9 +30,11 @@ export function isOwn(
   const { flowId, scheduleId } = spec;
   const isMade = maker === undefined ||
     flowId !== undefined && flowActorId(flowId) === maker ||
-    upfront?.flows.some(({ id }) => flowActorId(id) === maker) ||
     scheduleId !== undefined && scheduleActorId(scheduleId) === maker;
-  return !purged && isMade && createdAtMs >= makerSinceMs && covers(namespaces ?? null, spec.queue);
+  // An upfront flow also takes jobs that are older than it.
+  const isMember = upfront?.flows.some(({ id }) => flowActorId(id) === maker);
+  return !purged && (isMember || isMade && createdAtMs >= makerSinceMs) &&
+    covers(namespaces ?? null, spec.queue);
 }
 
 /** The stored job, if it exists and belongs to them; an unreadable one belongs to no one. */

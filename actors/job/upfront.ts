@@ -22,16 +22,18 @@ const FLOWS_OF_JOB_MAX = 1_000;
 /** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */
 export function joinFlow(
   job: JobState,
-  { flow, node, queue }: Extract<JobMessage, { kind: "join-flow" }>,
+  { flow, node, queue, handlers }: Extract<JobMessage, { kind: "join-flow" }>,
   context: ReducerContext,
 ): JobStep {
-  const { flows = [] } = job.upfront ?? {};
-  if (flows.some(({ id }) => id === flow)) return unchanged(job);
-  const purged = purgeIfPastRetention(job, context);
+  // A place may be that in an earlier flow with this id, so it proves no right to the job.
+  const isMember = job.upfront?.flows.some((one) => one.id === flow && one.node === node);
+  const purged = isMember ? unchanged(job) : purgeIfPastRetention(job, context);
   if (purged.state !== job) return purged;
   if (job.spec.queue !== queue) return refused(job, "it is in another queue");
-  // The flow needs no more of it than its result.
-  if (job.state === "completed") return unchanged(job);
+  if (handlers?.includes(job.spec.name) === false) return refused(job, "the key may not run it");
+  // The flow needs no more of a completed job than its result.
+  if (job.state === "completed" || isMember) return unchanged(job);
+  const flows = job.upfront?.flows.filter(({ id }) => id !== flow) ?? [];
   if (flows.length >= FLOWS_OF_JOB_MAX) return refused(job, "it is in too many flows");
   const upfront = { ...job.upfront, flows: [...flows, { id: flow, node, waits: true }] };
   return transitionTo(job, { upfront }, { nowMs: context.nowMs });

@@ -93,7 +93,7 @@ export const flowRequestSchema = z.strictObject({
   id: flowId.refine((text) => !text.includes("@"), ID_RULE).optional(),
   upfront: z.boolean().optional().meta({
     description:
-      "Creates all jobs at once. Each waits until its parents have completed or are deleted.",
+      "Creates all jobs at once. Each waits until its parents have completed or are purged.",
   }),
   jobs: z.array(node).min(1, "must contain at least one job"),
   onFailure: policy.optional().meta({

@@ -52,7 +52,7 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
       200: { description: "Changed", schema: jobResponseSchema },
       409: {
         description:
-          "awaitParents was set, but the job is in no upfront flow; or it still waits for its key",
+          "awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened",
       },
     },
     handle: async ({ params: { id }, body }, { jobs }) => {

@@ -32,7 +32,7 @@ function setup() {
 const CURES = {
   "retried": ({ client }) => client.job("bad").retry(),
   "purged": ({ client }) => client.job("bad").purge(),
-  "past its retention": ({ pass }) => pass("1h"),
+  "left without retention": ({ client }) => client.job("bad").amend({ retention: { failed: 0 } }),
   "overridden by hand": ({ client }) => client.job("last").update({ delay: 0 }),
 } satisfies Record<string, (node: ReturnType<typeof setup>) => unknown>;
 
@@ -53,6 +53,27 @@ for (const [name, cure] of Object.entries(CURES)) {
     assert.equal(await node.state(), name === "retried" ? "completed" : "failed");
   });
 }
+
+Deno.test("the end of a failed parent's retention starts no job", async () => {
+  const { client, pass, ran, submit } = setup();
+  await submit(job("bad", [], { retention: { failed: "1m" } }), job("last", ["bad"]));
+  await pass("1m");
+  await client.submit("work", null, { id: "bad", delay: "1d" });
+  await pass("1h");
+  assert.deepEqual(ran, ["bad"]);
+  await client.flows.detach("f", { job: "last", parent: "bad" });
+  await pass("1s");
+  assert.deepEqual(ran, ["bad", "last"]);
+});
+
+Deno.test("a job that an ordinary flow has yet to read keeps its retention", async () => {
+  const { client, pass } = setup();
+  await client.flows.submit({ id: "f", jobs: [{ job: { name: "work", delay: "1h" } }] });
+  await pass("1s");
+  const amend = (completed: string) => client.job("f/work").amend({ retention: { completed } });
+  await assert.rejects(amend("0s"), /can't be shortened/);
+  assert.equal((await amend("100d")).retention.completed, 100 * 86_400_000);
+});
 
 Deno.test("an upfront flow keeps results as long as the job that needs them", async () => {
   const node = setup();
@@ -85,6 +106,19 @@ Deno.test("cancelled jobs of an upfront flow keep their order when they are retr
   assert.deepEqual([ran, await node.state()], [["a", "b"], "completed"]);
 });
 
+Deno.test("cancelling an upfront flow reaches a job that is older than it", async () => {
+  const { client, pass, state, submit } = setup();
+  await client.submit("work", null, { id: "a", delay: "1d" });
+  await pass("1h");
+  await submit(job("a"), job("b", ["a"]));
+  await client.flows.cancel("f");
+  await pass("10s");
+  assert.deepEqual([await state(), (await client.job("a").get()).state], [
+    "cancelled",
+    "cancelled",
+  ]);
+});
+
 Deno.test("delay, expiry and service level of an upfront job count from its release", async () => {
   const node = setup();
   const limits = { delay: "10m", expires: "1m", sla: { startWithin: "1m" } };
@@ -103,6 +137,22 @@ Deno.test("an upfront flow neither uses nor reads a job of another queue", async
   const [parent] = await node.client.flows.parents("f", "b");
   assert.deepEqual([parent!.state, parent!.result, node.ran], ["failed", undefined, ["a"]]);
   assert.equal((await node.client.flows.get("f")).jobs[0]!.error?.name, "IdTaken");
+});
+
+Deno.test("an upfront flow gets nothing of an earlier flow with its id in another queue", async () => {
+  const { client, pass, submit, world: { store, clock } } = setup();
+  // Only a job's first flow keeps its id reserved.
+  const theirs = job("a", [], { queue: "others", delay: "1m" });
+  await client.flows.submit({ upfront: true, jobs: [theirs] });
+  await pass("1s");
+  await submit(theirs);
+  await pass("1h");
+  await store.sweep({ nowMs: clock.wallMs(), limit: 500 });
+  await submit(job("a"), job("b", ["a"]));
+  await client.job("a").purge();
+  await pass("1s");
+  const [parent] = await client.flows.parents("f", "b");
+  assert.deepEqual([parent!.state, parent!.result], ["failed", undefined]);
 });
 
 Deno.test("what doesn't fit an upfront flow is refused", async () => {

@@ -1,7 +1,8 @@
 /**
  * News: what a job tells its upfront flows. It may be deleted at its end, so they can't read it as other flows do.
  *
- * Invariant: upfront.N1. Every end, retry and purge of a job reaches each of its flows at least once, in any order.
+ * Invariant: upfront.N1. Every end, retry and purge of a job, and every change of when it is deleted, reaches each of
+ * its flows at least once, in any order.
  * @module
  */
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -36,11 +37,14 @@ export function newsForFlows(
 ): JobMessages | undefined {
   const { upfront } = after.purged ? before : after;
   if (upfront === undefined) return undefined;
-  if (before.finishedAtMs === after.finishedAtMs && !after.purged) return undefined;
+  const earlier = reportOf(before, { id, version });
   // A purge repeats the end, whose own news may come later.
-  const report = after.purged
-    ? asDeleted(reportOf(before, { id, version }))
-    : reportOf(after, { id, version });
+  const report = after.purged ? asDeleted(earlier) : reportOf(after, { id, version });
+  const keptToMs = earlier.end?.keptToMs;
+  const isKnown = after.purged
+    ? keptToMs !== undefined && keptToMs <= atMs // It only gives up its id (upfront.F2).
+    : before.finishedAtMs === after.finishedAtMs && keptToMs === report.end?.keptToMs;
+  if (isKnown) return undefined;
   return { entries: [draftOfFlowNews({ report, to: upfront.flows }, atMs)] };
 }
 

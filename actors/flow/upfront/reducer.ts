@@ -8,14 +8,13 @@
  *
  * Invariants:
  *   upfront.F1. No job is released before all exist, so repeating their creation never runs one twice.
- *   upfront.F2. A job is released only when each parent has completed, is deleted, or has a failure that is ignored; or
- *     when a parent with an early edge has failed.
+ *   upfront.F2. A job is released only when each parent has completed, is purged, or has a failure that is ignored; or
+ *     when a parent with an early edge has failed. A retention of 0 counts as a purge; the end of a longer one doesn't.
  *   upfront.F3. A report counts only if it is newer than the last one of its job.
  *   upfront.F4. The flow is kept while a job may still report, or read its parents' results.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { ARM_AHEAD_MS } from "../../../runtime/limits.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { NEVER_MS } from "../../job/waits/state.ts";
 import { encodeFlowBody } from "../codec.ts";
@@ -85,6 +84,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
   const texts: string[] = [];
   for (const { node, jobId, version, waits, end } of reports) {
     if (spec.jobIds![node] !== jobId || version <= (tracks[node]?.[0] ?? -1)) continue; // (upfront.F3)
+    if (flow.taken?.includes(node)) continue; // It is for an earlier flow with this id.
     nodes.set(node, end?.status ?? (waits ? "w" : "o"));
     const hasLine = end && end.detail !== "null" && graph.childrenOf(node).length > 0;
     const line = hasLine ? first + texts.push(end.detail) - 1 : 0;
@@ -124,7 +124,7 @@ function advance(
   if (!flow.isMade) { // (upfront.F1)
     if (repeats) effects.push({ kind: "make" });
   } else if (!isCancelling) {
-    const jobs = releasesOf(flow, { nowMs, repeats });
+    const jobs = releasesOf(flow, { repeats });
     for (const { node } of jobs) nodes.set(node, "r");
     if (jobs.length > 0) effects.push({ kind: "release", jobs });
   } else if (repeats) {
@@ -139,7 +139,7 @@ function advance(
     : outcomeOf({ ...flow, nodes: nodes.text });
   const wakeAtMs = isAsking
     ? Math.min(nowMs + REPEAT_MS, repeats ? Infinity : flow.wakeAtMs ?? Infinity)
-    : nextDeletionMs(flow, nowMs);
+    : null;
   const endedAtMs = hasEnded(state) ? flow.endedAtMs ?? nowMs : null;
   const next = { ...flow, nodes: nodes.text, state, wakeAtMs, endedAtMs };
   return { state: next, reply: { kind: "done" }, effects };
@@ -148,28 +148,19 @@ function advance(
 /** In the order of the request (upfront.F2). */
 function releasesOf(
   flow: FlowState,
-  { nowMs, repeats }: { readonly nowMs: number; readonly repeats: boolean },
+  { repeats }: { readonly repeats: boolean },
 ): Release[] {
   const { nodes, spec } = flow;
   return spec.nodes.flatMap(({ edges }, node) => {
     if (nodes[node] !== "w" && !(repeats && nodes[node] === "r")) return [];
     const isFree = edges.every(({ parent, policy }) =>
       nodes[parent] === "c" || "fx".includes(nodes[parent]!) &&
-        (policy === "ignore" || keptToMs(flow, parent) <= nowMs)
+        (policy === "ignore" || keptToMs(flow, parent) === 0)
     );
     const isEarly = edges.some(({ parent, isEarly }) => isEarly && nodes[parent] === "f");
     if (!isFree && !isEarly && nodes[node] === "w") return [];
     return { node, jobId: spec.jobIds![node]!, ...(isEarly && { isEarly }) };
   });
-}
-
-/** A failed job that is deleted after its retention doesn't report that. */
-function nextDeletionMs(flow: FlowState, nowMs: number): number | null {
-  if (!flow.nodes.includes("w")) return null;
-  const times = [...flow.nodes.matchAll(/[fx]/g)].map(({ index }) => keptToMs(flow, index));
-  const nextMs = Math.min(...times.filter((ms) => ms > nowMs));
-  // A wake-up may come ahead of its time.
-  return nextMs < NEVER_MS ? nextMs + 1 + ARM_AHEAD_MS : null;
 }
 
 export function keptToMs({ tracks }: FlowState, node: number): number {

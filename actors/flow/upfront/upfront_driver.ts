@@ -59,6 +59,8 @@ export class UpfrontDriver {
     for (let at = 0; at < flow.nodes.length; at += JOBS_AT_ONCE) {
       const reports: NodeReport[] = [];
       const making = flow.spec.nodes.slice(at, at + JOBS_AT_ONCE).map(async (_, place) => {
+        // It has reported since an earlier round, and may be gone. Nothing would release a new one.
+        if (flow.nodes[at + place] !== "w") return;
         const found = await this.#makeJob(flow, { id: flowIdOf(snapshot.id), node: at + place });
         if (found === "taken") taken.push(at + place);
         else if (found?.end) reports.push(found);
@@ -91,6 +93,7 @@ export class UpfrontDriver {
         flow: id,
         node,
         queue: spec.queue,
+        handlers: spec.limits?.handlers ?? null,
       });
       const job = joined && decodeJob(joined.snapshot);
       if (joined && job && !job.purged) {

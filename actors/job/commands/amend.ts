@@ -7,18 +7,28 @@ import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import type { JobAmendment } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
+import { isChildId } from "../submitting/child_ids.ts";
 import { withBody } from "./respec.ts";
 
 export function amend(
   job: JobState,
   { payload = job.spec.payload, log = [], parks, retention, releasesKey: _asked, ...patch }:
     JobAmendment,
-  { nowMs }: CommandContext,
+  { id, nowMs }: CommandContext,
 ): JobStep {
   if (parks && job.upfront === undefined) return refused(job, "the job is in no upfront flow");
   const { isEarly: _, ...upfront } = job.upfront ?? { flows: [] };
   const parking = parks && { upfront: { ...upfront, isParked: true as const } };
   const spec = { ...job.spec, payload, retention: { ...job.spec.retention, ...retention } };
+  const isShorter = spec.retention.completedMs < job.spec.retention.completedMs ||
+    spec.retention.failedMs < job.spec.retention.failedMs;
+  // A flow or a relay that misses its job loses the result, or creates the job again.
+  if (isShorter && (spec.flowId !== undefined || isChildId(id))) {
+    return refused(
+      job,
+      "its retention can't be shortened, because the flow or job that created it may need it: purge it instead",
+    );
+  }
   const changed = transitionTo({ ...job, spec }, { ...patch, ...parking }, { nowMs });
   const step = payload === job.spec.payload && !retention ? changed : withBody(changed);
   if (log.length === 0) return step;

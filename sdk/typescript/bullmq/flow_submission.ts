@@ -10,8 +10,8 @@ import { RefusedError } from "../client.ts";
 import { KEY, keyOf, linkOf, settled } from "./children.ts";
 import { ErrorCode } from "./constants.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
-import type { Origin } from "./job_fields.ts";
-import { isUnanswered, type Link } from "./link.ts";
+import { FOR_EVER_MS, keepOf, type Origin } from "./job_fields.ts";
+import { isUnanswered, type Link, unless } from "./link.ts";
 import { storedIdOf } from "./names.ts";
 import type { ParentKeys, ParentOptions } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
@@ -75,10 +75,23 @@ function planOf({ job, children = [] }: Tree, above?: string): Planned[] {
   if (unique) throw new NotSupportedError("flows", "`deduplication` of a parent or a child");
   const jobId = storedIdOf(link.queue, job.id!);
   const metadata = { ...fields.metadata, [KEY]: job.queue.toKey(job.id!) };
+  const retention = { ...fields.retention, ...(holdsParent(job) && { failed: FOR_EVER_MS }) };
   return [
-    { request: { jobId, job: { ...fields, metadata } }, ...(above && edgeOf(job, above)) },
+    {
+      request: { jobId, job: { ...fields, metadata, retention } },
+      ...(above && edgeOf(job, above)),
+    },
     ...children.flatMap((child) => planOf(child, jobId)),
   ];
+}
+
+/**
+ * Tells whether its parent waits while it is failed. Its removal starts the parent, so time alone must not remove it:
+ * as in BullMQ, a worker does when a later job fails.
+ */
+export function holdsParent({ parent, opts }: Pick<Tree["job"], "parent" | "opts">): boolean {
+  return !!parent && !(parent.fpof || parent.cpof || parent.idof || parent.rdof) &&
+    keepOf(opts.removeOnFail).count !== 0;
 }
 
 function edgeOf({ parent }: Tree["job"], to: string): Pick<Planned, "edge"> {
@@ -104,7 +117,7 @@ async function isRepeated(
   { job, children = [] }: Tree,
   flows?: readonly string[],
 ): Promise<boolean> {
-  const own = job.opts.jobId && (await job.queue.link.find(job.id))?.upfront?.flows;
+  const own = job.opts.jobId && (await unless(403, job.queue.link.find(job.id)))?.upfront?.flows;
   if (!own || flows?.some((flow) => own.includes(flow)) === false) return false;
   for (const child of children) if (!await isRepeated(child, own)) return false;
   return true;
@@ -141,11 +154,12 @@ async function submit({ patientClient: client }: Link, plan: readonly Planned[])
   }
   let flow = await client.flows.submit({ upfront: true, jobs: [...nodes.values()] });
   await settled(async () => {
-    // The flow is stored, so an outage must not make the caller add it again.
-    flow = await client.flows.get(flow.id).catch((error) => {
-      if (isUnanswered(error) || error instanceof RefusedError && error.status >= 429) return flow;
-      throw error;
-    });
+    try {
+      flow = await client.flows.get(flow.id);
+    } catch (error) {
+      // The flow is stored, so no error may make the caller add it again. An outage ends, unlike a lack of the scope `read`.
+      return !(isUnanswered(error) || error instanceof RefusedError && error.status >= 429);
+    }
     return flow.jobs.every(({ jobId, error, state, dependsOn }) =>
       error || jobId !== null && (state !== "waiting" || dependsOn.length > 0)
     );

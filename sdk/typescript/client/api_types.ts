@@ -3763,7 +3763,7 @@ export interface components {
         readonly FlowNodeState: "waiting" | "active" | "completed" | "failed" | "cancelled" | "skipped";
         readonly FlowRequest: {
             readonly id?: components["schemas"]["FlowId"];
-            /** @description Creates all jobs at once. Each waits until its parents have completed or are deleted. */
+            /** @description Creates all jobs at once. Each waits until its parents have completed or are purged. */
             readonly upfront?: boolean;
             readonly jobs: readonly components["schemas"]["FlowNodeRequest"][];
             /**
@@ -7128,7 +7128,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description awaitParents was set, but the job is in no upfront flow; or it still waits for its key */
+            /** @description awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
