@@ -25,7 +25,7 @@ export const APPROXIMATED = {
   ],
   "parents": [
     "flows and `parent`",
-    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
+    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A failed child outlasts its `age` until another child fails. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
   ],
   "lost-answer": [
     "calls while a node dies",

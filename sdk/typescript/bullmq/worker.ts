@@ -13,6 +13,7 @@ import { NotSupportedError, warnOnce } from "./differences.ts";
 import { RateLimitError, UnrecoverableError } from "./errors.ts";
 import { failureOf } from "./failure.ts";
 import { Fetcher } from "./fetcher.ts";
+import { holdsParent } from "./flow_submission.ts";
 import { type Job, jobAfter, jobOf, noteFailure, setRun } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
 import { type Rate, rateFor, setRate } from "./limiter.ts";
@@ -459,10 +460,11 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       job.finishedOn = Date.now();
       const option = state === "completed" ? "removeOnComplete" : "removeOnFail";
       const own = job.opts[option];
-      // The node applies a job's own age, and its count of 0.
+      // The node applies a job's own count of 0, and its age unless a parent waits for it.
+      const age = state === "failed" && holdsParent(job) ? keepOf(own).age : undefined;
       const keep = own === undefined
         ? keepOf(this.opts[option])
-        : { count: keepOf(own).count || undefined };
+        : { count: keepOf(own).count || undefined, age };
       if (keep.count === 0) {
         if (!call.isDroppedByNode) this.#trimmers[state].drop(ctx.jobId);
       } else if ((keep.count ?? keep.age) !== undefined) {
