@@ -72,7 +72,7 @@ Deno.test("a job that an ordinary flow has yet to read keeps its retention", asy
   await pass("1s");
   const amend = (completed: string) => client.job("f/work").amend({ retention: { completed } });
   await assert.rejects(amend("0s"), /can't be shortened/);
-  assert.equal((await amend("100d")).retention.completed, 100 * 86_400_000);
+  assert.equal((await amend("100d")).retention!.completed, 100 * 86_400_000);
 });
 
 Deno.test("an upfront flow keeps results as long as the job that needs them", async () => {

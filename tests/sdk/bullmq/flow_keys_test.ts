@@ -48,7 +48,7 @@ Deno.test("flows of orrery/bullmq on a node with keys", async (test) => {
     const trees = [await add({ count: 100 }), await add({ age: 3_600 })];
     for (const { children } of trees) {
       const { retention } = (await scene.queue.link.find(children![0]!.job.id))!;
-      assert.ok(retention.failed > 365 * 24 * HOUR_MS);
+      assert.ok(retention!.failed > 365 * 24 * HOUR_MS);
     }
     scene.worker(({ name }) => name === "child" && fail("no"));
     await until(async () => await scene.queue.getFailedCount() === 2);
