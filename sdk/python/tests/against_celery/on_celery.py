@@ -1,0 +1,77 @@
+"""Runs programs on Celery, with a worker process and the Redis of `REDIS_URL`."""
+
+import importlib
+import os
+import subprocess
+import sys
+import time
+import warnings
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+from canvas_scene import HANGS_AFTER_SECONDS, Outcome, PlannedError, functions, seed_of, submit
+
+celery: Any = importlib.import_module("celery")
+signals: Any = importlib.import_module("celery.signals")
+
+
+class _App(celery.Celery):  # type: ignore[misc]
+    def send_task(self, *args: Any, **options: Any) -> Any:
+        """A message has only the time that its countdown leads to."""
+        options["headers"] = {"delay": options.get("countdown") or 0}
+        return super().send_task(*args, **options)
+
+
+def _placement() -> tuple[str, float]:
+    request = celery.current_task.request
+    return request.delivery_info["routing_key"], round(float(request.delay), 1)
+
+
+app = _App(broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
+app.conf.update(task_default_queue="default", worker_prefetch_multiplier=0)
+redis = app.backend.client
+tasks = {
+    one.__name__: app.task(one, name=one.__name__)
+    for one in functions(lambda seed, call: redis.rpush(f"calls:{seed}", call), _placement)
+}
+
+
+def _note_fault(exception: Exception, kwargs: Any, **_: Any) -> None:
+    if not isinstance(exception, PlannedError):
+        redis.set(f"fault:{seed_of(kwargs['tag'])}", repr(exception))
+
+
+signals.task_failure.connect(_note_fault)
+signals.task_internal_error.connect(_note_fault)
+signals.before_task_publish.connect(lambda **_: redis.incr("open"), weak=False)
+signals.task_postrun.connect(lambda **_: redis.decr("open"), weak=False)
+signals.task_revoked.connect(lambda **_: redis.decr("open"), weak=False)
+
+
+def run(programs: Mapping[int, str]) -> dict[int, Outcome]:
+    """The worker hears of all revocations before it takes a task."""
+    warnings.filterwarnings("ignore", "task_allow_error_cb_on_chord_header")
+    command = "-m celery --quiet -A on_celery worker -P solo -Q idle -l fatal --without-mingle"
+    with subprocess.Popen([sys.executable, *command.split()], cwd=Path(__file__).parent) as worker:
+
+        def until(is_met: Callable[[], object]) -> None:
+            deadline = time.monotonic() + HANGS_AFTER_SECONDS
+            while not is_met():
+                assert worker.poll() is None, "Celery's worker has ended"
+                assert time.monotonic() < deadline, "Celery's worker hangs"
+                time.sleep(0.1)
+
+        try:
+            until(lambda: app.control.ping(limit=1))
+            outcomes = {seed: submit(one, celery, tasks) for seed, one in programs.items()}
+            for queue in ("default", "x", "y", "z"):
+                app.control.add_consumer(queue)
+            until(lambda: int(redis.get("open") or 0) == 0)
+        finally:
+            worker.kill()
+    for seed, outcome in outcomes.items():
+        outcome.calls = [one.decode() for one in redis.lrange(f"calls:{seed}", 0, -1)]
+        if fault := redis.get(f"fault:{seed}"):
+            outcome.error = RuntimeError(fault.decode())
+    return outcomes
