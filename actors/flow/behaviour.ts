@@ -83,6 +83,8 @@ function receive(flow: FlowState, message: FlowMessage, context: ReducerContext)
       return { state: { ...flow }, effects: [] };
     case "cancel":
       return cancelled(flow, turn, message.by);
+    case "revoke":
+      return revoked(flow, turn, message.key);
     case "retry":
       return retried(flow, turn, message.by);
     case "resume": {
@@ -106,6 +108,16 @@ function cancelled(flow: FlowState, turn: FlowTransition, by: string | undefined
   const stopping = turn.open.length > 0;
   turn.advance();
   return turn.step({ kind: stopping ? "stopping" : "done" });
+}
+
+function revoked(flow: FlowState, turn: FlowTransition, key: string): FlowStep {
+  const node = flow.graph.placeOf(key);
+  if (node === undefined) return refused(flow, `the flow has no job with the key ${key}`);
+  if (!turn.revoke(node)) {
+    return refused(flow, `${key} no longer waits for its parents: if it has a job, cancel that`);
+  }
+  turn.advance();
+  return turn.step();
 }
 
 function retried(flow: FlowState, turn: FlowTransition, by: string | undefined): FlowStep {

@@ -32,6 +32,8 @@ export type FlowMessage =
   | { readonly kind: "reindex" }
   /** A user cancels the flow. `by`: the user's name, if it is known; here and below. */
   | { readonly kind: "cancel"; readonly by?: string }
+  /** A user cancels one job that still waits for its parents. */
+  | { readonly kind: "revoke"; readonly key: string }
   /** A user runs the jobs again that did not complete. */
   | { readonly kind: "retry"; readonly by?: string }
   /** A user lets it go on from these failed jobs, also while others run. */

@@ -109,6 +109,14 @@ export class FlowTransition {
     this.#nodes.setAll((status) => status === "w" ? "n" : status === "v" ? "x" : status);
   }
 
+  /** Drops one node, and skips what needs it; false: it is too late. */
+  revoke(node: number): boolean {
+    if (!isWaiting(this.#nodes.at(node))) return this.#nodes.at(node) === "n";
+    this.#nodes.set(node, "n");
+    this.#nodes.skipBelow([node]);
+    return true;
+  }
+
   /** Asks every open job to stop. */
   stopOpen(): void {
     const jobIds = this.open.map(({ jobId }) => jobId);
@@ -359,7 +367,7 @@ export class FlowTransition {
         ? spec.onFailure !== "ignore"
         : children.some(({ policy }) => policy !== "ignore");
     });
-    return failed ? "failed" : "completed";
+    return failed ? "failed" : this.#nodes.has("n") ? "cancelled" : "completed";
   }
 
   #queryOf(node: number): ChildQuery {

@@ -1,5 +1,5 @@
 /**
- * FlowRoutes: `POST /flow`, `GET|DELETE /flow/{id}`, `POST /flow/{id}/retry`, `GET /flows`.
+ * FlowRoutes: `POST /flow`, `GET|DELETE /flow/{id}`, `POST /flow/{id}/retry|revoke`, `GET /flows`.
  *
  * Every outcome has one status: accepted or begun 202, done 200, taken 409; the rest is in http/refusals.ts.
  * @module
@@ -20,6 +20,7 @@ import {
 } from "../limits.ts";
 import { pageResult } from "../routes/page.ts";
 import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
+import { simpleName } from "../schemas/fields.ts";
 import { flowWarnings } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
@@ -36,7 +37,14 @@ const DONE = {
 
 /** Every route of flows. */
 export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
-  return [createRoute(reader, valueBytesMax), listRoute(), getRoute(), cancelRoute(), retryRoute()];
+  return [
+    createRoute(reader, valueBytesMax),
+    listRoute(),
+    getRoute(),
+    cancelRoute(),
+    retryRoute(),
+    revokeRoute(),
+  ];
 }
 
 function createRoute(reader: FlowParser, valueBytesMax: number): Route {
@@ -167,6 +175,26 @@ function retryRoute(): Route {
     responses: DONE,
     handle: async ({ params: { id } }, { flows }) => {
       const outcome = await flows.retry(id);
+      return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);
+    },
+  });
+}
+
+function revokeRoute(): Route {
+  return route({
+    method: "POST",
+    path: "/flow/{id}/revoke",
+    access: WRITE,
+    id: "revokeFlowJob",
+    tag: "flows",
+    summary: "Cancel one job of a flow that still waits for its parents",
+    description: "It never runs, and is not compensated. The jobs that need it are skipped, and " +
+      "all others go on.",
+    params: flowParams,
+    query: z.strictObject({ key: simpleName.meta({ description: "The job's key in the flow." }) }),
+    responses: { ...DONE, 409: { description: "No job with this key waits for its parents" } },
+    handle: async ({ params: { id }, query: { key } }, { flows }) => {
+      const outcome = await flows.revoke(id, key);
       return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);
     },
   });

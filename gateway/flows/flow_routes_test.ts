@@ -150,6 +150,22 @@ Deno.test("DELETE /flow/{id} is 202 while jobs are stopped, 200 when none were o
   assert.deepEqual([refused.status, refused.json["state"]], [409, "cancelled"]);
 });
 
+Deno.test("POST /flow/{id}/revoke drops one waiting job, and lets the others go on", async () => {
+  const { create, ask, tell, end } = setup();
+  await create({ id: "f" });
+  await tell("f", { kind: "wake" });
+  const revoke = (key: string) => ask(`POST /flow/f/revoke?key=${key}`);
+  for (const key of ["charge", "unknown"]) assert.equal((await revoke(key)).status, 409);
+  for (const _ of ["once", "again"]) {
+    assert.deepEqual(statesOf(await revoke("ship")), ["active", "cancelled", "skipped"]);
+  }
+  await end("f", [0, "c"]);
+  const ended = await ask("GET /flow/f");
+  assert.deepEqual(statesOf(ended), ["completed", "cancelled", "skipped"]);
+  assert.equal(flowOf(ended).state, "cancelled");
+  assert.deepEqual(statesOf(await ask("POST /flow/f/retry")), ["completed", "waiting", "waiting"]);
+});
+
 Deno.test("POST /flow/{id}/retry runs again what did not complete", async () => {
   const { create, ask, tell, end } = setup();
   await create({ id: "f" });

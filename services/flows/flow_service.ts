@@ -134,6 +134,10 @@ class Flows implements FlowService {
     return this.#command(id, { kind: "retry", ...asked });
   }
 
+  revoke(id: string, key: string): Promise<FlowOutcome> {
+    return this.#command(id, { kind: "revoke", key });
+  }
+
   /** Jobs outlive their flow: a new one of its id would find them where it wants to make its own. */
   async #createOwn(
     plan: FlowPlan,

@@ -55,4 +55,6 @@ export interface FlowService {
   /** Its jobs are told who asked, if anybody is known. */
   cancel(id: string, asked?: Pick<RequestedBy, "by">): Promise<FlowOutcome>;
   retry(id: string, asked?: Pick<RequestedBy, "by">): Promise<FlowOutcome>;
+  /** Cancels one job that still waits for its parents. */
+  revoke(id: string, key: string): Promise<FlowOutcome>;
 }

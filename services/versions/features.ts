@@ -263,6 +263,7 @@ const TABLE = {
     },
   },
   "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
+  "revoke-in-flow": { since: "0.7.0", title: "revoking a job that waits in its flow" },
   "keep-time": { since: "0.6.0", title: "a retry with keepTime" },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
   "large-values": {

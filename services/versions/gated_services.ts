@@ -164,6 +164,10 @@ export function withVersionGate(
         await requireUsed(deps, (feature) => flowUses(feature, plan));
         return await flows.create(plan, naming);
       },
+      revoke: async (id, key) => {
+        await requireFeature(deps, "revoke-in-flow");
+        return await flows.revoke(id, key);
+      },
     }),
   };
 }

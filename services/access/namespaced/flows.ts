@@ -61,6 +61,10 @@ export class NamespacedFlows implements FlowService {
     return this.#ifVisible(asked[0], () => this.flows.retry(...asked));
   }
 
+  revoke(id: string, key: string): Promise<FlowOutcome> {
+    return this.#ifVisible(id, () => this.flows.revoke(id, key));
+  }
+
   async #ifVisible(id: string, change: () => Promise<FlowOutcome>): Promise<FlowOutcome> {
     return await this.get(id) === undefined ? { kind: "missing" } : await change();
   }

@@ -162,6 +162,7 @@ Deno.test("nothing of others is changed (access.N2)", async () => {
     }, 404],
     ["DELETE /flow/red-flow", undefined, 404],
     ["POST /flow/red-flow/retry", undefined, 404],
+    ["POST /flow/red-flow/revoke?key=a", undefined, 404],
     ["POST /flow", { jobs: [{ job: { ...job, queue: "blue" } }, { job, key: "b" }] }, 403],
     ["POST /flow", { jobs: [{ job: { ...job, queue: "blue" } }], callback: job }, 403],
     ["POST /jobs/cancel", { failure: "red~0123456789" }, 403],

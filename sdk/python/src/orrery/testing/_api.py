@@ -106,6 +106,10 @@ class Api:
                 (flow := self._flows.find(flow_id)).cancel()
                 touched[flow.agenda] = None
                 return flow.view()
+            case ["POST", "flow", flow_id, "revoke"]:
+                (flow := self._flows.find(flow_id)).revoke(query.get("key", ""))
+                touched[flow.agenda] = None
+                return flow.view()
             case ["GET", "limits"]:
                 return {"valueBytesMax": BYTES_MAX}
             case ["GET", "schedules"]:

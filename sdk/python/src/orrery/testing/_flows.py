@@ -78,6 +78,13 @@ class Flow:
             if node.job is not None and not node.job.is_finished:
                 self._jobs.cancel(node.job)
 
+    def revoke(self, key: str) -> None:
+        node = self._nodes.get(key)
+        if node is None or node.job is not None or node.state == "skipped":
+            raise Refusal(409, f"no job with the key {key} waits for its parents")
+        if node.state == "waiting":
+            self._end(node, "cancelled")
+
     def view(self) -> dict[str, Any]:
         """The answer to `GET /flow/{id}`."""
         has_called_back = self.ended_ms is not None and self._callback is not None
@@ -151,7 +158,9 @@ class Flow:
             self._unfinished -= 1
             for child in (child for child in node.children if child.state == "waiting"):
                 child.ended_parents += 1
-                if node.state not in _RUNS_AFTER[child.parents[node.key]]:
+                if (node.state if node.job else "skipped") not in _RUNS_AFTER[
+                    child.parents[node.key]
+                ]:
                     child.state = "skipped"
                     ended.append(child)
                 elif child.ended_parents == len(child.parents):
@@ -162,9 +171,13 @@ class Flow:
     def _finish(self) -> None:
         def fails_flow(node: _Node) -> bool:
             rules = [child.parents[node.key] for child in node.children] or [self._on_failure]
-            return node.state in ("failed", "cancelled") and set(rules) != {"ignore"}
+            return node.job is not None and node.state != "completed" and set(rules) != {"ignore"}
 
-        outcome = "failed" if any(map(fails_flow, self._nodes.values())) else "completed"
+        nodes = self._nodes.values()
+        has_revoked = any(one.state == "cancelled" and one.job is None for one in nodes)
+        outcome = (
+            "failed" if any(map(fails_flow, nodes)) else "cancelled" if has_revoked else "completed"
+        )
         self._state = "cancelled" if self._state == "cancelling" else outcome
         self.ended_ms = self.agenda.now_ms
         if self._callback is not None:
