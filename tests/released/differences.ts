@@ -121,6 +121,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "lifted: a job can have both an id and a unique key",
   },
   {
+    releases: ["0.6.0"],
+    test: "test_only_terminate_revokes_a_job_that_waits_for_others",
+    failure: /pass terminate=True.*DID NOT RAISE/s,
+    reason: "lifted: a job that waits in its flow can be revoked alone",
+  },
+  {
     releases: ["0.5.0"],
     test: "test_the_import_of_django_celery_beat",
     failure: /won't run: 3\..*-past .*runs now.*\b1 failed, \d+ passed in /s,

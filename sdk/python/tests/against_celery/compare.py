@@ -18,8 +18,9 @@ REFUSED_SHARE_MAX = 0.15
 def verdict_of(theirs: Outcome, ours: Outcome) -> str:
     if ours.error is None:
         return "agree" if sorted(theirs.calls) == sorted(ours.calls) else "differ"
-    is_refusal = isinstance(ours.error, TypeError) and "in Celery" in str(ours.error)
-    return "raise" if is_refusal and not ours.calls else "differ"
+    # Only a revocation is refused when jobs exist already.
+    is_in_time = not ours.calls or "revoke" in str(ours.error)
+    return "raise" if "in Celery" in str(ours.error) and is_in_time else "differ"
 
 
 def show(seed: int, theirs: Outcome, ours: Outcome) -> None:

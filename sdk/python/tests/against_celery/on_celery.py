@@ -17,10 +17,13 @@ signals: Any = importlib.import_module("celery.signals")
 
 
 class _App(celery.Celery):  # type: ignore[misc]
-    def send_task(self, *args: Any, **options: Any) -> Any:
+    def send_task(self, name: str, *args: Any, **options: Any) -> Any:
         """A message has only the time that its countdown leads to."""
+        if name not in tasks:  # Celery can take the field names of a signature for tasks.
+            strays.append(name)
+            return None
         options["headers"] = {"delay": options.get("countdown") or 0}
-        return super().send_task(*args, **options)
+        return super().send_task(name, *args, **options)
 
 
 def _placement() -> tuple[str, float]:
@@ -31,6 +34,8 @@ def _placement() -> tuple[str, float]:
 app = _App(broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
 app.conf.update(task_default_queue="default", worker_prefetch_multiplier=0)
 redis = app.backend.client
+strays: list[str] = []
+"""Unknown tasks that Celery has tried to send for the present one."""
 tasks = {
     one.__name__: app.task(one, name=one.__name__)
     for one in functions(lambda seed, call: redis.rpush(f"calls:{seed}", call), _placement)
@@ -42,17 +47,23 @@ def _note_fault(exception: Exception, kwargs: Any, **_: Any) -> None:
         redis.set(f"fault:{seed_of(kwargs['tag'])}", repr(exception))
 
 
+def _note_end(kwargs: Any, **_: Any) -> None:
+    while strays:
+        _note_fault(LookupError(strays.pop()), kwargs)
+    redis.decr("open")
+
+
 signals.task_failure.connect(_note_fault)
 signals.task_internal_error.connect(_note_fault)
-signals.before_task_publish.connect(lambda **_: redis.incr("open"), weak=False)
-signals.task_postrun.connect(lambda **_: redis.decr("open"), weak=False)
-signals.task_revoked.connect(lambda **_: redis.decr("open"), weak=False)
+signals.after_task_publish.connect(lambda **_: redis.incr("open"), weak=False)
+signals.task_postrun.connect(_note_end)
+signals.task_revoked.connect(lambda request, **_: _note_end(request.kwargs), weak=False)
 
 
 def run(programs: Mapping[int, str]) -> dict[int, Outcome]:
     """The worker hears of all revocations before it takes a task."""
     warnings.filterwarnings("ignore", "task_allow_error_cb_on_chord_header")
-    command = "-m celery --quiet -A on_celery worker -P solo -Q idle -l fatal --without-mingle"
+    command = "-W ignore -m celery -q -A on_celery worker -P solo -Q idle -l fatal"
     with subprocess.Popen([sys.executable, *command.split()], cwd=Path(__file__).parent) as worker:
 
         def until(is_met: Callable[[], object]) -> None:

@@ -235,10 +235,8 @@ def test_a_failure_ends_a_chain_and_is_its_result() -> None:
 
 
 @on_both
-def test_only_terminate_revokes_a_job_that_waits_for_others() -> None:
+def test_terminating_a_job_that_waits_for_others_cancels_its_flow() -> None:
     result = (add.s(1).set(countdown=3600) | note.s()).delay()
-    with pytest.raises(orrery.OrreryError, match="pass terminate=True"):
-        result.revoke()
     orrery.revoke(result.id, terminate=True, signal="SIGKILL")
     with pytest.raises(orrery.JobNotCompletedError, match="was cancelled"):
         get(result)

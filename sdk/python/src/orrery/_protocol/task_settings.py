@@ -9,12 +9,14 @@ Ids = Literal["ulid", "uuid"]
 ArgumentChecks = Literal["raise", "warn"]
 Delivery = Literal["at-least-once", "at-most-once"]
 Calls = Literal["orrery", "celery"]
+CanvasRules = Literal["orrery", "celery"]
 
 CHOICES: dict[str, tuple[str, ...]] = {
     "ids": get_args(Ids),
     "argument_checks": get_args(ArgumentChecks),
     "delivery": get_args(Delivery),
     "calls": get_args(Calls),
+    "canvas": get_args(CanvasRules),
 }
 
 
@@ -40,6 +42,7 @@ class _Settings:
     argument_checks: ArgumentChecks = "raise"
     delivery: Delivery = "at-least-once"
     calls: Calls = "orrery"
+    canvas: CanvasRules = "orrery"
     on_submit: Sequence[SubmitHook] = ()
 
 
@@ -52,6 +55,7 @@ def configure_tasks(
     argument_checks: ArgumentChecks | None = None,
     delivery: Delivery | None = None,
     calls: Calls | None = None,
+    canvas: CanvasRules | None = None,
     on_submit: Sequence[SubmitHook] | None = None,
 ) -> None:
     """Changes the settings that are given. Call it in the application and in its workers.
@@ -63,11 +67,18 @@ def configure_tasks(
         delivery: for tasks that declare neither a `delivery` nor retries.
         calls: with `celery`, `.delay` returns an `AsyncResult`, and both `revoke` and `expires`
             also drop a retry.
+        canvas: with `celery`, groups, chains and chords keep Celery's oddities too, or raise.
         on_submit: functions that are called before each job of a task is sent.
     """
     if on_submit is not None:
         task_settings.on_submit = _checked_hooks(on_submit)
-    given = {"ids": ids, "argument_checks": argument_checks, "delivery": delivery, "calls": calls}
+    given = {
+        "ids": ids,
+        "argument_checks": argument_checks,
+        "delivery": delivery,
+        "calls": calls,
+        "canvas": canvas,
+    }
     vars(task_settings).update(
         {name: checked_choice(name, value) for name, value in given.items() if value is not None}
     )

@@ -42,6 +42,8 @@ class SignatureOptions(CeleryOptions, total=False):
     link_error: Any
 
 
+LINKS = ("link", "link_error")
+
 _WITH_LINKS = "call transaction.on_commit(task.s(…).set(link=…).delay)"
 _INSTEAD = {
     "link": _WITH_LINKS,
@@ -59,7 +61,7 @@ def from_celery(options: Mapping[str, Any], is_later: bool = False) -> SubmitOpt
     """
     if not options:
         return {}
-    given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
+    given = without_none(options)
     for name in given.keys() - CeleryOptions.__annotations__.keys():
         raise TypeError(f"apply_async has no option {name}: {_INSTEAD.get(name, _OWN_OPTIONS)}")
     if isinstance(given.get("retry"), Mapping):
@@ -83,6 +85,14 @@ def from_celery(options: Mapping[str, Any], is_later: bool = False) -> SubmitOpt
         now = datetime.now(timezone.utc) if (node := stand_in.active) is None else node.now
         own["expires"] = now + _seconds(expires, "expires")
     return cast(SubmitOptions, own)
+
+
+def without_links(options: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in options.items() if name not in LINKS}
+
+
+def without_none(options: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in options.items() if value is not None}
 
 
 def listed_args(args: Sequence[Any] | None) -> Sequence[Any]:

@@ -7,17 +7,20 @@ import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 from signal import Signals
-from typing import Any, Generic, Literal, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, cast, overload
 from uuid import UUID
 
 from .._client.calls import Submitted
 from .._client.default_client import default_client
 from .._client.sync_client import JobHandle
-from .._errors import JobNotCompletedError, OrreryError, RefusedError
+from .._errors import JobNotCompletedError, RefusedError
 from .._job import Job
 from .._protocol.task_settings import task_settings
 from .expiry import EXPIRED
 from .flow_jobs import FlowJob
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 R = TypeVar("R")
 
@@ -30,10 +33,19 @@ _STATES = {
 }
 
 
+class _Polling(TypedDict, total=False):
+    """Options of Celery's `get` that have no effect: a task may wait for another."""
+
+    disable_sync_subtasks: bool
+    interval: float
+
+
 class _Outcome(Generic[R]):
     """The members of Celery's result that a job's handle has no other meaning for."""
 
     id: str
+    parent: Any = None
+    """In a chain or a chord: the `AsyncResult` or `GroupResult` before it."""
     _handle: JobHandle[R]
 
     def __str__(self) -> str:
@@ -82,7 +94,8 @@ class _Outcome(Generic[R]):
     def forget(self) -> None:
         """Deletes the job if it has finished."""
         if (job := self._deciding_job()) is not None and job.finished and job.id == self.id:
-            self._handle.purge()
+            with _ignoring("not-found"):
+                self._handle.purge()
 
     @property
     def _in_flow(self) -> FlowJob | None:
@@ -152,9 +165,6 @@ class TaskHandle(_Outcome[R], JobHandle[R]):
 class AsyncResult(_Outcome[R]):
     """What `apply_async` returns. It can also be made of a job's id or handle."""
 
-    parent: Any = None
-    """In a chain or a chord: the `AsyncResult` or `GroupResult` before it."""
-
     @overload
     def __init__(self, id: JobHandle[R]) -> None: ...
     @overload
@@ -164,6 +174,8 @@ class AsyncResult(_Outcome[R]):
         """The handle with Orrery's own calls."""
         self.id = self.task_id = self.job.id
         self._handle = self.job._handle if isinstance(self.job, TaskHandle) else self.job
+        if isinstance(id, TaskHandle):
+            self.parent = id.parent
 
     def __repr__(self) -> str:
         return f"<AsyncResult {self.id}>"
@@ -180,11 +192,22 @@ class AsyncResult(_Outcome[R]):
         return self.info
 
     @overload
-    def get(self, timeout: float | None = None, propagate: Literal[True] = True) -> R: ...
+    def get(
+        self,
+        timeout: float | None = None,
+        propagate: Literal[True] = True,
+        **unused: Unpack[_Polling],
+    ) -> R: ...
     @overload
-    def get(self, timeout: float | None = None, *, propagate: bool) -> R | JobNotCompletedError: ...
-    def get(self, timeout: float | None = None, propagate: bool = True) -> R | JobNotCompletedError:
+    def get(
+        self, timeout: float | None = None, *, propagate: bool, **unused: Unpack[_Polling]
+    ) -> R | JobNotCompletedError: ...
+    def get(
+        self, timeout: float | None = None, propagate: bool = True, **unused: Unpack[_Polling]
+    ) -> R | JobNotCompletedError:
         """Waits as `JobHandle.result` does. Without `propagate`, it returns the job's error."""
+        for name in unused.keys() - _Polling.__annotations__.keys():
+            raise TypeError(f"get() has no option {name}: it takes timeout and propagate")
         try:
             return self._result(timeout)
         except JobNotCompletedError as error:
@@ -203,13 +226,8 @@ class AsyncResult(_Outcome[R]):
             self._revoke(terminate)
             return
         with _ignoring("not-found", "conflict"):
-            if (in_flow := self._in_flow) is not None and not self.ready():
-                if not terminate:
-                    raise OrreryError(
-                        f"job {self.id} waits for others, and can't be revoked alone: pass"
-                        " terminate=True to cancel its whole flow, with the jobs that are running"
-                    )
-                in_flow.cancel_flow()
+            if self._in_flow is not None and not self._in_flow.revoke(terminate):
+                self._revoke(terminate)
 
 
 class GroupResult(list[Any]):
@@ -226,12 +244,14 @@ class GroupResult(list[Any]):
     def children(self) -> list[Any]:
         return self.results
 
-    def get(self, timeout: float | None = None, propagate: bool = True) -> list[Any]:
+    def get(
+        self, timeout: float | None = None, propagate: bool = True, **unused: Unpack[_Polling]
+    ) -> list[Any]:
         """Waits for the results, in the group's order. `timeout` is for all of them."""
         began, values = time.monotonic(), []
         for one in self.results:
             left = None if timeout is None else max(0, began + timeout - time.monotonic())
-            values.append(one.get(left, propagate=propagate))
+            values.append(one.get(left, propagate=propagate, **unused))
         return values
 
     join = get

@@ -2,24 +2,33 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import time
 from dataclasses import replace
+from datetime import datetime, timezone
 from typing import Any
 
 from .._client.sync_client import Client
-from .._errors import JobNotCompletedError, RefusedError
+from .._errors import JobNotCompletedError, OrreryError, RefusedError
 from .._job import Job
 from .._protocol.ids import ID_PATTERN, new_id
+from .celery_nesting import follows_celery
 
 _JOB_ID = re.compile(rf"((?:chain|chord|group|link)-(?:{ID_PATTERN}))/(\d+)")
 _CATCH_UP_SECONDS = 0.05
 """A flow hears of a job's end a moment after it."""
+_CREATION_SECONDS_MAX = 60
+"""It creates its first jobs a moment after it is accepted, or after a failover."""
 
 
 def new_flow_id(kind: str) -> str:
     """By its form, an id that was stored as text is known to belong to such a flow."""
     return f"{kind}-{new_id()}"
+
+
+def is_of_canvas(job_id: str) -> bool:
+    return _JOB_ID.fullmatch(job_id) is not None
 
 
 class FlowJob:
@@ -61,8 +70,43 @@ class FlowJob:
             elif job_id:
                 self._client.job(ended := job_id).wait(left)
 
-    def cancel_flow(self) -> None:
-        self._client.request("DELETE", f"/flow/{self._flow_id}")
+    def revoke(self, terminate: bool) -> bool:
+        """For a job that didn't exist a moment ago. False: it may by now, so revoke that."""
+        if (own := self._waiting_node()) is None:
+            return False
+        if not own["dependsOn"]:
+            with contextlib.suppress(JobNotCompletedError):
+                self.wait(_CREATION_SECONDS_MAX)
+            return False
+        if terminate and not follows_celery():
+            self._client.request("DELETE", f"/flow/{self._flow_id}")
+            return True
+        if any(edge["onFailure"] == "ignore" for edge in own["dependsOn"]):
+            raise OrreryError(
+                "in Celery, a chord's revoked body still calls its error callbacks, which it can't"
+                " here: revoke the header instead, which is the result's parent"
+            )
+        return self._revoke_alone()
+
+    def _revoke_alone(self) -> bool:
+        try:
+            self._client.request("POST", f"/flow/{self._flow_id}/revoke?key={self._key}")
+        except RefusedError as error:
+            if error.status not in (404, 409):
+                raise
+            if self._waiting_node() is None:
+                return False
+            raise OrreryError(
+                f"job {self._flow_id}/{self._key} waits for others, and can't be revoked alone"
+                " until all nodes have version 0.7.0: revoke the job before it, or run:"
+                f" orrery flow cancel {self._flow_id}"
+            ) from error
+        return True
+
+    def _waiting_node(self) -> Any:
+        nodes = self._client.request("GET", f"/flow/{self._flow_id}")["jobs"]
+        waiting = (node for node in nodes if node["state"] == "waiting")
+        return next((node for node in waiting if node["key"] == self._key), None)
 
     def _exists(self, job_id: str) -> bool:
         try:
@@ -75,6 +119,8 @@ class FlowJob:
 
     def _job_of(self, node: Any) -> Job:
         """A job that is to blame keeps the end that its flow has taken, whatever it did since."""
+        if node["jobId"] is None:
+            return _never_created(f"{self._flow_id}/{node['key']}", node["name"])
         job = self._client.job(node["jobId"]).get()
         if node["key"] == self._key or job.state == node["state"]:
             return job
@@ -97,18 +143,24 @@ class FlowJob:
         before = _nearest_jobs(own, nodes)
         if own["state"] in ("waiting", "active"):
             return next((one for one in before if one["state"] == "active"), None), False
-        if own["state"] == "cancelled":  # With its flow, which has stopped the jobs that were open.
-            before = [one for one in nodes.values() if one["state"] in ("cancelled", "active")]
-        ended = (one for one in before if one["state"] in ("failed", "cancelled"))
-        blamed = next((one for one in ended if one["jobId"]), None)
+        if own["state"] == "cancelled":
+            if flow["state"] != "cancelling":
+                return own, True
+            before = [one for one in nodes.values() if one["state"] == "cancelled" and one["jobId"]]
+        blamed = next((one for one in before if one["state"] in ("failed", "cancelled")), None)
         if blamed is None and flow["endedAt"] is not None:
             detail = f"job {self._flow_id}/{self._key} was {own['state']}, and its flow has ended"
             raise RefusedError(404, {"status": 404, "type": "not-found", "detail": detail})
         return blamed, True
 
 
+def _never_created(job_id: str, name: str) -> Job:
+    now = datetime.now(timezone.utc)
+    return Job(job_id, name, "", "cancelled", 0, None, now, now, None, None, None, None, None, {})
+
+
 def _nearest_jobs(node: Any, nodes: dict[str, Any]) -> list[Any]:
-    """The existing jobs that it depends on, directly or through jobs that don't exist."""
+    """The existing or revoked jobs that it depends on, directly or through others."""
     found: list[Any] = []
     seen, left = set(), [node]
     while left:
@@ -116,5 +168,7 @@ def _nearest_jobs(node: Any, nodes: dict[str, Any]) -> list[Any]:
             if edge["key"] not in seen:
                 seen.add(edge["key"])
                 parent = nodes[edge["key"]]
-                (left if parent["jobId"] is None else found).append(parent)
+                (found if parent["jobId"] or parent["state"] == "cancelled" else left).append(
+                    parent
+                )
     return found

@@ -15,7 +15,7 @@ from .._protocol.options import job_request, payload_for
 from .celery_results import AsyncResult
 from .flow_jobs import new_flow_id
 from .job_rules import SHARED_KEYS
-from .submissions import TaskCall, announced, warn_in_replay
+from .submissions import TaskCall, announced
 
 FLOW_JOBS_MAX = 2_000
 FLOW_EDGES_MAX = 10_000
@@ -35,7 +35,7 @@ class Output:
     """The last job up to here that is outside of a group, if any."""
 
 
-@dataclass
+@dataclass(eq=False)
 class FlowPlan:
     kind: str
     _nodes: list[dict[str, Any]] = field(default_factory=list)
@@ -45,6 +45,10 @@ class FlowPlan:
     def __post_init__(self) -> None:
         self._id = new_flow_id(self.kind)
         self._client = default_client()
+
+    @property
+    def size(self) -> int:
+        return len(self._nodes)
 
     def add(
         self, job: Mapping[str, Any], parents: Mapping[str, str], call: TaskCall | None
@@ -78,14 +82,15 @@ class FlowPlan:
         handle = JobHandle(self._client, Submitted(f"{self._id}/{key}"), typed)
         return Output([key], {"job": key, "name": name}, AsyncResult(handle), [key])
 
-    def submit(self) -> None:
+    def announce(self) -> None:
         """The hooks hear of the jobs that are created now, and not of those that may follow."""
-        if not self._nodes:
-            return
-        warn_in_replay(f"a {self.kind}", {})
         for node, call in self._first:
             known = {"id": f"{self._id}/{node['key']}", "metadata": node["job"].get("metadata")}
             if (metadata := announced(call, known)["metadata"]) is not None:
                 node["job"]["metadata"] = metadata
+
+    def send(self) -> None:
+        if not self._nodes:
+            return
         flow = {"id": self._id, "jobs": self._nodes}
         self._client._run(self._client._calls.submit_flow(flow, has_new_id=True))

@@ -3,22 +3,18 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
-from .._client.calls import Outcome, Submitted
-from .._client.default_client import default_client
-from .._client.sync_client import JobHandle
-from .._errors import OrreryError
-from .._handler.definition import Handler
-from .._protocol.task_settings import task_settings
-from .canvas import LINKS, Canvas, Chain, Place, add_part, parts_in, with_arguments, without_links
-from .celery_options import SignatureOptions, from_celery
+from .canvas import Canvas, Chain, Place, copies_of, listed_callbacks, parts_in, with_arguments
+from .celery_nesting import follows_celery, members_of
+from .celery_options import SignatureOptions, from_celery, without_links
 from .celery_results import AsyncResult, GroupResult, result_of_delay
 from .flow_plan import FlowPlan, Output
+from .group_submission import GroupError as GroupError
+from .group_submission import MemberFlows, submit_jobs
 from .signature import Signature
-from .submissions import TaskCall, announced
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -29,19 +25,10 @@ U = TypeVar("U")
 _Jobs = Canvas[Any] | Mapping[str, Any] | Iterable[Canvas[Any] | Mapping[str, Any]]
 
 
-class GroupError(OrreryError):
-    """Not all jobs of a group were accepted. The others run; `outcomes` tells which."""
-
-    def __init__(self, message: str, outcomes: list[Outcome]) -> None:
-        super().__init__(message)
-        self.outcomes = outcomes
-
-
 class Group(Canvas[GroupResult]):
     """Jobs that are submitted together, and run each on its own. Made by `group`.
 
-    If none waits for another, they need no flow, and there is no limit to their number. Submitting
-    them then raises `GroupError` unless all are stored.
+    Alone, it can have any number of members, and raises `GroupError` unless all are stored.
     """
 
     _kind = "group"
@@ -54,7 +41,15 @@ class Group(Canvas[GroupResult]):
         return f"group({self._jobs!r})"
 
     def __call__(self, /, *args: Any, **kwargs: Any) -> GroupResult:
-        return self.delay(*args, **kwargs)
+        """Keywords are options of `apply_async`. Those that it doesn't have are arguments."""
+        names = kwargs.keys() if follows_celery() else SignatureOptions.__annotations__.keys()
+        options = {name: kwargs.pop(name) for name in kwargs.keys() & names}
+        return self.apply_async(args, kwargs, **options)
+
+    def __copy__(self) -> Self:
+        same = super().__copy__()
+        same._jobs = list(self._jobs)
+        return same
 
     @property
     def tasks(self) -> list[Any]:
@@ -66,25 +61,64 @@ class Group(Canvas[GroupResult]):
             raise TypeError("a group has no task_id: give each job its own with task.options(id=…)")
         return super().set(**options)
 
+    def skew(self, start: float = 1.0, stop: float | None = None, step: float = 1.0) -> Self:
+        """Gives its members countdowns that grow by `step`, as long as they stay within `stop`."""
+        self._jobs = [*map(self._as_part, self._jobs)]
+        for member in self._jobs:
+            is_past = bool(stop and start > stop)
+            member.set(countdown=start - step if is_past else start)
+            start += 0 if is_past else step
+        return self
+
+    def _attach(self, name: str, callback: Canvas[Any]) -> None:
+        if not follows_celery():
+            return super()._attach(name, callback)
+        (own,) = map(copy.copy, listed_callbacks([callback], name))
+        if name == "link_error":
+            own._is_from_group = True
+            for member in self._jobs:
+                member.link_error(own)
+        elif self._jobs and isinstance(own, Signature):
+            self._jobs[0].link(own.set(immutable=True))
+        else:
+            raise TypeError(
+                "in Celery, a group's link follows only its first member. Here it must be a single"
+                " task, on a group that isn't empty: use a chord"
+            )
+
+    def _with_body(self, body: Canvas[U] | None) -> Chord[U]:
+        """The chord that Celery makes of it."""
+        return Chord(Group(members_of(self)), body)
+
     def _with_arguments(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Self:
         changed = copy.copy(self)
         changed._jobs = [with_arguments(one, args, kwargs) for one in self._jobs]
         return changed
 
     def _submit(self) -> GroupResult:
-        if any(map(self.options.get, LINKS)) or any(map(_needs_flow, self._jobs)):
+        if self.options.get("link"):  # It waits for all members.
             return self._submit_flow()
-        shared = from_celery(without_links(self.options))
-        jobs = [
-            {**(one._as_job() if isinstance(one, Signature) else one), **shared}
-            for one in self._jobs
-        ]
-        if task_settings.on_submit:
-            calls = map(_call_of, self._jobs)
-            jobs = [
-                announced(call, job) if call else job for call, job in zip(calls, jobs, strict=True)
-            ]
-        return GroupResult(map(result_of_delay, _submit_all(jobs)))
+        members: list[Any] = [*map(self._as_part, self._jobs)]
+        if not self._has_links() and not any(map(_needs_flow, members)):
+            shared = from_celery(without_links(self.options))
+            return GroupResult(map(result_of_delay, submit_jobs(members, shared)))
+        flows = MemberFlows()
+        results = self._add_apart(flows, Place())
+        flows.submit()
+        if follows_celery() and len(results) == 1 and isinstance(results[0], GroupResult):
+            return results[0]
+        return results
+
+    def _add_apart(self, flows: MemberFlows, around: Place) -> GroupResult:
+        place, results = self._inside(around), GroupResult()
+        for member in map(self._as_part, self._jobs):
+            if not isinstance(member, Group):
+                results.append(_as_member(flows.add(member, place), place))
+            elif member.options.get("link"):
+                results += flows.add(member, place)
+            else:
+                results += member._add_apart(flows, place)
+        return results
 
     def _add(self, plan: FlowPlan, place: Place) -> Output:
         """The part that follows it reports its failures to the error callbacks around both."""
@@ -96,19 +130,19 @@ class Group(Canvas[GroupResult]):
         keys: list[str] = []
         sources, results = [], GroupResult()
         for member in self._jobs:
-            output = add_part(member, plan, replace(place, is_followed=False))
+            output = self._as_part(member)._add(plan, replace(place, is_followed=False))
             keys += output.keys
             if isinstance(member, Group):
                 sources += output.source
                 results += output.result
             else:
                 sources.append(output.source)
-                is_job = isinstance(output.result, AsyncResult)
-                results.append(result_of_delay(output.result.job) if is_job else output.result)
+                results.append(_as_member(output.result, place))
         if (after := place.after) is None:
             return Output(keys, sources, results, ())
         results.parent = after.result
-        return Output(keys or after.keys, sources, results, after.gate)
+        gate = after.keys if follows_celery() else after.gate
+        return Output(keys or after.keys, sources, results, gate)
 
 
 class Chord(Chain[T]):
@@ -121,8 +155,13 @@ class Chord(Chain[T]):
 
     def __call__(self, body: Canvas[U] | None = None, /, **options: Any) -> Any:
         """Submits it, with this body if it has none."""
-        whole = self if body is None else Chord(self.tasks[0], body).set(**self.options)
+        whole = self if body is None else chord(self.header, body, **self.options)
         return whole.apply_async(**options)
+
+    def __copy__(self) -> Self:
+        same = super().__copy__()
+        same.header.tasks[:] = copies_of(self.header.tasks)
+        return same
 
     @property
     def header(self) -> Any:
@@ -132,64 +171,72 @@ class Chord(Chain[T]):
     def body(self) -> Any:
         return self.tasks[1] if len(self.tasks) > 1 else None
 
-    def _add_jobs(self, plan: FlowPlan, place: Place) -> Output:
+    def _required_body(self) -> Any:
         if self.body is None:
             raise TypeError(
                 "this chord has no body: write chord(header, body), or chord(header)(body)"
             )
-        return super()._add_jobs(plan, place)
+        return self.body
 
-    def _later(self, place: Place) -> Mapping[str, Any]:
-        return {
-            name: one for name, one in place.options.items() if name not in ("countdown", "eta")
-        }
+    def _attach(self, name: str, callback: Canvas[Any]) -> None:
+        if not follows_celery():
+            return super()._attach(name, callback)
+        for member in self.header.tasks:
+            if name == "link_error" and isinstance(member, Chord):
+                member._attach(name, callback)
+        self._required_body()._attach(name, callback)
+
+    def _add_jobs(self, plan: FlowPlan, place: Place) -> Output:
+        self._required_body()
+        return super()._add_jobs(plan, place)
 
     def _as_tasks(self) -> list[Any]:
         return [self]
 
 
-def group(*jobs: _Jobs) -> Group:
+def group(*jobs: _Jobs, **options: Unpack[SignatureOptions]) -> Group:
     """Takes jobs that `task.s(…)` describes, chains and the like, or iterables of them."""
-    return Group(parts_in(jobs, "group"))
+    members = parts_in(jobs, "group")
+    if follows_celery() and len(jobs) == 1 and isinstance(only := jobs[0], Canvas):
+        members = members_of(only) if isinstance(only, Group) else [copy.copy(only)]
+    return Group(members).set(**options)
 
 
 @overload
-def chord(header: _Jobs, body: Canvas[T]) -> Chord[T]: ...
+def chord(header: _Jobs, body: Canvas[T], **options: Unpack[SignatureOptions]) -> Chord[T]: ...
 @overload
-def chord(header: _Jobs, body: None = None) -> Chord[Any]: ...
-def chord(header: _Jobs, body: Canvas[T] | None = None) -> Chord[T]:
+def chord(header: _Jobs, body: None = None, **options: Unpack[SignatureOptions]) -> Chord[Any]: ...
+def chord(
+    header: _Jobs, body: Canvas[T] | None = None, **options: Unpack[SignatureOptions]
+) -> Chord[T]:
     """Runs the jobs of `header`, and then `body` with the list of their results."""
     if body is not None:
         (body,) = parts_in([body], "chord")
-    return Chord(header if isinstance(header, Group) else Group(parts_in([header], "chord")), body)
-
-
-def _needs_flow(member: object) -> bool:
-    return member._has_links() if isinstance(member, Signature) else isinstance(member, Canvas)
-
-
-def _call_of(job: Any) -> TaskCall | None:
-    if isinstance(job, Signature):
-        return job._call_with((), {})
-    if getattr(task := job["name"], "_is_task", False):
-        payload = task._write_payload(job.get("payload"), "the payload")
-        return TaskCall(task.name, *task.read_payload(payload))
-    return None
-
-
-def _submit_all(jobs: list[Any]) -> list[JobHandle[Any]]:
-    client = default_client()
-    outcomes = client.submit_many(jobs)
-    if missing := [at for at, one in enumerate(outcomes) if one.kind != "accepted"]:
-        first = outcomes[missing[0]]
-        reason = (first.problem or {}).get("detail", "no node has answered")
-        raise GroupError(
-            f"{len(missing)} of {len(outcomes)} jobs weren't accepted, first job {missing[0]}"
-            f" ({first.kind}): {reason}",
-            outcomes,
+    members = header if isinstance(header, Group) else Group(parts_in([header], "chord"))
+    if not follows_celery():
+        return Chord(members, body).set(**options)
+    if type(header) is Chain:
+        raise TypeError(
+            "in Celery, a chain that is a chord's whole header runs as a group: write a group, or"
+            " put the chain into a list"
         )
-    handlers = (job["name"] if isinstance(job["name"], Handler) else None for job in jobs)
-    return [
-        JobHandle(client, Submitted(str(outcome.id)), handler)
-        for outcome, handler in zip(outcomes, handlers, strict=True)
-    ]
+    if not isinstance(header, Canvas | Generator):
+        members = Group(copies_of(members.tasks))
+    return members._with_body(body).set(**options)
+
+
+def _needs_flow(member: Canvas[Any]) -> bool:
+    return member._kind != "link" or member._has_links()
+
+
+def _as_member(result: Any, place: Place) -> Any:
+    """Its parents end inside the group, so that revoking them spares the other members."""
+    first = result
+    while first.parent is not None and first.parent is not (place.after and place.after.result):
+        first = first.parent
+    first.parent = None
+    if not isinstance(result, AsyncResult):
+        return result
+    member = result_of_delay(result.job)
+    member.parent = result.parent
+    return member

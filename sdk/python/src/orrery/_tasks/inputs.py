@@ -23,6 +23,7 @@ from .._values.parsing import parse
 from .._values.sameness import is_plain
 from .._values.shapes import Shape
 from .arguments import NOTES
+from .flow_jobs import is_of_canvas
 
 _INPUT = "$input"
 _FORMAT = "input"
@@ -60,6 +61,17 @@ def without_input(payload: Any) -> tuple[dict[str, Any], dict[str, Any]]:
         raise ValueError(f"payload.{_INPUT} must be as a chain or a chord has written it")
     fields = {name: one for name, one in payload.items() if name not in (NOTES, _INPUT)}
     return fields | ({NOTES: input["types"]} if "types" in input else {}), input
+
+
+def refuse_if_revoked(ctx: BaseContext, call: object) -> None:
+    """A flow starts an error callback for a cancelled job too. Celery calls none."""
+    if not is_of_canvas(ctx.job_id) or (
+        isinstance(call, CallWithInput) and "error" not in call.input
+    ):
+        return
+    if any(parent.state == "cancelled" for parent in ctx.parents.values()):
+        message = "this error callback was not called, because its task was revoked"
+        raise JobError(message, name="TaskRevoked", retryable=False)
 
 
 class Inputs:

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import operator
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast, overload
 
 from .._client.default_client import default_client
 from .arguments import ArgumentError, Arguments
-from .canvas import LINKS, Canvas, Chain, Place, add_job, is_chord_body, options_at, without_links
-from .celery_options import SignatureOptions, from_celery
+from .canvas import Canvas, Chain, Place, add_job, is_chord_body, options_at
+from .celery_nesting import follows_celery
+from .celery_options import SignatureOptions, from_celery, listed_args, without_links
 from .celery_results import AsyncResult
 from .compression import compressed
 from .flow_plan import FlowPlan, Output
@@ -56,7 +57,25 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         self.options = {}
         self.immutable = immutable
         """It takes no further arguments, and no result."""
-        dict.__init__(cast(Any, self), options, name=task, payload=self._payload())
+        self._translated: tuple[str, ...] = ()
+        """The fields of the dict that come from `options`."""
+        dict.__init__(cast(Any, self), options, name=task)
+        self._write_payload()
+
+    if not TYPE_CHECKING:  # Whoever reads the dict gets the present `args` and `kwargs`.
+
+        def __getitem__(self, name: str) -> Any:
+            return dict.__getitem__(self._updated(), name)
+
+        def __iter__(self) -> Iterator[str]:
+            """With this, `{**signature}` calls `__getitem__` too."""
+            return dict.__iter__(self)
+
+        def get(self, name: str, default: Any = None) -> Any:
+            return dict.get(self._updated(), name, default)
+
+        def items(self) -> Any:
+            return dict.items(self._updated())
 
     def __call__(self, /, *args: Any, **kwargs: Any) -> R:
         """Calls the function here and now."""
@@ -68,7 +87,7 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
     @overload
     def __or__(self, other: Mapping[str, Any]) -> Any: ...
     def __or__(self, other: Any) -> Any:
-        return Chain([self, other]) if isinstance(other, Canvas) else dict(self).__or__(other)
+        return super().__or__(other) if isinstance(other, Canvas) else dict(self).__or__(other)
 
     def __ior__(self, other: Any) -> Any:  # type: ignore[misc]
         if isinstance(other, Canvas):
@@ -77,9 +96,10 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         return self
 
     def __copy__(self) -> Self:
-        same = type(self).__new__(type(self))
-        cast(Any, same).__dict__.update(vars(self), options=dict(self.options))
-        same.update(self)
+        """Celery's copies share their `kwargs`."""
+        same = super().__copy__()
+        same.kwargs = self.kwargs if follows_celery() else dict(self.kwargs)
+        same.update(dict.items(self))
         return same
 
     def __reduce__(self) -> Any:
@@ -89,11 +109,12 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         return make, (self._task,), state if any(state.values()) else None, None, iter(self.items())
 
     def set(self, *, immutable: bool | None = None, **options: Unpack[SignatureOptions]) -> Self:
-        before = from_celery(without_links(self.options))
+        before = self._from_options()
         super().set(**options)
-        for name in (*before, "link"):
+        for name in before:
             self.pop(name, None)
-        self.update(from_celery(without_links(self.options)))
+        self.update(translated := from_celery(without_links(self.options)))
+        self._translated = tuple(translated)
         if self._has_links():  # So that a call which takes only the dict is refused.
             self["link"] = "only .delay and .apply_async follow links"
         self.immutable = self.immutable if immutable is None else immutable
@@ -103,6 +124,37 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         if self.immutable:
             return TaskCall(self.name, self.args, self.kwargs)
         return TaskCall(self.name, (*args, *self.args), {**self.kwargs, **kwargs})
+
+    def _from_options(self) -> tuple[str, ...]:
+        return "link", *self._translated, *from_celery(without_links(self.options))
+
+    def _content(self) -> object:
+        return self.name, tuple(self.args), self.kwargs, self.immutable, self._own_fields()
+
+    def _own_fields(self) -> dict[str, Any]:
+        """Of the dict, without those that come from `options`."""
+        replaced = self._from_options()
+        return {name: one for name, one in self.items() if name not in replaced}
+
+    def _values(self) -> tuple[object, ...]:
+        return *listed_args(self.args), ..., *self.kwargs, *self.kwargs.values()
+
+    def _write_payload(self) -> None:
+        self["payload"] = self._written = self._payload()
+        self._written_from = self._values()
+
+    def _updated(self) -> Self:
+        """Writes the payload again if an argument was added, removed or replaced."""
+        now, then = self._values(), self._written_from
+        if len(now) != len(then) or any(map(operator.is_not, now, then)):
+            self._write_payload()
+        return self
+
+    def _to_submit(self) -> dict[str, Any]:
+        """Celery also sends what has changed inside an argument."""
+        if follows_celery() and self.get("payload") is self._written:
+            self._write_payload()
+        return self._own_fields()
 
     def _payload(self) -> object:
         """Raises unless further arguments could make the call right."""
@@ -117,19 +169,18 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
     def _with_arguments(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Self:
         changed = self.__copy__()
         if (args or kwargs) and not self.immutable:
-            _, all_args, all_kwargs = self._call_with(args, kwargs)
-            changed.args, changed.kwargs = tuple(all_args), dict(all_kwargs)
-            changed["payload"] = changed._payload()
+            changed.args = (*args, *listed_args(self.args))
+            if kwargs:
+                changed.kwargs = {**self.kwargs, **kwargs}
+            changed._write_payload()
         return changed
-
-    def _has_links(self) -> bool:
-        return any(self.options.get(name) for name in LINKS)
 
     def _as_job(self) -> dict[str, Any]:
         """With an `expires` that counts from now. Raises if it lacks arguments."""
-        if isinstance(payload := self.get("payload"), Incomplete):
+        job = self._to_submit()
+        if isinstance(payload := job.get("payload"), Incomplete):
             raise ArgumentError(payload.reason)
-        return {**self, **from_celery(without_links(self.options))}
+        return {**job, **from_celery(without_links(self.options))}
 
     def _submit(self) -> AsyncResult[R]:
         # Tests that were written for Celery rely on this, as on `delay` calling `apply_async`.
@@ -144,9 +195,7 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         return AsyncResult(default_client().submit(task, payload, **options))
 
     def _add_jobs(self, plan: FlowPlan, place: Place) -> Output:
-        replaced = {"link", *from_celery(without_links(self.options))}
-        job = {name: one for name, one in self.items() if name not in replaced}
-        job |= options_at(place)
+        job = {**self._to_submit(), **options_at(place)}
         if (input := self._input_at(place)) is not None:
             rest = self._task._arguments.payload_after(input["count"], self.args, self.kwargs)
             job["payload"] = with_input(compressed(rest), input)

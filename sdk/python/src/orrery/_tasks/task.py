@@ -42,12 +42,11 @@ from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
 from .._values.durations import Duration
 from .arguments import ArgumentError, Arguments
-from .canvas import without_links
-from .celery_options import CeleryOptions, SignatureOptions, from_celery, listed_args
+from .celery_options import CeleryOptions, SignatureOptions, from_celery, listed_args, without_links
 from .celery_results import AsyncResult, result_of_delay
 from .compression import compressed, expanded
 from .expiry import is_checked, refuse_if_expired
-from .inputs import CallWithInput, Inputs, has_input, without_input
+from .inputs import CallWithInput, Inputs, has_input, refuse_if_revoked, without_input
 from .job_rules import SHARED_KEYS
 from .on_commit import submit_on_commit
 from .signature import Incomplete, Signature
@@ -115,7 +114,7 @@ class Submitter(Generic[A, R]):
     ) -> AsyncResult[R]:
         """As `delay`, with the options and the result that it has in Celery."""
         if options.get("link") or options.get("link_error"):
-            return self.signature(args, kwargs, **options)._submit_flow()
+            return self.signature(args, kwargs, **options)._prepared((), {}, {})._submit_flow()
         return AsyncResult(
             self._with(without_links(options))._submit(listed_args(args), kwargs or {})
         )
@@ -277,6 +276,8 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         return cast(R, read_any_result(value, self._result_shape))
 
     def run(self, ctx: Any, payload: Any) -> Any:
+        if task_settings.canvas == "celery":
+            refuse_if_revoked(ctx, payload)
         if self.is_async and self._may_ask_node(ctx, payload):
             return self._run_async(ctx, payload)
         args, kwargs = self._arguments_in(ctx, payload)
