@@ -1,5 +1,6 @@
 """Runs programs on Celery, with a worker process and the Redis of `REDIS_URL`."""
 
+import functools
 import importlib
 import os
 import subprocess
@@ -33,6 +34,9 @@ def _placement() -> tuple[str, float]:
 
 app = _App(broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
 app.conf.update(task_default_queue="default", worker_prefetch_multiplier=0)
+# For some nested chords, the only worker would wait for ever for a result.
+results: Any = importlib.import_module("celery.result")
+results.AsyncResult.get = functools.partialmethod(results.AsyncResult.get, timeout=3)
 redis = app.backend.client
 strays: list[str] = []
 """Unknown tasks that Celery has tried to send for the present one."""
