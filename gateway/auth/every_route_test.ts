@@ -63,6 +63,7 @@ const QUERIES: Readonly<Record<string, (id: string, queue: string) => string>> =
   listReplays: () => "?name=mail",
   getUniqueJob: byKey,
   cancelUniqueJob: byKey,
+  revokeFlowJob: () => "?key=mail",
 };
 /** Answered where people sign in; what they tell is nobody's in particular. */
 const FOR_BROWSERS: readonly string[] = ["signIn", "finishSignIn", "signOut"];

@@ -89,7 +89,7 @@ def _chain(chain: Any, start: Start) -> Any:
     for at, step in enumerate(steps):
         steps[at] = _part(step, replace(own, is_followed=start.is_followed or at < last))
         own = Start(is_in_header=start.is_in_header)
-    return chain._chain(steps)
+    return steps[0] if len(steps) == 1 and steps[0]._kind == "chord" else chain._chain(steps)
 
 
 def _steps(chain: Any) -> list[Any]:

@@ -171,6 +171,14 @@ class Chord(Chain[T]):
     def body(self) -> Any:
         return self.tasks[1] if len(self.tasks) > 1 else None
 
+    def _submit(self) -> T:
+        """In Celery, the result's parent is the header, even if the body has several parts."""
+        result = super()._submit()
+        last: Any = result
+        while follows_celery() and last.parent is not None and last.parent.parent is not None:
+            last.parent = last.parent.parent
+        return result
+
     def _required_body(self) -> Any:
         if self.body is None:
             raise TypeError(
