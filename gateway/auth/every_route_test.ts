@@ -37,6 +37,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   readJobFile: () => ({ content: btoa("name\necho") }),
   readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),
   setQueue: () => ({ paused: true }),
+  setCooldown: () => ({ for: "1m" }),
   pauseQueues: (_, namespace) => ({ namespace }),
   resumeQueues: (_, namespace) => ({ namespace }),
   pauseHandler: inNamespace,
@@ -79,7 +80,7 @@ async function operations() {
       Object.entries(methods).map(([method, { operationId, security }]) => {
         const needsKey = security.length > 0;
         const request = (id: string, queue: string) => {
-          const name = operationId.endsWith("Queue") ? queue : id;
+          const name = path.startsWith("/queue/") ? queue : id;
           const line = `${method.toUpperCase()} ${
             path.replace(/\{\w+\}/, name).replace("{name}", "go")
           }`;

@@ -6,7 +6,7 @@
  */
 import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
-import { postponedReport } from "../../actors/job/attempt/postponement.ts";
+import { PAUSE_SCOPES, postponedReport } from "../../actors/job/attempt/postponement.ts";
 import { defaultOptionsIn } from "../../actors/job/default_options.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
@@ -273,7 +273,10 @@ const reportSchema = z.discriminatedUnion(
   [
     report("progress", { percent: z.number().min(0).max(100) }),
     report("check", {}),
-    report("status", { value: jsonText(STATUS_CHARS_MAX) }),
+    report("status", {
+      value: jsonText(STATUS_CHARS_MAX),
+      beforeError: z.literal("").or(jsonText(STATUS_CHARS_MAX)).optional(),
+    }),
     report("begun", { steps: z.array(begunSchema).max(BEGUN_STEPS_MAX) }),
     report("log", { lines: z.array(z.string()).min(1).max(JOURNAL_LINES_MAX) }),
     report("checkpoint", {
@@ -331,7 +334,11 @@ const reportSchema = z.discriminatedUnion(
       rerun: rerunSchema,
       runMs,
     }),
-    report("postponed", { ...timeShape, rerun: rerunSchema }).refine(
+    report("postponed", {
+      ...timeShape,
+      rerun: rerunSchema,
+      pause: z.enum(PAUSE_SCOPES).optional(),
+    }).refine(
       ({ delayMs, untilMs }) => (delayMs === undefined) !== (untilMs === undefined),
       {
         message: "must have either delayMs or untilMs",
@@ -626,7 +633,7 @@ function outcomeOf(end: Unsuccessful, nowMs: number): AttemptOutcome {
         kind: "interrupted",
         error: postponedReport(postponedToMs),
         postponedToMs,
-        ...given({ rerun: end.rerun }),
+        ...given({ rerun: end.rerun, pause: end.pause }),
       };
     }
     case "timeout":

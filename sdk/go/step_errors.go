@@ -148,6 +148,7 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 		return err
 	}
 	a.mu.Lock()
+	a.noteStatusAtError()
 	isOver := a.isOver()
 	if !isOver {
 		a.noteFailure()
@@ -217,6 +218,10 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		return end
 	}
 	end := endOf(err)
+	if end.Pause != "" && !a.hasOrderRevision() {
+		a.worker.queueLogLine(a, "only this job is postponed: pausing its "+end.Pause+" needs version 0.7.0 on all nodes")
+		end.Pause = ""
+	}
 	if !a.isRevised() {
 		return end
 	}

@@ -73,6 +73,7 @@ export interface Attempt {
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
   readonly restoresStatus?: true | undefined;
+  readonly initialStatus?: string | undefined;
   readonly concurrencyKey?: string;
   readonly tags?: readonly string[];
   readonly metadata?: Readonly<Record<string, string>>;
@@ -107,7 +108,9 @@ export type End =
   | { readonly kind: "waiting" } & WaitReport
   | {
     readonly kind: "postponed";
-    readonly untilMs: number;
+    readonly untilMs?: number;
+    readonly delayMs?: number;
+    readonly pause?: "queue" | "key" | undefined;
     readonly rerun?: Rerun | undefined;
   }
   | { readonly kind: "interrupted"; readonly begun?: false }
@@ -118,7 +121,7 @@ export type Report =
   | End
   | WaitRequest
   | { readonly kind: "progress"; readonly percent: number }
-  | { readonly kind: "status"; readonly value: string }
+  | { readonly kind: "status"; readonly value: string; readonly beforeError?: string | undefined }
   | { readonly kind: "begun"; readonly steps: readonly BegunReport[] }
   | { readonly kind: "log"; readonly lines: readonly string[] }
   | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks

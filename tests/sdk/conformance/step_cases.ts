@@ -19,7 +19,7 @@ import {
   UNTIL_STOPPED,
   work,
 } from "./scene.ts";
-import { signal, sleep } from "./wait_cases.ts";
+import { call, signal, sleep } from "./wait_cases.ts";
 
 const BUSY_MS = 300;
 /** Timers and clocks round. */
@@ -149,16 +149,45 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(worker.said(id).map(({ text }) => text), ["tax", "ship", "tax", "ship"]);
   },
 
+  async "attempt: a postponed job begins a cooldown of its key or its queue, also from a step"(
+    scene,
+  ) {
+    await scene.worker();
+    const postpone = (pause: string) => ({ op: "postpone", ms: 3_600_000, pause });
+    for (
+      const [action, kind] of [[postpone("key"), "tenant"], [
+        step("call", postpone("queue")),
+        "queue",
+      ]] as const
+    ) {
+      const id = await scene.script([action], { concurrencyKey: kind });
+      await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
+      const next = await scene.script([], { concurrencyKey: kind });
+      const { waiting } = await scene.api<{ waiting: { detail: string } }>("GET", `/job/${next}`);
+      assert.match(waiting.detail, RegExp(`^${kind} .* is paused until .* by job ${id}$`));
+    }
+  },
+
+  async "attempt: a node of 0.6.0 is asked for no cooldown, and the job's log says so"(scene) {
+    const balancer = await watchedWorker(scene, { revision: 4 });
+    const id = await scene.script([{ op: "postpone", ms: 3_600_000, pause: "queue" }]);
+    await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
+    assert.doesNotMatch(JSON.stringify(requestsOf(balancer, id)), /"pause":/);
+    assert.match((await scene.log(id)).join(), /pausing its queue needs version 0.7.0/);
+  },
+
   async "attempt: a node of 0.6.0 gets no order, and no status of a step"(scene) {
     const balancer = await watchedWorker(scene, { revision: 4 });
     const id = await scene.script([
       step("a", status(1), caught(step("b", FAIL)), step("c")),
+      caught(call(scene, "script", { do: [{ ...FAIL, retryable: false }] })),
+      status(2),
       sleep(1),
     ]);
     await scene.ends(id);
     assert.doesNotMatch(
       JSON.stringify(requestsOf(balancer, id)),
-      /"(after|outer|afterError|status)":/,
+      /"(after|outer|afterError|beforeError|status)":/,
     );
     assert.equal(reportsOf(balancer, id, "step").length, 2);
   },
@@ -233,6 +262,28 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const sent = reportsOf(balancer, id, "status").map(({ value }) => value);
       assert.deepEqual(sent, sent.toSorted());
     }));
+  },
+
+  async "attempt: a retry takes back the status of a catch, and no other"(scene) {
+    await scene.worker();
+    const guarded = (one: Action): Action => ({
+      op: "rethrow",
+      do: [one],
+      catch: [status("error")],
+    });
+    const [once, ship] = [{ ...status("kept"), attempt: 1 }, step("ship", FAIL_FIRST)];
+    const scripts = [[guarded(ship)], [work("a"), guarded(ship)], [once, guarded(ship)], [
+      once,
+      ship,
+    ]];
+    const jobs = await Promise.all(scripts.map(async (one) => scene.ends(await scene.script(one))));
+    assert.deepEqual(jobs.map(statusOf), [null, null, "kept", "kept"]);
+
+    const child = call(scene, "script", { do: [{ ...FAIL_FIRST, retryable: false }] });
+    const id = await scene.script([guarded(child)]);
+    assert.equal(statusOf(await scene.ends(id, "failed")), "error");
+    await scene.api("POST", `/job/${id}/retry`);
+    assert.equal(statusOf(await scene.ends(id)), null);
   },
 
   async "attempt: a status between two waits that have ended together is set"(scene) {

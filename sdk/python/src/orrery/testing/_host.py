@@ -108,7 +108,9 @@ class Host:
             case "progress":
                 job.progress = report["percent"]
             case "status":
-                job.status = report["value"]
+                if (before := report.get("beforeError")) == "":
+                    before = job.history.status_before_error or job.status
+                job.status, job.history.status_before_error = report["value"], before
             case "log":
                 job.log += report["lines"]
                 self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])
@@ -202,7 +204,10 @@ class Host:
             jobs.wake(job)
         elif kind == "postponed":
             earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
-            job.schedule(max(earliest_ms, end.get("untilMs", now_ms + end.get("delayMs", 0))))
+            until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
+            if "pause" in end:
+                job.cool_down(end["pause"], until_ms)
+            job.schedule(max(earliest_ms, until_ms))
         else:
             job.schedule(now_ms)
 
