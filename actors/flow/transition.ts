@@ -116,6 +116,14 @@ export class FlowTransition {
     this.#nodes.setAll((status) => status === "w" ? "n" : status === "v" ? "x" : status);
   }
 
+  /** Drops one node, and skips what needs it; false: it is too late. */
+  revoke(node: number): boolean {
+    if (!isWaiting(this.#nodes.at(node))) return this.#nodes.at(node) === "n";
+    this.#nodes.set(node, "n");
+    this.#nodes.skipBelow([node]);
+    return true;
+  }
+
   /** Asks every open job to stop. */
   stopOpen(): void {
     const jobIds = this.open.map(({ jobId }) => jobId);

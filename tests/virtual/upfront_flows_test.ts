@@ -173,6 +173,9 @@ Deno.test("what doesn't fit an upfront flow is refused", async () => {
     schedules.put("s", { every: "1h", flow: { upfront: true, jobs: [job("a")] } }),
     /in a schedule/,
   );
+  await submit(job("a", [], { delay: "1h" }), job("b", ["a"]));
+  const answer = await node.send("http://localhost/flow/f/revoke?key=b", { method: "POST" });
+  assert.match(await answer.text(), /cancel the job itself/);
 });
 
 Deno.test("a finished job can be amended", async () => {

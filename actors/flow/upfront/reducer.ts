@@ -68,6 +68,8 @@ export function receiveUpfront(
       const step = advance({ ...flow, ...by, state: "cancelling" }, { nowMs, repeats: true });
       return { ...step, reply: { kind: "stopping" } };
     }
+    case "revoke":
+      return refused("the jobs of an upfront flow exist already: cancel the job itself");
     case "retry":
     case "resume":
       return refused(NO_RETRY);
