@@ -34,6 +34,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
+    "POST /flow/{id}/revoke",
     ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
     ...[
