@@ -4711,6 +4711,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -4891,6 +4892,7 @@ export interface components {
             readonly kind: "status";
             readonly seq?: number;
             readonly value: string;
+            readonly beforeError?: "" | string;
         } | {
             readonly token: string;
             /** @constant */
@@ -5343,6 +5345,7 @@ export interface components {
                 }[];
                 /** @constant */
                 readonly restoresStatus?: true;
+                readonly initialStatus?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
