@@ -25,7 +25,7 @@ export const APPROXIMATED = {
   ],
   "parents": [
     "flows and `parent`",
-    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
+    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A failed child outlasts its `age` until another child fails. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
   ],
   "lost-answer": [
     "calls while a node dies",
@@ -49,7 +49,7 @@ export const APPROXIMATED = {
   ],
   "deduplication": [
     "`deduplication`",
-    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. A job that is to be removed at its end stays for one `ttl`, unless a worker removes it, which frees its id. Nodes before 0.7.0 replace any job that hasn't started, and can't extend or free an id",
+    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. A job that is to be removed at its end stays for one `ttl`, unless a worker removes it, which frees its id. Nodes before 0.7.0 replace any job that hasn't started, let the new one follow any other, and can't extend or free an id",
   ],
   "retry": [
     "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
