@@ -49,7 +49,7 @@ export const APPROXIMATED = {
   ],
   "deduplication": [
     "`deduplication`",
-    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. A job that is to be removed at its end stays for one `ttl`, unless a worker removes it, which frees its id. Nodes before 0.7.0 replace any job that hasn't started, let the new one follow any other, and can't extend or free an id",
+    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. `removeDeduplicationKey` may report success after the `ttl`. A job that is to be removed at its end stays for one `ttl`, unless a worker removes it, which frees its id. Nodes before 0.7.0 replace any job that hasn't started, let the new one follow any other, and can't extend or free an id",
   ],
   "retry": [
     "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
