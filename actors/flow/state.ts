@@ -146,5 +146,5 @@ export function outcomeOf({ graph, spec, state, nodes }: FlowState): FlowStateNa
       ? spec.onFailure !== "ignore"
       : children.some(({ policy }) => policy !== "ignore");
   });
-  return failed ? "failed" : "completed";
+  return failed ? "failed" : nodes.includes("n") ? "cancelled" : "completed";
 }

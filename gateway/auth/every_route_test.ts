@@ -67,6 +67,7 @@ const QUERIES: Readonly<Record<string, (id: string, queue: string) => string>> =
   detachFlowParent: () => "?job=a&parent=b",
   getUniqueJob: byKey,
   cancelUniqueJob: byKey,
+  revokeFlowJob: () => "?key=mail",
 };
 /** Answered where people sign in; what they tell is nobody's in particular. */
 const FOR_BROWSERS: readonly string[] = ["signIn", "finishSignIn", "signOut"];
