@@ -28,6 +28,11 @@ def echo(*args: Any, **kwargs: Any) -> Any:
 
 
 @orrery.task
+def fetch(priority: int = 0) -> int:
+    return priority
+
+
+@orrery.task
 def held(number: int) -> int:
     assert gate.wait(HANGS_AFTER_SECONDS)
     return number
@@ -169,12 +174,53 @@ def test_a_group_can_have_more_jobs_than_a_flow() -> None:
         assert len(node.submitted(echo)) == 2002
 
 
-def test_a_group_tells_which_of_its_chains_were_accepted() -> None:
+def test_a_group_tells_which_of_its_chains_were_accepted(rules: str) -> None:
+    size = 3 if rules == "celery" else 1001
     with TestNode() as node:
         with pytest.raises(TypeError, match="too many"):
             group(echo.s() | echo.s(), echo.s() | crash.s()).delay()
         node.assert_not_submitted()
         lost = mock.patch.object(FlowPlan, "send", side_effect=[None, orrery.UnreachableError()])
-        with lost, pytest.raises(orrery.GroupError, match="2 of 3 members") as raised:
-            group(echo.s(n) | echo.s() for n in range(3)).delay()
-        assert [one.kind for one in raised.value.outcomes] == ["accepted", "unknown", "refused"]
+        with lost, pytest.raises(orrery.GroupError, match=f"{size - 1} of {size} mem") as raised:
+            group(echo.s(n) | echo.s() for n in range(size)).delay()
+        kinds = [one.kind for one in raised.value.outcomes]
+        assert kinds == ["accepted", "unknown", *["refused"] * (size - 2)]
+
+
+by_default = pytest.mark.parametrize("rules", ["orrery"], indirect=True)
+
+
+@by_default
+def test_a_refused_chain_keeps_its_whole_group_from_running() -> None:
+    good = echo.s().set(queue="all-or-none") | echo.s()
+    with pytest.raises(orrery.RefusedError):
+        group(good, chain({"name": "elsewhere", "queue": "no such name!"})).delay()
+    assert orrery.default_client().request("GET", "/jobs?queue=all-or-none")["jobs"] == []
+
+
+@by_default
+@pytest.mark.usefixtures("any_node")
+def test_terminating_a_member_stops_its_jobs_and_calls_no_error_callback() -> None:
+    member = (echo.s().set(countdown=3600) | echo.s()).on_error(echo.si())
+    first, _ = group(member, member).delay().results
+    first.parent._until_created(HANGS_AFTER_SECONDS)
+    first.revoke(terminate=True)
+    path, client = f"/flow/{first.id.split('/')[0]}", orrery.default_client()
+    states = [*["cancelled"] * 4, "active", *["waiting"] * 3]
+    until(lambda: [one["state"] for one in client.request("GET", path)["jobs"]] == states)
+
+
+@by_default
+def test_with_older_nodes_terminating_cancels_the_flow_and_blames_a_real_job() -> None:
+    refusal = Refusal(404, "no such route")
+    with TestNode(), mock.patch("orrery.testing._flows.Flow.revoke", side_effect=refusal):
+        whole = group(echo.s(n) | echo.s() for n in range(2)).delay()
+        whole.revoke(terminate=True)
+        assert [one.state for one in whole] == ["REVOKED"] * 2
+        assert whole.results[0].info.job.id == whole.results[0].parent.id
+
+
+@by_default
+def test_a_keyword_that_a_task_names_is_no_option_of_its_group() -> None:
+    with TestNode():
+        assert get(group(fetch.s(), fetch.s() | echo.s())(priority=3)) == [3, [3]]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import time
+from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
@@ -72,41 +73,52 @@ class FlowJob:
 
     def revoke(self, terminate: bool) -> bool:
         """For a job that didn't exist a moment ago. False: it may by now, so revoke that."""
-        if (own := self._waiting_node()) is None:
+        nodes = self._nodes()
+        if (own := nodes.get(self._key)) is None or own["state"] != "waiting":
             return False
         if not own["dependsOn"]:
             with contextlib.suppress(JobNotCompletedError):
                 self.wait(_CREATION_SECONDS_MAX)
             return False
         if terminate and not follows_celery():
-            self._client.request("DELETE", f"/flow/{self._flow_id}")
+            member = _connected(self._key, nodes)
+            # From its end, so that no cancellation starts an error callback.
+            if len(member) == len(nodes) or not all(map(self._stop, reversed(member))):
+                self._client.request("DELETE", f"/flow/{self._flow_id}")
             return True
         if any(edge["onFailure"] == "ignore" for edge in own["dependsOn"]):
             raise OrreryError(
                 "in Celery, a chord's revoked body still calls its error callbacks, which it can't"
                 " here: revoke the header instead, which is the result's parent"
             )
-        return self._revoke_alone()
-
-    def _revoke_alone(self) -> bool:
-        try:
-            self._client.request("POST", f"/flow/{self._flow_id}/revoke?key={self._key}")
-        except RefusedError as error:
-            if error.status not in (404, 409):
-                raise
-            if self._waiting_node() is None:
-                return False
+        if (state := self._revoke_alone(self._key)) == "waiting":
             raise OrreryError(
                 f"job {self._flow_id}/{self._key} waits for others, and can't be revoked alone"
                 " until all nodes have version 0.7.0: revoke the job before it, or run:"
                 f" orrery flow cancel {self._flow_id}"
-            ) from error
-        return True
+            )
+        return state == "cancelled"
 
-    def _waiting_node(self) -> Any:
-        nodes = self._client.request("GET", f"/flow/{self._flow_id}")["jobs"]
-        waiting = (node for node in nodes if node["state"] == "waiting")
-        return next((node for node in waiting if node["key"] == self._key), None)
+    def _stop(self, node: Any) -> bool:
+        """False: a node is too old for that."""
+        state: str = node["state"]
+        if state == "waiting":
+            state = self._revoke_alone(node["key"])
+        if state == "active":
+            with _if_possible():
+                self._client.job(f"{self._flow_id}/{node['key']}").cancel()
+        return state != "waiting"
+
+    def _revoke_alone(self, key: str) -> str:
+        """Returns the job's state in its flow."""
+        with _if_possible():
+            self._client.request("POST", f"/flow/{self._flow_id}/revoke?key={key}")
+            return "cancelled"
+        return str(self._nodes()[key]["state"])
+
+    def _nodes(self) -> dict[str, Any]:
+        flow = self._client.request("GET", f"/flow/{self._flow_id}")
+        return {node["key"]: node for node in flow["jobs"]}
 
     def _exists(self, job_id: str) -> bool:
         try:
@@ -144,14 +156,37 @@ class FlowJob:
         if own["state"] in ("waiting", "active"):
             return next((one for one in before if one["state"] == "active"), None), False
         if own["state"] == "cancelled":
-            if flow["state"] != "cancelling":
-                return own, True
             before = [one for one in nodes.values() if one["state"] == "cancelled" and one["jobId"]]
+            if flow["state"] != "cancelling" and not (flow["state"] == "cancelled" and before):
+                return own, True
         blamed = next((one for one in before if one["state"] in ("failed", "cancelled")), None)
         if blamed is None and flow["endedAt"] is not None:
             detail = f"job {self._flow_id}/{self._key} was {own['state']}, and its flow has ended"
             raise RefusedError(404, {"status": 404, "type": "not-found", "detail": detail})
         return blamed, True
+
+
+@contextlib.contextmanager
+def _if_possible() -> Iterator[None]:
+    try:
+        yield
+    except RefusedError as error:
+        if error.status not in (404, 409):
+            raise
+
+
+def _connected(key: str, nodes: dict[str, Any]) -> list[Any]:
+    """The jobs that dependencies join it with, parents first: in a group, those of one member."""
+    neighbours: dict[str, set[str]] = {one: set() for one in nodes}
+    for child, node in nodes.items():
+        for edge in node["dependsOn"]:
+            neighbours[child].add(edge["key"])
+            neighbours[edge["key"]].add(child)
+    found, left = {key}, [key]
+    while left:
+        left += (new := neighbours[left.pop()] - found)
+        found |= new
+    return [nodes[one] for one in sorted(found, key=int)]
 
 
 def _never_created(job_id: str, name: str) -> Job:

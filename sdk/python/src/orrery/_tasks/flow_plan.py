@@ -22,6 +22,10 @@ FLOW_EDGES_MAX = 10_000
 """A node's limits."""
 
 
+class FlowSizeError(UnsendableError):
+    """There are too many jobs or dependencies for one flow."""
+
+
 @dataclass(frozen=True)
 class Output:
     """The end of a part of a flow, for the part that follows it."""
@@ -64,7 +68,7 @@ class FlowPlan:
                 )
         self._edges += len(parents)
         if len(self._nodes) == FLOW_JOBS_MAX or self._edges > FLOW_EDGES_MAX:
-            raise UnsendableError(
+            raise FlowSizeError(
                 f"a {self.kind} can have {FLOW_JOBS_MAX} jobs and {FLOW_EDGES_MAX} dependencies"
                 " between them: give each job several items, or use ctx.call_each in a handler"
             )

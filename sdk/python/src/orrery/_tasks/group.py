@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
+from .._values.annotations import signature_of
 from .canvas import Canvas, Chain, Place, copies_of, listed_callbacks, parts_in, with_arguments
 from .celery_nesting import follows_celery, members_of
 from .celery_options import SignatureOptions, from_celery, without_links
 from .celery_results import AsyncResult, GroupResult, result_of_delay
-from .flow_plan import FlowPlan, Output
+from .flow_plan import FlowPlan, FlowSizeError, Output
 from .group_submission import GroupError as GroupError
 from .group_submission import MemberFlows, submit_jobs
 from .signature import Signature
@@ -41,9 +43,11 @@ class Group(Canvas[GroupResult]):
         return f"group({self._jobs!r})"
 
     def __call__(self, /, *args: Any, **kwargs: Any) -> GroupResult:
-        """Keywords are options of `apply_async`. Those that it doesn't have are arguments."""
-        names = kwargs.keys() if follows_celery() else SignatureOptions.__annotations__.keys()
-        options = {name: kwargs.pop(name) for name in kwargs.keys() & names}
+        """Keywords are options of `apply_async`. Others, and a task's own, are arguments."""
+        names = {*kwargs}
+        if names and not follows_celery():
+            names &= SignatureOptions.__annotations__.keys() - _parameters_of(self)
+        options = {name: kwargs.pop(name) for name in names}
         return self.apply_async(args, kwargs, **options)
 
     def __copy__(self) -> Self:
@@ -102,6 +106,9 @@ class Group(Canvas[GroupResult]):
         if not self._has_links() and not any(map(_needs_flow, members)):
             shared = from_celery(without_links(self.options))
             return GroupResult(map(result_of_delay, submit_jobs(members, shared)))
+        if not follows_celery():  # One flow is stored as a whole or not at all.
+            with contextlib.suppress(FlowSizeError):
+                return self._submit_flow()
         flows = MemberFlows()
         results = self._add_apart(flows, Place())
         flows.submit()
@@ -231,6 +238,16 @@ def chord(
     if not isinstance(header, Canvas | Generator):
         members = Group(copies_of(members.tasks))
     return members._with_body(body).set(**options)
+
+
+def _parameters_of(part: object) -> set[str]:
+    """Those of the tasks that get its further arguments."""
+    if isinstance(part, Signature):
+        return set() if part.immutable else {*signature_of(part._task.function).parameters}
+    if not isinstance(part, Group | Chain):
+        return set()
+    first = part.tasks if isinstance(part, Group) else part.tasks[:1]
+    return {name for one in first for name in _parameters_of(one)}
 
 
 def _needs_flow(member: Canvas[Any]) -> bool:
