@@ -25,7 +25,7 @@ import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
-import { cancel, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
+import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { type RunsAtMostOnce, withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
@@ -45,6 +45,8 @@ import { handlerKnown, isRetry, overdue, type SandboxAnswer, start } from "./sta
 import { type JobStep, refused, unchanged, withSkipped, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
+import { amend } from "./commands/amend.ts";
+import { joinFlow, release, withParking } from "./upfront.ts";
 import { update } from "./commands/update.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -107,7 +109,8 @@ export function jobBehaviour(
         : message;
       const received = receive(job, told, context, terms);
       if (received.state === job) return received;
-      const changed = withAftermath(withChangedBy(received, message), job, context);
+      const timed = withParking(received, job, context);
+      const changed = withAftermath(withChangedBy(timed, message), job, context);
       const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
       if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
@@ -268,7 +271,9 @@ function receive(
     case "handler-known":
       return handlerKnown(job);
     case "cancel":
-      return cancel(job, context);
+      return message.ifQueuedBeforeMs === undefined
+        ? cancel(job, context)
+        : cancelQueued(job, context, message.ifQueuedBeforeMs);
     case "revoke":
       return revoke(job, context);
     case "retry":
@@ -298,6 +303,12 @@ function receive(
       return observe(job, message.observer, context);
     case "your-turn":
       return takeTurn(job, message, context);
+    case "join-flow":
+      return joinFlow(job, message, context);
+    case "release":
+      return release(job, message, context);
+    case "amend":
+      return amend(job, message.amendment, context);
     case "key-free":
       return keyFree(job, context);
     default:

@@ -21,14 +21,20 @@ import type { JobState } from "./state.ts";
 
 /** Tells whether the job belongs to them (ownership.J20). A purged job belongs to no one. */
 export function isOwn(
-  { spec, createdAtMs, purged }: Pick<JobState, "spec" | "createdAtMs" | "purged">,
+  { spec, createdAtMs, purged, upfront }: Pick<
+    JobState,
+    "spec" | "createdAtMs" | "purged" | "upfront"
+  >,
   { maker, makerSinceMs = -Infinity, namespaces }: OnBehalfOf,
 ): boolean {
   const { flowId, scheduleId } = spec;
   const isMade = maker === undefined ||
     flowId !== undefined && flowActorId(flowId) === maker ||
     scheduleId !== undefined && scheduleActorId(scheduleId) === maker;
-  return !purged && isMade && createdAtMs >= makerSinceMs && covers(namespaces ?? null, spec.queue);
+  // An upfront flow also takes jobs that are older than it.
+  const isMember = upfront?.flows.some(({ id }) => flowActorId(id) === maker);
+  return !purged && (isMember || isMade && createdAtMs >= makerSinceMs) &&
+    covers(namespaces ?? null, spec.queue);
 }
 
 /** The stored job, if it exists and belongs to them; an unreadable one belongs to no one. */
@@ -50,6 +56,12 @@ export function isOverFor(snapshot: Snapshot | undefined, whose: OnBehalfOf): bo
   if (snapshot?.kind === FLOW_KIND) return !snapshot.index.labels.includes(LABEL_UNDER_WAY);
   const job = ownJob(snapshot, whose);
   return job === undefined || job.finishedAtMs !== null;
+}
+
+/** Tells whether it is a job of theirs that has had an attempt. */
+export function hasStartedFor(snapshot: Snapshot | undefined, whose: OnBehalfOf): boolean {
+  const job = ownJob(snapshot, whose);
+  return job !== undefined && (job.startedAtMs !== null || job.attempts.length > 0);
 }
 
 /** How a run ended for its creator; undefined: it has not, was cancelled, or is unknown. */

@@ -33,6 +33,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   purgeJobs: ofQueue,
   dismissJobs: ofQueue,
   restoreJobs: ofQueue,
+  amendJob: () => ({ status: 1 }),
   updateJob: () => ({ priority: 9 }),
   readJobFile: () => ({ content: btoa("name\necho") }),
   readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),
@@ -62,6 +63,8 @@ const byKey = (id: string, queue: string) => `?key=${id}&queue=${queue}`;
 /** The same for queries. */
 const QUERIES: Readonly<Record<string, (id: string, queue: string) => string>> = {
   listReplays: () => "?name=mail",
+  getFlowParents: () => "?job=a",
+  detachFlowParent: () => "?job=a&parent=b",
   getUniqueJob: byKey,
   cancelUniqueJob: byKey,
   revokeFlowJob: () => "?key=mail",

@@ -25,6 +25,7 @@ import { flowWarnings } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
 import { flowSummaryView, flowView } from "./flow_view.ts";
+import { detachRoute, parentsRoute } from "./parents_route.ts";
 import type { FlowCreation, FlowRecord } from "../../services/flows/service.ts";
 
 const flowParams = z.strictObject({ id: flowId });
@@ -41,6 +42,8 @@ export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
     createRoute(reader, valueBytesMax),
     listRoute(),
     getRoute(),
+    parentsRoute(),
+    detachRoute(),
     cancelRoute(),
     retryRoute(),
     revokeRoute(),

@@ -29,7 +29,8 @@ const SEARCH_RULE = "must be 1 to 200 characters";
 
 /** Longer than the name of any wait, and short enough for a label. */
 const WAITING_FOR = new RegExp(`^(any|nothing|(${TERM_KINDS.join("|")})(:[\\s\\S]{1,250})?)$`);
-const WAITING_FOR_RULE = "must be any, nothing, signal, child or sleep; the last three may be " +
+const WAITING_FOR_RULE =
+  "must be any, nothing, flow, signal, child or sleep; the last three may be " +
   "followed by a colon and a name, as in signal:approval";
 
 const WHERE_RULE =
@@ -77,6 +78,10 @@ const filterShape = {
   to: instant.optional().meta({ description: "Created before." }),
 };
 
+const queuedText = z.literal("true", "must be true").optional().meta({
+  description: "Only jobs that are scheduled, pending or retrying.",
+});
+
 /** Where a list goes on. */
 export const cursor = z.string().min(1).max(2_000).optional()
   .meta({ description: "The cursor from the previous page. The last page has a null cursor." });
@@ -86,6 +91,7 @@ const ALL_RULE = "an empty filter matches every job: confirm with all: true";
 /** The query of `GET /jobs`. */
 export const jobListQuery = z.strictObject({
   ...filterShape,
+  queued: queuedText,
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
@@ -99,9 +105,14 @@ export const jobListQuery = z.strictObject({
 export const matchesQuery = z.strictObject({
   ...filterShape,
   id: jobId.optional(),
-  by: z.enum(["concurrencyKey", "waitingFor"], "must be concurrencyKey or waitingFor").optional()
+  queued: queuedText,
+  by: z.enum(
+    ["concurrencyKey", "priority", "waitingFor"],
+    "must be concurrencyKey, priority or waitingFor",
+  ).optional()
     .meta({
-      description: "Also count the jobs of each concurrency key; or count only jobs that wait, " +
+      description:
+        "Also count the jobs of each concurrency key or priority; or count only jobs that wait, " +
         "and also by what they wait for.",
     }),
   cursor,
@@ -134,7 +145,8 @@ function checkAll(
   },
   context: z.RefinementCtx,
 ): void {
-  const filtered = Object.keys(jobFilter(action)).length > 0 || action.ids !== undefined;
+  const filtered = Object.keys(jobFilter({ ...action, queued: undefined })).length > 0 ||
+    action.ids !== undefined;
   if (action.ids !== undefined && action.limit !== undefined) {
     context.addIssue({
       code: "custom",
@@ -193,6 +205,10 @@ export const jobRetryActionSchema = z.strictObject({
 /** The body of `POST /jobs/purge`. */
 export const jobPurgeActionSchema = z.strictObject({
   ...actionShape,
+  queued: z.literal(true, "must be true").optional().meta({
+    description: "Cancel and delete the jobs that are scheduled, pending or retrying, instead of " +
+      "finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.",
+  }),
   descendants: z.boolean().optional().meta({
     description: "Also delete their children, their undos and the jobs that they have submitted, " +
       "at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`.",
@@ -200,6 +216,9 @@ export const jobPurgeActionSchema = z.strictObject({
 }).superRefine(checkAll).refine(({ descendants, limit }) => !descendants || limit === undefined, {
   path: ["limit"],
   message: "descendants and limit can't be used together",
+}).refine(({ descendants, queued }) => !(descendants && queued), {
+  path: ["queued"],
+  message: "descendants and queued can't be used together",
 }).meta({ id: "JobPurgeAction" });
 
 /** The body of `POST /jobs/run`. */
@@ -227,7 +246,9 @@ export const countsQuery = z.object({
   ),
 });
 
-type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape>;
+type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape> & {
+  readonly queued?: true | "true" | undefined;
+};
 
 /** The service's terms for the filter in a validated request. */
 export function jobFilter(fields: FilterFields): JobFilter {
@@ -250,5 +271,6 @@ export function jobFilter(fields: FilterFields): JobFilter {
     worker: fields.worker,
     finishedFromMs: fields.finishedFrom,
     finishedToMs: fields.finishedTo,
+    queued: fields.queued && true as const,
   });
 }

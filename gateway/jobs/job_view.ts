@@ -14,9 +14,11 @@ import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
+import { isParked } from "../../actors/job/stored/wait_labels.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
+import { OUTCOME_SHOWN_MS } from "../../services/limits.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
 import { shownUniqueKey } from "../../services/jobs/submit/unique_ids.ts";
 import { isUntimed, undosOf, waitingFor } from "../../services/jobs/timeline.ts";
@@ -170,6 +172,11 @@ export const jobResponseSchema = z.strictObject({
   }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
+  upfront: z.strictObject({
+    flows: z.array(z.string()),
+    waiting: z.boolean().meta({ description: "It waits for its parents." }),
+    early: z.boolean().meta({ description: "A parent with an `early` dependency has failed." }),
+  }).optional().meta({ description: "Only for a job of upfront flows." }),
   submittedBy: z.string().nullable().meta({
     description: "The job whose handler submitted this one.",
   }),
@@ -233,8 +240,20 @@ export const jobEventSchema = z.strictObject({
   attempt: z.int(),
   progress: z.number().nullable(),
   status: z.unknown().optional().meta({ description: "As in the job; absent if it has none." }),
+  change: z.enum(["status", "details", "parked", "released"]).optional().meta({
+    description:
+      "Never for a running job. `status`, `details`: only that has changed, and not the job's state. " +
+      "`parked`, `released`: it begins or ends a wait for its upfront flows.",
+  }),
   stepRetries: z.int().optional().meta({
     description: "How many of its steps have failed with this change, and will be tried again.",
+  }),
+  outcome: z.strictObject({
+    state: jobStateName,
+    result: z.unknown(),
+    error: z.strictObject({ name: z.string(), message: z.string() }).nullable(),
+  }).optional().meta({
+    description: "With `outcomes=true`, at the end of a job whose retention is 0.",
   }),
   lag: ms.nullable().meta({ description: "How late the current attempt started, in ms." }),
   at: moment,
@@ -297,7 +316,12 @@ function remainder(record: JobRecord) {
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
     scheduleId: spec.scheduleId ?? null,
-    flowId: spec.flowId ?? null,
+    flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
+    upfront: job.upfront && {
+      flows: job.upfront.flows.map(({ id }) => id),
+      waiting: isParked(job),
+      early: job.upfront.isEarly === true,
+    },
     submittedBy: spec.submittedBy ?? null,
     submitted: job.submitted ?? [],
     submitter: spec.submitter ?? null,
@@ -354,9 +378,23 @@ export function eventView(event: StreamedEvent): JobEventView {
     attempt: event.attempt,
     progress: event.progress,
     ...statusView(event),
+    ...(event.change && { change: event.change }),
     ...(event.stepRetries && { stepRetries: event.stepRetries }),
     lag: event.lagMs,
     at: iso(event.atMs),
+  };
+}
+
+/** The field that tells how a job without retention has ended; undefined: the event has none, or it is too old. */
+export function outcomeView(
+  { state, outcome, atMs }: StreamedEvent,
+  nowMs: number,
+): Pick<JobEventView, "outcome"> | undefined {
+  if (outcome === undefined || nowMs - atMs > OUTCOME_SHOWN_MS) return undefined;
+  return {
+    outcome: state === "completed"
+      ? { state, result: new JsonPart(outcome), error: null }
+      : { state, result: null, error: JSON.parse(outcome) },
   };
 }
 

@@ -12,7 +12,7 @@ import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts
 import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
-import type { JobChanges } from "../../actors/job/spec.ts";
+import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
@@ -80,6 +80,7 @@ import { jobOfUniqueKey } from "./submit/shared_key.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
+import { releaseUniqueKey } from "./unique_release.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 
 /** What the service needs of the node. */
@@ -252,6 +253,17 @@ class Jobs implements JobService {
     return await this.#ask(id, { kind: "update", changes, ...askedBy(asked) });
   }
 
+  async amend(
+    id: string,
+    amendment: JobAmendment,
+    asked: RequestedBy = {},
+  ): Promise<CommandOutcome> {
+    await this.#reserveChange(id, { ...amendment, ...asked });
+    const unreleased = amendment.releasesKey && isJobId(id) &&
+      await releaseUniqueKey(this.#deps, id, asked.onBehalfOf);
+    return unreleased || await this.#ask(id, { kind: "amend", amendment, ...askedBy(asked) });
+  }
+
   /** Asks for the room that a job needs with another payload, or in another queue. */
   async #reserveChange(
     id: string,
@@ -286,10 +298,7 @@ class Jobs implements JobService {
     { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
     warn: (text: string) => void,
   ): Promise<readonly (Unmet | undefined)[]> {
-    if (command === "purge") {
-      const outcomes = await purgeJobs(this.#system, jobs.map(({ id }) => id), request.onBehalfOf);
-      return outcomes.map((one) => one.kind === "purged" ? undefined : one);
-    }
+    if (command === "purge") return await this.#purgeEach(jobs, request);
     const timeOf = (id: string) => ({
       ...(keepsTime && { keepsTime }),
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
@@ -319,6 +328,27 @@ class Jobs implements JobService {
     );
     const unresumed = await resumeFlows(this.#system, inFlows, request);
     return jobs.map(({ id }, at) => unmet[at] ?? unresumed.get(id));
+  }
+
+  async #purgeEach(
+    jobs: readonly ChosenJob[],
+    { filter, asOfMs = Number.MAX_SAFE_INTEGER, ...asked }: Omit<BulkRequest, "command">,
+  ): Promise<readonly (Unmet | undefined)[]> {
+    const cancel = { kind: "cancel", ifQueuedBeforeMs: asOfMs, ...askedBy(asked) } as const;
+    const uncancelled = await mapConcurrently(filter.queued ? jobs : [], async ({ id }) => {
+      const outcome = await this.#ask(id, cancel).catch(unknownAfter);
+      return "record" in outcome ? undefined : outcome;
+    });
+    const ids = jobs.flatMap(({ id }, at) => uncancelled[at] ? [] : id);
+    const outcomes = await purgeJobs(this.#system, ids, asked.onBehalfOf);
+    const byId = new Map(ids.map((id, at) => [id, outcomes[at]!]));
+    return jobs.map(({ id }, at) => {
+      const outcome = byId.get(id);
+      if (outcome === undefined) return uncancelled[at];
+      // A job without retention may be swept as soon as it is cancelled.
+      if (filter.queued && outcome.kind === "missing") return undefined;
+      return outcome.kind === "purged" ? undefined : outcome;
+    });
   }
 
   async logs(

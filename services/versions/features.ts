@@ -15,6 +15,8 @@ import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behav
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
 import { isDate } from "../../actors/calendar/state.ts";
 import { INTRODUCED } from "../../actors/features.ts";
+import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
+import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
@@ -225,6 +227,17 @@ const TABLE = {
     stored: { [JOB_KIND]: usesThirdRevision },
   },
   "workflows-4": { since: "0.6.0", title: "a job's status, and the starts of its steps" },
+  "amend": { since: "0.7.0", title: "amending a job" },
+  "upfront-flows": {
+    since: "0.7.0",
+    title: "an upfront flow",
+    flow: ({ jobIds }) => jobIds !== undefined,
+    stored: {
+      [FLOW_KIND]: (snapshot) => decodeFlow(snapshot).spec.jobIds !== undefined,
+      [FLOW_OUTBOX.kind]: () => true,
+      [JOB_KIND]: (snapshot) => "F" in headOf(snapshot),
+    },
+  },
   "workflows-5": { since: "0.7.0", title: "recording the order of steps and waits" },
   "from-step": {
     since: "0.6.0",
@@ -264,6 +277,7 @@ const TABLE = {
     },
   },
   "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
+  "purge-queued": { since: "0.7.0", title: "purging queued jobs" },
   "revoke-in-flow": { since: "0.7.0", title: "revoking a job that waits in its flow" },
   "keep-time": { since: "0.6.0", title: "a retry with keepTime" },
   "worker-fallback": { since: "0.6.0", title: "a worker that takes jobs of any name" },
@@ -272,6 +286,12 @@ const TABLE = {
     title: "a payload of more than 256 KiB",
     job: ({ payload = "" }) => exceedsBytes(payload, SMALL_VALUE_BYTES_MAX),
   },
+  "skip-unstarted": {
+    since: "0.7.0",
+    title: "a schedule with the overlap skip-unstarted",
+    schedule: ({ overlap }) => overlap === "skip-unstarted",
+  },
+  "trigger-once": { since: "0.7.0", title: "a trigger with unlessRunSince" },
   "schedules-ahead": { since: "0.6.0", title: "the recovery of schedules from a wrong clock" },
   "pause-undeclared": { since: "0.6.0", title: "pausing undeclared schedules" },
   "batch-tokens": { since: "0.7.0", title: "repeating the jobs of a batch by its token" },

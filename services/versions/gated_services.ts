@@ -121,6 +121,10 @@ export function withVersionGate(
         await requireFeature(deps, "purge");
         return await jobs.purge(id, asked);
       },
+      amend: async (...asked) => {
+        await requireFeature(deps, "amend");
+        return await jobs.amend(...asked);
+      },
       signal: async (id, signal) => {
         await requireFeature(deps, "waits");
         if (signal.waitKey !== undefined) await requireFeature(deps, "signal-keys");
@@ -132,6 +136,7 @@ export function withVersionGate(
         if (request.keepsTime) await requireFeature(deps, "keep-time");
         if (request.fromStart) await requireFeature(deps, "from-start");
         if (request.command === "purge") await requireFeature(deps, "purge");
+        if (request.filter.queued) await requireFeature(deps, "purge-queued");
         if (request.command === "run" || request.spreadMs) await requireFeature(deps, "bulk-start");
         return await jobs.bulk(await withRerunGated(deps, request));
       },
@@ -158,8 +163,16 @@ export function withVersionGate(
         await checkSchedule(spec);
         return await schedules.replace(id, spec);
       },
+      trigger: async (id, unlessRunSinceMs) => {
+        if (unlessRunSinceMs !== undefined) await requireFeature(deps, "trigger-once");
+        return await schedules.trigger(id, unlessRunSinceMs);
+      },
     }),
     flows: decorate(flows, {
+      detach: async (id, edge) => {
+        await requireFeature(deps, "upfront-flows");
+        return await flows.detach(id, edge);
+      },
       create: async (plan, naming) => {
         await requireUsed(deps, (feature) => flowUses(feature, plan));
         return await flows.create(plan, naming);

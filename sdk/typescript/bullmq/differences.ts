@@ -12,8 +12,8 @@ export const APPROXIMATED = {
     "`{mail}` and `mail` are one queue, as are `a b` and `a-b`, or `a.b` and `b` with the prefix `a`. A process that uses both throws; make sure that different processes don't",
   ],
   "database": [
-    "a database of Redis other than 0 in `connection`",
-    "It doesn't keep queues of the same name apart. Use a `prefix`",
+    "`client`, a database of Redis other than 0 in `connection`",
+    "Your Redis holds no jobs, only your own keys, and its databases don't keep queues of the same name apart. Use a `prefix` for that",
   ],
   "event-order": [
     "the events `completed` and `failed` of a `Worker`",
@@ -23,26 +23,33 @@ export const APPROXIMATED = {
     "`addBulk` with a job that the node refuses",
     "The call rejects, but the other jobs are added. Give them a `jobId` if you repeat the call",
   ],
+  "parents": [
+    "flows and `parent`",
+    "A parent moves on a moment after its child, and joins the end of its queue. It may complete although it has open children, and keeps its `delay` when one fails it. A failed child outlasts its `age` until another child fails. A job's `parent` shows the one that it was added with; a second one is no error, and waits too",
+  ],
   "lost-answer": [
     "calls while a node dies",
     "A job whose answer is lost is sent again, unless it is `at-most-once`. It may lose its place, and runs twice if it had ended meanwhile, and was removed or had only a deduplication id. `retry`, `promote` and other changes may reject",
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
-    "Events aren't stored. If some may be missing, `error` is emitted: read the jobs that you wait for, as `waitUntilFinished` does. An event id of Redis is an error",
+    "Events aren't stored. If some may be missing, `error` is emitted: read the jobs that you wait for, as `waitUntilFinished` does. An event id of Redis is an error. Nodes before 0.7.0 may lose the result of a job that is removed at its end",
   ],
   "keep-by-worker": [
     "a `count` in `removeOnComplete` or `removeOnFail`, and these options on a `Worker`",
-    "Each worker deletes the surplus a few seconds later, and counts only the jobs that it has ended itself. With a `count` and no `age`, the node's retention applies too",
+    "Workers delete the surplus a few seconds later, and may leave a fifth more. With a `count` and no `age`, the node's retention applies too",
   ],
-  "priority": ["a `priority` above 9", "It runs like 9. Use 1 to 9 to keep the order"],
+  "priority": [
+    "a `priority` above 9",
+    "It runs like 9, up to 2,097,152. Use 1 to 9 to keep the order",
+  ],
   "attempts": [
     "more than 100 `attempts`, a custom backoff of more than 7 days",
     "They are cut to these limits",
   ],
   "deduplication": [
     "`deduplication`",
-    "Jobs that are added a moment later may run first. A job that fails or is removed frees its id before the `ttl`. With `extend`, the id is taken until the job ends, or without `replace` for the first `ttl`. `replace` and `keepLastIfActive` replace any job that hasn't started, which keeps its job id; `keepLastIfActive` adds the next job at once, and holds it back",
+    "Jobs that are added a moment later may run first. `keepLastIfActive` adds the next job at once, and holds it back. A job that is to be removed at its end stays for one `ttl`, unless a worker removes it, which frees its id. Nodes before 0.7.0 replace any job that hasn't started, let the new one follow any other, and can't extend or free an id",
   ],
   "retry": [
     "`retry` of a job with a `priority` or `deduplication`, `retryJobs`",
@@ -50,39 +57,35 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "The next run is no job until it is due, and waits while the one before is unfinished. A run's `timestamp` is when it became a job, and it has no `opts.delay` or `opts.repeat.count`. One that is already due may outlast an upsert, with its old data",
+    "The next run is no job until it is due. A run's `timestamp` is when it became a job, and it has no `opts.delay` or `opts.repeat.count`. One that is already due may outlast an upsert, with its old name and options. On nodes before 0.7.0, and from an import until its upsert, a run waits for the end of the one before",
   ],
   "limiter": [
-    "`limiter`, `setGlobalRateLimit`",
-    "They set the queue's rate, which has a sliding window of at least 1 s, and stays until `removeGlobalRateLimit`",
-  ],
-  "rate-limit": [
-    "`rateLimit`",
-    "It holds back only a worker of this process whose processor then throws a `RateLimitError`. Set a `limiter` to hold back all",
+    "`limiter`, `setGlobalRateLimit`, `rateLimit`",
+    "They apply to all workers, and a `limiter` stays in the queue's settings. Its window slides, is scaled to between 1 s and a day, and is all that `getRateLimitTtl` knows of it; `removeRateLimitKey` doesn't reset it. `rateLimit` lasts a day at most; without the scope `admin` it needs a `RateLimitError`, and on nodes before 0.7.0 holds only that worker",
   ],
   "short-delay": [
     "`moveToDelayed` by less than 1 s, `moveToWait`, `RateLimitError`",
-    "The job is delayed for at least 1 s, from the end of its processor",
+    "The job is delayed for at least 1 s, from the end of its processor, and loses its place",
   ],
   "stalls": [
-    "`maxStalledCount`, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`, `maxStartedAttempts`, `extendLock`, `startStalledCheckTimer`",
-    'They have no effect. The jobs of a worker that is silent for `lockDuration` (1 s to 1 h) run again, and one that keeps killing workers fails; `stalledCounter` stays 0. For jobs that must not repeat, set `orrery: { delivery: "at-most-once" }`',
-  ],
-  "pause": [
-    "`worker.pause(true)`",
-    "`isRunning()` is false as soon as no job runs, and `run()` doesn't resolve",
+    "`maxStalledCount` above 2, `maxStartedAttempts` above 20, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`",
+    "A job stalls when its worker is silent for `lockDuration` (1 s to 1 h). One that has killed four workers fails without a worker's event, as does a scheduler's run. The other options are neither checked nor used. `maxStartedAttempts` sees only the last 20 delays and stalls",
   ],
   "force": [
-    "`worker.close(true)`, `obliterate({ force: true })`",
-    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then run again, without waiting for their lock",
+    "`worker.close(true)`, `obliterate`, `drain`",
+    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock. Until a removal ends, its jobs keep their ids for other processes, and without the scope `admin` some may start",
   ],
   "tuning": [
-    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `metrics`, `telemetry`",
-    "They have no effect. Orrery has its own metrics and traces",
+    "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",
+    "They have no effect, but `telemetry` covers adding and processing jobs",
+  ],
+  "metrics": [
+    "`getMetrics`, `exportPrometheusMetrics`",
+    "Counts cover a week, and before the last hour they are averages. The export has no totals: scrape the nodes for those",
   ],
   "silent-events": [
-    "the events `stalled`, `lockRenewalFailed` and `locksRenewed`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `drained`, `duplicated`, `paused`, `resumed` and `waiting-children`",
-    "They are never emitted. Use alerts, or read the queue",
+    "the events `lockRenewalFailed`, `locksRenewed` and a new job's `waiting-children`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `duplicated`, `paused` and `resumed`",
+    "The first three are never emitted. The others tell only of calls in the same process, and not of a job that replaces or follows another",
   ],
   "drained": [
     "the event `drained` of a `Worker`",
@@ -96,10 +99,6 @@ export const APPROXIMATED = {
     "the event `progress` of `QueueEvents`",
     "Progress is stored shortly after `updateProgress` resolves, and values in quick succession are skipped",
   ],
-  "removed-result": [
-    "`QueueEvents` for a job that is removed at its end",
-    "The event lacks `returnvalue` or `failedReason` or has those of a later job with its id, has a very long `jobId` cut, and `waitUntilFinished` may reject. Keep such jobs for a moment, as with `{ age: 60 }`",
-  ],
   "logs": [
     "`getJobLogs`, `keepLogs`",
     "A log has the latest 1,000 lines, including Orrery's own. They are stored shortly after `log` resolves, which counts only those of its attempt",
@@ -109,8 +108,8 @@ export const APPROXIMATED = {
     "A job that isn't kept is counted for some seconds longer. A retry without a backoff, and a job that has become due, may be among the delayed jobs until it starts",
   ],
   "stacktrace": [
-    "`stacktrace` of a job that was retried",
-    "Only the latest error has its stack. The others have their name and the start of their message",
+    "`stacktrace` of a job that was retried, a long `failedReason`",
+    "Only the latest error has its stack, and up to 8,192 characters. The others have their name and the start of their message",
   ],
   "long-list": [
     "a range of more than 1,000 jobs in one state",
@@ -125,29 +124,21 @@ export const APPROXIMATED = {
 /** By code: what a program uses, and what it can use instead. */
 export const REFUSED = {
   "redis": [
-    "`client`, `toKey`, `getVersion`, `removeOrphanedJobs`, `removeRateLimitKey`, `QueueEventsProducer`",
-    "Orrery's store is not open to programs. Use the queue's methods, or a Redis connection of your own",
+    "commands of `client` without a Redis in `connection`, `getVersion`, `getQueueEvents`",
+    "Orrery's store is not open to programs. Use the queue's methods, or a Redis of your own",
   ],
   "flows": [
-    "`FlowProducer`, `parent`, `moveToWaitingChildren`, `getChildrenValues`, and the other methods for a job's children",
-    "Use `job.ctx.call` in the parent, or a flow of `orrery/client`",
+    "a flow of more than 2,000 jobs, more than 1,000 calls that add children to one job, `deduplication` in a flow",
+    "Let the parent add many children with `addBulk` and `parent`, and deduplicate by `jobId`",
   ],
   "lifo": ["`lifo`", "Give the other jobs a `priority`, so that this one runs before them"],
   "sandbox": [
     "a file as the processor",
     "Import the function and pass it, or move the file to a node's handlers folder",
   ],
-  "manual": [
-    "`getNextJob`, `moveToCompleted`, `moveToFailed`",
-    "Give the `Worker` a processor that returns or throws",
-  ],
   "outside": [
-    "`updateProgress`, `log`, `moveToDelayed` and `moveToWait` outside the job's processor, `updateJobProgress`, `addJobLog`, `clearLogs`",
-    "Only the processor writes to a running job. Send it a signal with `orrery/client`",
-  ],
-  "update-data": [
-    "`updateData` outside the processor, for a job that runs, has ended, or whose processor has changed its data",
-    "Add a new job, or use `job.retry({ payload, fromStart })` of `orrery/client`",
+    "`moveTo…` outside the job's processor or `getNextJob`; both on one worker; `clearLogs`",
+    "Only its processor moves a running job. Send it a signal with `orrery/client`",
   ],
   "size": [
     "more than 64 Ki characters in a processor's `updateData`, or 1,024 in `updateProgress`",
@@ -161,17 +152,9 @@ export const REFUSED = {
     "`resetAttemptsMade`, `resetAttemptsStarted`",
     "Remove the job, and add it again",
   ],
-  "deduplication-key": [
-    "`removeDeduplicationKey`, `removeDebounceKey`",
-    "Remove the job that `getDeduplicationJobId` names",
-  ],
   "repeat": [
-    "`every` below 1 s, `repeatStrategy`, `repeatKeyHashAlgorithm`",
+    "`every` below 1 s, a rate below one job a day, `repeatStrategy`, `repeatKeyHashAlgorithm`",
     "Use a `pattern` or a longer `every`, or let each job add the next with a `delay`",
-  ],
-  "monitoring": [
-    "`getMetrics`, `exportPrometheusMetrics`, `getRateLimitTtl`, `getWorkers`, `getWorkersCount`, `getQueueEvents`",
-    "Use the dashboard, `GET /metrics`, `GET /history` or `GET /workers`",
   ],
 } as const;
 

@@ -20,20 +20,20 @@ import type {
 /** The tag of the jobs that have a priority, which are counted apart. */
 export const PRIORITIZED = "prioritized";
 const PRIORITY_TAG = "priority:";
-const PRIORITY_FIRST = 9;
-const BULLMQ_PRIORITY_MAX = 2 ** 21 - 1;
+export const PRIORITY_FIRST = 9;
+const BULLMQ_PRIORITY_MAX = 2 ** 21;
 const ATTEMPTS_MAX = 100;
 const KEY_CHARS_MAX = 255;
 /** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
-const FOR_EVER_MS = 3_653 * 86_400_000;
+export const FOR_EVER_MS = 3_653 * 86_400_000;
 const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.attemptsMade"];
 const TIMESTAMP = "bullmq.timestamp";
 /** Without a parent, one of them has no effect in BullMQ either, and two are an error. */
 const PARENT_RULES = [
-  "continueParentOnFailure",
-  "failParentOnFailure",
-  "ignoreDependencyOnFailure",
   "removeDependencyOnFailure",
+  "failParentOnFailure",
+  "continueParentOnFailure",
+  "ignoreDependencyOnFailure",
 ];
 
 type Metadata = Readonly<Record<string, string>>;
@@ -55,21 +55,34 @@ type Template = OrreryOptions & Pick<SubmitOptions, "priority" | "retry" | "rete
 
 export type JobFields = Template & Pick<SubmitOptions, "id" | "delay" | "runAt" | "unique">;
 
+type Unique = NonNullable<JobFields["unique"]>;
+
 /** Throws if BullMQ would, or the options are refused; warns of those that are approximated. */
 export function checkOptions(opts: JobsOptions): void {
-  const { jobId, priority, backoff, deduplication = opts.debounce } = opts;
+  const { jobId, priority, backoff } = opts;
+  const deduplication = deduplicationOf(opts);
   if (opts.lifo) throw new NotSupportedError("lifo", "`lifo`");
-  if (opts.parent) throw new NotSupportedError("flows", "`parent`");
-  if (PARENT_RULES.filter((rule) => Reflect.get(opts, rule)).length > 1) {
-    throw new NotSupportedError("flows", "rules for a job's parent");
+  const rules = PARENT_RULES.filter((rule) => Reflect.get(opts, rule));
+  if (rules.length > 1) {
+    throw new Error(`The following options cannot be used together: ${rules.join(", ")}`);
   }
   if (jobId && (typeof jobId !== "string" || `${parseInt(jobId, 10)}` === jobId)) {
-    throw new Error(`the jobId ${jobId} must be text that isn't an integer: give it a prefix`);
+    throw new Error(
+      typeof jobId === "string"
+        ? "Custom Id cannot be integers"
+        : `the jobId ${jobId} must be text`,
+    );
   }
   checkPriority(priority);
-  if (deduplication && !deduplication.id) throw new Error("`deduplication` needs an `id`");
+  const option = opts.deduplication ? "Deduplication" : "Debounce";
+  if (deduplication && opts.parent) {
+    throw new Error(`${option} and parent options cannot be used together`);
+  }
+  if (deduplication && !deduplication.id) {
+    throw new Error(`${option} id must be provided`);
+  }
   const { jitter = 0 } = backoffOf(backoff) ?? {};
-  if (jitter < 0 || jitter > 1) throw new Error("the `jitter` of a backoff must be from 0 to 1");
+  if (jitter < 0 || jitter > 1) throw new Error("Jitter should be between 0 and 1");
   if (opts.attempts! > ATTEMPTS_MAX) warnOnce("attempts");
   if (keepOf(opts.removeOnComplete).count || keepOf(opts.removeOnFail).count) {
     warnOnce("keep-by-worker");
@@ -81,8 +94,9 @@ export function checkOptions(opts: JobsOptions): void {
 
 export function checkPriority(priority: number | undefined): void {
   if (!priority) return;
-  if (!Number.isInteger(priority) || priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
-    throw new Error(`\`priority\` must be a whole number from 0 to ${BULLMQ_PRIORITY_MAX}`);
+  if (!Number.isInteger(priority)) throw new Error("Priority should not be float");
+  if (priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
+    throw new Error(`Priority should be between 0 and ${BULLMQ_PRIORITY_MAX}`);
   }
   if (priority > PRIORITY_FIRST) warnOnce("priority");
 }
@@ -119,11 +133,12 @@ export function templateOf(queue: string, origin: Origin): Template {
 
 /** The fields of one job, without its payload. */
 export function fieldsOf(queue: string, origin: Origin): JobFields {
-  const { jobId, delay = 0, timestamp, deduplication = origin.opts.debounce } = origin.opts;
+  const { jobId, timestamp } = origin.opts;
+  const [delay, deduplication] = [durationOf(origin.opts.delay), deduplicationOf(origin.opts)];
   return Object.assign(
     templateOf(queue, origin),
     jobId && { id: storedIdOf(queue, jobId) },
-    delay > 0 && (timestamp ? { runAt: new Date(timestamp + delay) } : { delay }),
+    delay > 0 && (timestamp ? { runAt: new Date(Number(timestamp) + delay) } : { delay }),
     deduplication && { unique: uniqueOf(queue, deduplication) },
   );
 }
@@ -134,7 +149,11 @@ export function originOf(name: string, metadata: Metadata | null | undefined): O
   if (own === undefined || handlerNameOf(own) !== name) return undefined;
   const attemptsMade = Number(metadata![ATTEMPTS_MADE] ?? 0);
   const timestamp = Number(metadata![TIMESTAMP]) || undefined;
-  return { name: own, timestamp, opts: JSON.parse(metadata![OPTIONS] ?? "{}"), attemptsMade };
+  return { name: own, timestamp, opts: optionsIn(metadata), attemptsMade };
+}
+
+export function optionsIn(metadata: Metadata | null | undefined): JobsOptions {
+  return JSON.parse(metadata?.[OPTIONS] ?? "{}");
 }
 
 /** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */
@@ -159,6 +178,10 @@ export function priorityIn(tags: readonly string[]): number {
   return tag !== undefined && tags.includes(PRIORITIZED) ? +tag.slice(PRIORITY_TAG.length) : 0;
 }
 
+export function deduplicationOf(opts: JobsOptions): DeduplicationOptions | undefined {
+  return opts.deduplication || opts.debounce || undefined;
+}
+
 export function backoffOf(backoff: JobsOptions["backoff"]): BackoffOptions | undefined {
   return typeof backoff === "number" ? { type: "fixed", delay: backoff } : backoff || undefined;
 }
@@ -178,7 +201,16 @@ export function keepOf(remove: JobsOptions["removeOnComplete"]): KeepJobs {
     : remove === true
     ? { count: 0 }
     : remove;
-  return keep ? { age: keep.age, count: keep.count! >= 0 ? keep.count : undefined } : {};
+  return keep ? { age: numberOf(keep.age), count: numberOf(keep.count) } : {};
+}
+
+/** Programs pass null, and numbers as text. Undefined also for a negative one. */
+function numberOf(given: unknown): number | undefined {
+  return given != null && Number(given) >= 0 ? Number(given) : undefined;
+}
+
+function durationOf(ms: unknown): number {
+  return Math.min(Math.ceil(numberOf(ms) ?? 0), FOR_EVER_MS);
 }
 
 export function uniqueKeyOf(queue: string, id: string): string {
@@ -209,7 +241,8 @@ export function retryOf(
   const attempts = Math.min(Math.max(left, 1), ATTEMPTS_MAX);
   if (attempts === 1) return { attempts };
   const backoff = backoffOf(opts.backoff);
-  const { type = "fixed", delay = 0, jitter = 0 } = backoff && !isCustom(backoff) ? backoff : {};
+  const own = backoff && !isCustom(backoff) ? backoff : undefined;
+  const [type, delay, jitter] = [own?.type ?? "fixed", durationOf(own?.delay), own?.jitter || 0];
   // BullMQ's jitter only shortens a delay; ours spreads it around the middle.
   const middleMs = delay * (type === "fixed" ? 1 : 2 ** attemptsMade) * (1 - jitter / 2);
   return {
@@ -223,11 +256,22 @@ export function retryOf(
 
 function uniqueOf(
   queue: string,
-  { id, ttl = 0, extend, replace, keepLastIfActive }: DeduplicationOptions,
-): NonNullable<JobFields["unique"]> {
-  const key = uniqueKeyOf(queue, id);
-  if (keepLastIfActive) return { key, onConflict: "queue-one" };
-  const hasWindow = ttl > 0 && !(extend && replace);
-  const onConflict = replace ? "replace" : "keep";
-  return { key, onConflict, ...(hasWindow && { window: `${Math.ceil(ttl)}ms` }) };
+  { id, ttl, extend, replace, keepLastIfActive }: DeduplicationOptions,
+): Unique {
+  const windowMs = keepLastIfActive ? 0 : durationOf(ttl);
+  return {
+    key: uniqueKeyOf(queue, id),
+    onConflict: "keep",
+    ...(replace && { ifDelayed: "replace" }),
+    ...(keepLastIfActive && { ifRunning: "queue-one" }),
+    ...(windowMs > 0 && { window: `${windowMs}ms`, ifFailed: "keep", extend: !!extend }),
+  };
+}
+
+/** The nearest rule that nodes before 0.7.0 know, under which the latest data runs; undefined: they know this one. */
+export function olderUniqueOf(
+  { key, window, ifDelayed, ifRunning, ifFailed }: Unique,
+): Unique | undefined {
+  if (ifDelayed ?? ifRunning) return { key, onConflict: "queue-one" };
+  return ifFailed && { key, onConflict: "keep", window: window! };
 }

@@ -26,6 +26,7 @@ export interface RedisOptions extends
 export type ClusterOptions = RedisOptions;
 export type ConnectionOptions = RedisOptions | { readonly duplicate: unknown };
 export type RedisClient = Unchecked;
+export type IRedisClient = RedisClient;
 export type Telemetry<_Context = unknown> = object;
 
 export type FinishedStatus = "completed" | "failed";
@@ -104,7 +105,7 @@ export interface BaseJobOptions extends
     repeat: RepeatOptions;
     repeatJobKey: string;
     prevMillis: number;
-    parent: { id: string; queue: string };
+    parent: ParentOptions;
   }> {}
 
 export interface JobsOptions extends
@@ -112,6 +113,10 @@ export interface JobsOptions extends
   Optional<{
     deduplication: DeduplicationOptions;
     debounce: DeduplicationOptions;
+    continueParentOnFailure: boolean;
+    failParentOnFailure: boolean;
+    ignoreDependencyOnFailure: boolean;
+    removeDependencyOnFailure: boolean;
     telemetry: { metadata?: string; omitContext?: boolean };
   }> {}
 
@@ -133,7 +138,7 @@ export interface JobSchedulerJson<Data = Unchecked> extends
     every: number;
     next: number;
     offset: number;
-    template: { data?: Data; opts?: JobSchedulerTemplateOptions };
+    template: JobSchedulerTemplateJson<Data>;
   }> {
   key: string;
   name: string;
@@ -197,7 +202,7 @@ export interface WorkerOptions extends
     removeOnComplete: KeepJobs;
     removeOnFail: KeepJobs;
     settings: AdvancedOptions;
-    metrics: { maxDataPoints?: number };
+    metrics: MetricsOptions;
     maximumRateLimitDelay: number;
     maxStartedAttempts: number;
     maxStalledCount: number;
@@ -214,3 +219,63 @@ export interface ObliterateOpts extends Optional<{ force: boolean; count: number
 
 export interface RetryOptions
   extends Optional<{ resetAttemptsMade: boolean; resetAttemptsStarted: boolean }> {}
+
+export type DebounceOptions = DeduplicationOptions;
+export type QueueEventsProducerOptions = QueueBaseOptions;
+
+export interface QueueSchedulerOptions
+  extends
+    QueueBaseOptions,
+    Optional<{ autorun: boolean; maxStalledCount: number; stalledInterval: number }> {}
+
+export interface JobSchedulerTemplateJson<Data = Unchecked> {
+  data?: Data;
+  opts?: JobSchedulerTemplateOptions;
+}
+
+export interface QueueMeta
+  extends Optional<RateLimiterOptions & { concurrency: number; paused: boolean }> {}
+
+export interface MetricsOptions extends Optional<{ maxDataPoints: number }> {}
+
+export interface Metrics {
+  meta: { count: number; prevTS: number; prevCount: number };
+  data: number[];
+  count: number;
+}
+
+/** What `job.asJSON` returns. */
+export interface JobJson
+  extends
+    Record<"id" | "name" | "data" | "failedReason" | "stacktrace" | "returnvalue", string>,
+    Record<"attemptsMade" | "attemptsStarted" | "timestamp" | "stalledCounter", number>,
+    Optional<Record<"finishedOn" | "processedOn", number>>,
+    Optional<Record<"parentKey" | "repeatJobKey" | "deduplicationId" | "processedBy", string>> {
+  opts: JobsOptions;
+  progress: JobProgress;
+  parent?: ParentKeys;
+}
+
+export interface GetNextJobOptions extends Optional<{ block: boolean }> {}
+
+export interface IoredisListener {
+  "ioredis:close": () => void;
+}
+
+export type JobSchedulerJobOptions = JobsOptions;
+export type JobJsonSandbox = JobJson & { queueName: string; prefix: string };
+
+export interface ParentOptions {
+  id: string;
+  /** With its prefix, as in `queueQualifiedName`. */
+  queue: string;
+}
+
+export interface ParentKeys {
+  id?: string;
+  queueKey: string;
+  fpof?: boolean;
+  rdof?: boolean;
+  idof?: boolean;
+  cpof?: boolean;
+}

@@ -7,15 +7,34 @@
  */
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
+import { reachOfJob } from "./call_order.ts";
+import { childrenOf, mapSome, only, partsOf, placeOf } from "./children.ts";
+import { rateLimitTtl } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
-import { PRIORITIZED, priorityIn, priorityTagOf, uniqueKeyOf } from "./job_fields.ts";
-import { type Filter, isKept } from "./link.ts";
+import {
+  PRIORITIZED,
+  PRIORITY_FIRST,
+  priorityIn,
+  priorityTagOf,
+  uniqueKeyOf,
+} from "./job_fields.ts";
+import { globalLimit } from "./limiter.ts";
+import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
+import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
-import type { JobState, JobType, QueueOptions, RateLimiterOptions } from "./options.ts";
+import type {
+  JobJson,
+  JobState,
+  JobType,
+  Metrics,
+  QueueOptions,
+  RateLimiterOptions,
+} from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
+import { recordCounts } from "./telemetry.ts";
 
-/** So many jobs of one state are read to sort them, even for a short range. */
+/** Up to so many jobs of one type are all read, to sort them. Of more, only the range is. */
 const SORTED_JOBS_MAX = 1_000;
 const ALL_TYPES: readonly JobType[] = [
   "active",
@@ -36,17 +55,25 @@ const FILTERS = {
   "prioritized": [{ state: "pending", tag: PRIORITIZED }],
   "wait": [{ state: "pending" }],
   "waiting": [{ state: "pending" }],
-  "waiting-children": [],
+  "waiting-children": [{ state: "scheduled", waitingFor: "flow" }],
   "repeat": [],
 } as const satisfies Record<JobType, readonly Filter[]>;
+
+interface Range {
+  readonly start: number;
+  readonly end: number;
+  readonly asc: boolean;
+}
 
 export class QueueGetters<Found extends Job = Job, Events = unknown>
   extends QueueBase<Events, QueueOptions> {
   async getJob(jobId: string): Promise<Found | undefined> {
+    await this.link.order.settled(reachOfJob(jobId));
     return await Job.fromId(this as QueueBase, jobId) as Found | undefined;
   }
 
   async getJobState(jobId: string): Promise<JobState | "unknown"> {
+    await this.link.order.settled(reachOfJob(jobId));
     return stateOf(await this.link.find(jobId));
   }
 
@@ -61,8 +88,8 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   async isPaused(): Promise<boolean> {
-    const { paused, pausedBy } = await this.link.client.queues.get(this.link.queue);
-    return paused || pausedBy !== undefined;
+    await this.link.order.settled();
+    return await this.link.isPaused();
   }
 
   async isMaxed(): Promise<boolean> {
@@ -75,7 +102,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   getGlobalRateLimit(): Promise<RateLimiterOptions | null> {
-    return this.link.rate();
+    return globalLimit(this.link);
   }
 
   async getMeta(): Promise<
@@ -85,39 +112,51 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const [paused, concurrency, rate] = await Promise.all([
       this.isPaused(),
       this.getGlobalConcurrency(),
-      this.link.rate(),
+      globalLimit(this.link),
     ]);
     return { paused, ...(concurrency !== null && { concurrency }), ...rate };
   }
 
   async getJobCounts(...types: JobType[]): Promise<Record<string, number>> {
-    const { client, queue } = this.link;
-    const asked = completed(types);
+    const { counts, isRough } = await this.#count(completed(types));
+    if (isRough) warnOnce("counts");
+    return counts;
+  }
+
+  async recordJobCountsMetric(...types: JobType[]): Promise<Record<string, number>> {
+    const counts = await this.getJobCounts(...types);
+    recordCounts(this, counts);
+    return counts;
+  }
+
+  async #count(asked: readonly JobType[]) {
+    const { client, order, queue } = this.link;
+    await order.settled();
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
-    const [prioritized, isPaused] = await Promise.all([
-      asksWaiting && states.pending > 0 ? this.#countTagged(PRIORITIZED) : 0,
-      asksWaiting && states.pending + states.scheduled > 0 && this.isPaused(),
+    const [prioritized, isPaused, parents] = await Promise.all([
+      asksWaiting && states.pending > 0 ? this.#countPrioritized() : 0,
+      asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
+      asks("delayed", "waiting-children") && states.scheduled > 0 ? this.#countParents() : 0,
     ]);
     const plain = Math.max(0, states.pending - prioritized);
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
       states.completed + states.failed > 0 && asks("completed", "failed");
-    if (isRough) warnOnce("counts");
     const counts: Record<JobType, number> = {
       "active": states.running,
       "completed": states.completed,
-      "delayed": states.scheduled + states.retrying,
+      "delayed": Math.max(0, states.scheduled - parents) + states.retrying,
       "failed": states.failed + states.cancelled,
       "paused": isPaused ? plain : 0,
       prioritized,
       "wait": isPaused ? 0 : plain,
       "waiting": isPaused ? 0 : plain,
-      "waiting-children": 0,
+      "waiting-children": parents,
       "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
     };
-    return Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0]));
+    return { counts: Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0])), isRough };
   }
 
   async getJobCountByTypes(...types: JobType[]): Promise<number> {
@@ -126,7 +165,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
 
   /** The jobs that have yet to start. */
   count(): Promise<number> {
-    return this.getJobCountByTypes("waiting", "delayed", "prioritized");
+    return this.getJobCountByTypes("waiting", "delayed", "prioritized", "waiting-children");
   }
 
   async getCountsPerPriority(priorities: number[]): Promise<Record<string, number>> {
@@ -172,9 +211,23 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     end: number = -1,
     asc: boolean = false,
   ): Promise<Found[]> {
-    const lists = await Promise.all(
-      completed([types ?? []].flat()).map((type) => this.#range(type, { start, end, asc })),
-    );
+    return await this.#list(completed([types ?? []].flat()), { start, end, asc });
+  }
+
+  /** The ids of such a list. */
+  async getRanges(
+    types: JobType[],
+    start: number = 0,
+    end: number = 1,
+    asc: boolean = false,
+  ): Promise<string[]> {
+    return (await this.#list(types, { start, end, asc })).map(({ id }) => id!);
+  }
+
+  async #list(types: readonly JobType[], { start, end, asc }: Range): Promise<Found[]> {
+    const { counts } = await this.#count(types);
+    const range = { start: Number(start), end: Number(end), asc };
+    const lists = await Promise.all(types.map((type) => this.#range(type, range, counts[type]!)));
     const jobs = new Map(lists.flat().map((stored) => [stored.id, stored]));
     return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
   }
@@ -226,72 +279,130 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return { logs: rangeOf(asc ? logs : logs.reverse(), start, end), count: logs.length };
   }
 
-  getDependencies(_id: string, _type: string, _start: number, _end: number): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("flows", "`getDependencies`"));
+  async getDependencies(
+    parentId: string,
+    type: "processed" | "pending",
+    start: number,
+    end: number,
+  ): Promise<{ items: { id: string; v?: Unchecked }[]; jobs: JobJson[]; total: number }> {
+    const { link, opts } = this;
+    const all = only(
+      type === "processed" ? type : "unprocessed",
+      await childrenOf(link, await link.find(parentId)),
+    );
+    const some = rangeOf(all, start, end);
+    const jobs = await mapSome(some.map(placeOf), async ({ id, queue }) => {
+      const { queueName, prefix } = partsOf(queue);
+      return (await Job.fromId(new QueueBase(queueName, { ...opts, prefix }), id))?.asJSON() ??
+        {} as JobJson;
+    });
+    const items = some.map(({ key: id, value: v }) => type === "processed" ? { id, v } : { id });
+    return { items, jobs, total: all.length };
   }
 
   getWorkers(): Promise<Record<string, string>[]> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getWorkers`"));
+    return workersOf(this as QueueBase);
   }
 
-  getWorkersCount(): Promise<number> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getWorkersCount`"));
+  async getWorkersCount(): Promise<number> {
+    return (await this.getWorkers()).length;
   }
 
   getQueueEvents(): Promise<Record<string, string>[]> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getQueueEvents`"));
+    return Promise.reject(new NotSupportedError("redis", "`getQueueEvents`"));
   }
 
-  getRateLimitTtl(_maxJobs?: number): Promise<number> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getRateLimitTtl`"));
+  getRateLimitTtl(maxJobs?: number): Promise<number> {
+    return rateLimitTtl(this.link, maxJobs);
   }
 
-  getMetrics(_type: "completed" | "failed", _start?: number, _end?: number): Promise<Unchecked> {
-    return Promise.reject(new NotSupportedError("monitoring", "`getMetrics`"));
+  async getMetrics(
+    type: "completed" | "failed",
+    start: number = 0,
+    end: number = -1,
+  ): Promise<Metrics> {
+    const metrics = await metricsOf(this.link, type);
+    return { ...metrics, data: rangeOf(metrics.data, start, end) };
   }
 
-  exportPrometheusMetrics(_labels?: Record<string, string>): Promise<string> {
-    return Promise.reject(new NotSupportedError("monitoring", "`exportPrometheusMetrics`"));
+  async exportPrometheusMetrics(labels?: Record<string, string>): Promise<string> {
+    return prometheusTextOf(await this.getJobCounts(), { queue: this.name, ...labels });
   }
 
   /** The stored jobs of a type, a page at a time, in the order of their creation within each of Orrery's states. */
-  protected async *pagesOf(type: JobType, more: Filter): AsyncGenerator<StoredJob[], void> {
-    const isPlain = type === "wait" || type === "waiting" || type === "paused";
-    if (isPlain && await this.isPaused() !== (type === "paused")) return;
+  async *#pagesOf(type: JobType, more: Filter, limit?: number): AsyncGenerator<StoredJob[], void> {
     for (const filter of FILTERS[type] ?? []) {
-      for await (const jobs of this.link.pages({ ...filter, ...more })) {
+      for await (const jobs of this.link.pages({ ...filter, ...more }, limit)) {
         if (jobs.some(({ state }) => state === "retrying")) warnOnce("counts");
-        yield jobs.filter((job) => isKept(job) && !(isPlain && priorityIn(job.tags) > 0));
+        yield jobs.filter((job) =>
+          isKept(job) && !(isPlain(type) && priorityIn(job.tags) > 0) &&
+          !(type === "delayed" && job.upfront?.waiting)
+        );
       }
     }
   }
 
   async #range(
     type: JobType,
-    { start, end, asc }: { start: number; end: number; asc: boolean },
+    { start, end, asc }: Range,
+    count: number,
   ): Promise<StoredJob[]> {
+    if (count === 0) return [];
     const needed = start < 0 || end < 0 ? Infinity : Math.floor(end) + 1;
     const timeOf = ({ finishedAt, startedAt, runAt }: StoredJob) =>
       Date.parse(finishedAt ?? (type === "active" ? startedAt! : runAt));
     const rankOf = ({ tags }: StoredJob) => type === "prioritized" ? priorityIn(tags) : 0;
     const compare = (one: StoredJob, other: StoredJob) =>
       (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
-    // Jobs may be large, so only those stay that can be in the range, in one order or the other.
-    const [listed, sorted]: [StoredJob[], StoredJob[]] = [[], []];
-    let read = 0;
-    for await (const page of this.pagesOf(type, { order: asc ? "oldest" : "newest" })) {
-      listed.push(...page.slice(0, needed - listed.length));
-      if (sorted.push(...page) > needed) sorted.sort(compare).length = needed;
-      if ((read += page.length) <= Math.max(needed, SORTED_JOBS_MAX)) continue;
-      warnOnce("long-list");
-      return rangeOf(listed, start, end);
+    const isLong = count > Math.max(needed, SORTED_JOBS_MAX);
+    if (isLong) warnOnce("long-list");
+    const limit = isLong ? Math.min(needed, PAGE_JOBS) : undefined;
+    const jobs: StoredJob[] = [];
+    for await (const page of this.#pagesOf(type, { order: asc ? "oldest" : "newest" }, limit)) {
+      if (jobs.push(...page) < needed) continue;
+      if (isLong) break;
+      // Jobs may be large, so only those stay that can be in the range.
+      jobs.sort(compare).length = needed;
     }
-    return rangeOf(sorted.sort(compare), start, end);
+    return rangeOf(isLong ? jobs : jobs.sort(compare), start, end);
+  }
+
+  /** The store counts by priority. Jobs of Orrery's own clients have low ones too, but not the tag. */
+  async #countPrioritized(): Promise<number> {
+    const { client, queue } = this.link;
+    const { jobs, cursor } = await client.jobs({ queue, ...FILTERS.prioritized[0], limit: 1 });
+    if (cursor === null) return jobs.length;
+    const counted = client.matching({ queue, state: "pending" }).priorities().then((all) =>
+      all.reduce((sum, { priority, count }) => priority < PRIORITY_FIRST ? sum + count : sum, 0)
+    );
+    return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED));
+  }
+
+  /** The store counts all jobs that wait. Only if some do so in `job.ctx` must they be read. */
+  async #countParents(): Promise<number> {
+    const { client, queue } = this.link;
+    const { scheduled } = (await client.counts({ queue, waitingFor: "any" })).states;
+    if (scheduled === 0) return 0;
+    const others = await Promise.all(
+      ["sleep", "signal", "child"].map((waitingFor) =>
+        client.jobs({ queue, waitingFor, limit: 1 })
+      ),
+    );
+    if (others.every(({ jobs, cursor }) => jobs.length === 0 && cursor === null)) return scheduled;
+    return await orOnOlderNode(
+      client.matching({ queue, waitingFor: "flow" }).count(),
+      () => Promise.resolve(0),
+    );
   }
 
   #countTagged(tag: string): Promise<number> {
     return this.link.client.matching({ queue: this.link.queue, state: "pending", tag }).count();
   }
+}
+
+/** Its jobs are due, and have no priority. */
+export function isPlain(type: JobType): boolean {
+  return type === "wait" || type === "waiting" || type === "paused";
 }
 
 export function rangeOf<Item>(items: readonly Item[], start: number, end: number): Item[] {

@@ -3,12 +3,20 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type ItemProblem, RefusedError } from "../client.ts";
+import { type ItemProblem, type Job as StoredJob, RefusedError } from "../client.ts";
 import { warnOnce } from "./differences.ts";
-import { checkOptions, fieldsOf, type JobFields, type Origin } from "./job_fields.ts";
-import { isUnanswered, type Link, TRIES_MAX } from "./link.ts";
+import {
+  checkOptions,
+  deduplicationOf,
+  fieldsOf,
+  type JobFields,
+  keepOf,
+  olderUniqueOf,
+  type Origin,
+  originOf,
+} from "./job_fields.ts";
+import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
-import type { JobsOptions } from "./options.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
@@ -29,17 +37,18 @@ export async function submit(
 /** Adds them in their order. If one is refused, it rejects; the others are added. */
 export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<string[]> {
   const requests = jobs.map((job) => requestOf(link, job));
-  const outcomes = await link.client.submitMany(requests);
+  const outcomes = await link.patientClient.submitMany(requests);
   const ids = await Promise.all(outcomes.map((outcome, at) => {
-    const request = requests[at]!;
-    if (outcome.kind === "accepted") return outcome.job.id;
-    const holder = outcome.kind === "exists" ? request.id : holderOf(outcome.problem, request);
-    if (holder !== undefined) return holder;
+    if (outcome.kind === "accepted") {
+      const { id, deduplicated } = outcome.job;
+      return deduplicated ? announced(link, requests[at]!, id) : id;
+    }
     const detail = `jobs[${at}] (${jobs[at]!.name}): ${outcome.problem.detail}`;
     const error = new RefusedError({ type: "about:blank", ...outcome.problem, detail });
-    if (mayResend(request, error)) return send(link, request, 2);
-    warnOnce("bulk");
-    return Promise.reject(error);
+    return recover(link, requests[at]!, { error, tries: 1 }).catch((error) => {
+      warnOnce("bulk");
+      throw error;
+    });
   }));
   return ids.map((id, at) => idOf(link, jobs[at]!, id));
 }
@@ -47,15 +56,71 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 /** Resolves with the stored id. */
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
-  if (tries > 1) warnOnce("lost-answer");
   try {
-    return (await link.client.submit(name, payload, options)).id;
+    const { id, deduplicated } = await link.patientClient.submit(name, payload, options);
+    return deduplicated ? announced(link, request, id) : id;
   } catch (error) {
-    const holder = error instanceof RefusedError ? holderOf(error.problem, options) : undefined;
-    if (holder !== undefined) return holder;
-    if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
-    return await send(link, request, tries + 1);
+    return await recover(link, request, { error, tries });
   }
+}
+
+/** The same after a try that has failed. */
+async function recover(
+  link: Link,
+  request: JobRequest,
+  { error, tries }: { readonly error: unknown; readonly tries: number },
+): Promise<string> {
+  if (error instanceof RefusedError) {
+    const holder = holderOf(error.problem, request);
+    if (holder !== undefined) {
+      const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
+      return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
+    }
+    const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
+      request.unique && olderUniqueOf(request.unique);
+    if (unique) {
+      return await send(link, { ...request, unique }, tries);
+    }
+  }
+  if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
+  warnOnce("lost-answer");
+  return await send(link, request, tries + 1);
+}
+
+/** Announces that the job `holder` stands for the request, and returns it. */
+function announced(link: Link, { id, name, metadata }: JobRequest, holder: string): string {
+  const { opts = {} } = originOf(name, metadata) ?? {};
+  const jobId = shownIdOf(link.queue, holder);
+  const deduplicationId = deduplicationOf(opts)?.id;
+  if (holder === id) link.announce("duplicated", { jobId });
+  else if (deduplicationId !== undefined) {
+    link.announce("debounced", { jobId, debounceId: deduplicationId });
+    link.announce("deduplicated", { jobId, deduplicationId, deduplicatedJobId: opts.jobId });
+  }
+  return holder;
+}
+
+/**
+ * Frees the id of a finished job that BullMQ would have removed by now. The node keeps one for its deduplication's `ttl`,
+ * and workers delete by count a little later.
+ */
+async function removeLeftover(link: Link, request: JobRequest, id: string): Promise<boolean> {
+  const countOf = ({ name, metadata }: JobRequest | StoredJob, state: string) => {
+    const { removeOnComplete, removeOnFail } = originOf(name, metadata)?.opts ?? {};
+    return keepOf(state === "completed" ? removeOnComplete : removeOnFail).count;
+  };
+  if (!(request.unique || countOf(request, "completed") || countOf(request, "failed"))) {
+    return false;
+  }
+  const job = await unless(403, link.read(id));
+  const count = job && countOf(job, job.state);
+  if (!job?.finishedAt || count === undefined) return false;
+  const filter = { queue: link.queue, state: job.state };
+  const exceeds = async (more: object) =>
+    await link.client.matching({ ...filter, ...more }).count() > count;
+  const isSurplus = count === 0 ||
+    await exceeds({}) && await exceeds({ finishedFrom: job.finishedAt });
+  return isSurplus && await link.remove(job);
 }
 
 /**
@@ -69,16 +134,16 @@ function mayResend({ id, unique, delivery }: JobRequest, error: unknown): boolea
 }
 
 /** The data as BullMQ would store it. Throws if it exceeds the job's own limit. */
-export function payloadOf(data: unknown, { sizeLimit }: JobsOptions): unknown {
+export function payloadOf({ name, data, opts: { sizeLimit } }: NewJob): unknown {
   const text = JSON.stringify(data === undefined ? {} : data) ?? "{}";
   const bytes = sizeLimit ? Buffer.byteLength(text) : 0;
   if (bytes > sizeLimit!) {
-    throw new Error(`the job's data has ${bytes} bytes, but its sizeLimit is ${sizeLimit}`);
+    throw new Error(`The size of job ${name} exceeds the limit ${sizeLimit} bytes`);
   }
   return JSON.parse(text);
 }
 
-function requestOf(
+export function requestOf(
   link: Link,
   { name, data, opts, timestamp }: NewJob,
 ): JobRequest {
@@ -87,7 +152,7 @@ function requestOf(
     throw new Error("`repeat` works only in `queue.add`: use that, or `upsertJobScheduler`");
   }
   const fields = fieldsOf(link.queue, { name: String(name), opts, timestamp });
-  return Object.assign(fields, { payload: payloadOf(data, opts) });
+  return Object.assign(fields, { payload: payloadOf({ name, data, opts }) });
 }
 
 /** The id of the job that has the id or the key, if that is why the request was refused. */

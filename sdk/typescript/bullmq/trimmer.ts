@@ -2,17 +2,40 @@
  * Trimmer: deletes a queue's finished jobs by count, which the node can't, and by a worker's own `age`.
  *
  * Intuition: the last `count` jobs of this worker ended after the first of them began. So whatever had ended by then
- * is surplus, whichever worker ran it, and no job has to be read.
+ * is surplus, whichever worker ran it, and no job has to be read. Only if that leaves far too many, as with many
+ * workers, the jobs are listed.
  * @module
  */
-import type { Link } from "./link.ts";
-import type { FinishedStatus, KeepJobs } from "./options.ts";
+import { keepOf } from "./job_fields.ts";
+import { isKept, type Link, unless } from "./link.ts";
+import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
+import { BATCH_JOBS, choose, removeFinished } from "./removal.ts";
 
 const TRIM_AFTER_MS = 2_000;
+/** So much of `count` may be surplus before the jobs are listed: then at most six are read for each that has ended. */
+const SLACK = 0.2;
+/** Of one listing. */
+const SURPLUS_MAX = 10_000;
+
+/**
+ * The retention for a job whose worker keeps none; undefined: trimming will do. A `jobId` must be free at the job's end,
+ * or the next job with it would be dropped.
+ */
+export function retentionBy(
+  worker: WorkerOptions,
+  job: JobsOptions,
+): { completed?: 0; failed?: 0 } | undefined {
+  if (!job.jobId) return undefined;
+  const [completed, failed] = (["removeOnComplete", "removeOnFail"] as const)
+    .map((option) => job[option] === undefined && keepOf(worker[option]).count === 0);
+  if (!completed && !failed) return undefined;
+  return { ...(completed && { completed: 0 }), ...(failed && { failed: 0 }) };
+}
 
 export class Trimmer {
   /** When the latest jobs began, in the order of their ends. */
   readonly #startsMs: number[] = [];
+  readonly #dropped: { readonly id: string; readonly atMs: number }[] = [];
   #keep: KeepJobs | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #trimming: Promise<void> = Promise.resolve();
@@ -27,14 +50,38 @@ export class Trimmer {
   ended(startMs: number, keep: KeepJobs): void {
     if (keep.count) this.#startsMs.push(startMs);
     this.#keep = keep;
-    this.#timer ??= setTimeout(() => void this.flush(), TRIM_AFTER_MS);
+    this.#flushSoon();
+  }
+
+  /** The same for a count of 0, which means only the job itself. It stays for a moment, so that its result can be read. */
+  drop(id: string): void {
+    this.#dropped.push({ id, atMs: Date.now() });
+    this.#flushSoon();
   }
 
   /** Trims now, if a job has ended since the last time. Never rejects. */
-  flush(): Promise<void> {
+  flush(graceMs: number = 0): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    return this.#trimming = this.#trimming.then(() => this.#trim()).catch(this.onError);
+    const untilMs = Date.now() - graceMs;
+    const due = this.#dropped.splice(
+      0,
+      this.#dropped.findLastIndex(({ atMs }) => atMs <= untilMs) + 1,
+    );
+    if (this.#dropped.length > 0) this.#flushSoon();
+    return this.#trimming = this.#trimming.then(() => this.#purge(due.map(({ id }) => id)))
+      .then(() => this.#trim()).catch(this.onError);
+  }
+
+  #flushSoon(): void {
+    this.#timer ??= setTimeout(() => void this.flush(TRIM_AFTER_MS), TRIM_AFTER_MS);
+  }
+
+  async #purge(ids: string[]): Promise<void> {
+    const { link: { client, queue }, state } = this;
+    while (ids.length > 0) {
+      await client.matching({ queue, state, ids: ids.splice(0, BATCH_JOBS) }).apply("purge");
+    }
   }
 
   async #trim(): Promise<void> {
@@ -43,11 +90,22 @@ export class Trimmer {
     this.#keep = undefined;
     const starts = this.#startsMs;
     if (count) starts.splice(0, starts.length - count);
-    const byCountMs = count === 0 ? Date.now() : starts.length === count ? starts[0]! : 0;
+    const byCountMs = starts.length === count ? starts[0]! : 0;
     const untilMs = Math.max(byCountMs, age === undefined ? 0 : Date.now() - age * 1_000);
-    if (untilMs <= 0) return;
-    const { link: { client, queue }, state } = this;
-    await client.matching({ queue, state, finishedTo: new Date(untilMs + 1).toISOString() })
-      .apply("purge");
+    const { link, link: { client, queue }, state } = this;
+    if (untilMs > 0) {
+      await client.matching({ queue, state, finishedTo: new Date(untilMs + 1).toISOString() })
+        .apply("purge");
+    }
+    if (!count) return;
+    // A worker's key may lack the scope `read`.
+    const kept = (await unless(403, client.counts({ queue })))?.states[state] ?? 0;
+    if (kept <= count * (1 + SLACK)) return;
+    const jobs = await choose(link, {
+      filter: { state },
+      isMeant: isKept,
+      most: count + SURPLUS_MAX,
+    });
+    await removeFinished(link, jobs.sort((a, b) => a.changedMs - b.changedMs).slice(0, -count));
   }
 }

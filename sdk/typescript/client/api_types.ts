@@ -78,7 +78,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Wait until jobs have ended
-         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest.
+         * @description Sends a `job` event with the whole job as soon as it has completed, failed or been cancelled, or a `problem` event if it doesn't exist or can't be read. The event's id is the job's. The response ends when all are reported, or after 10 s with an `again` event: then ask again for the rest. The problem of a job whose retention is 0 has the `outcome` of its last event, while the node holds that.
          */
         readonly post: operations["waitForJobs"];
         readonly delete?: never;
@@ -553,6 +553,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/job/{id}/amend": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Write to a job in any state
+         * @description Omitted fields stay unchanged. An attempt that is running doesn't see the change.
+         */
+        readonly post: operations["amendJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/schedules": {
         readonly parameters: {
             readonly query?: never;
@@ -856,6 +876,24 @@ export interface paths {
          * @description Unfinished jobs are cancelled. Jobs that have not been created yet, including compensations, never run.
          */
         readonly delete: operations["cancelFlow"];
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/flow/{id}/parents": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** Get the outcomes of the jobs that a job of an upfront flow depends on */
+        readonly get: operations["getFlowParents"];
+        readonly put?: never;
+        readonly post?: never;
+        /** Remove a dependency from an upfront flow */
+        readonly delete: operations["detachFlowParent"];
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -1987,8 +2025,22 @@ export interface components {
             readonly progress: number | null;
             /** @description As in the job; absent if it has none. */
             readonly status?: unknown;
+            /**
+             * @description Never for a running job. `status`, `details`: only that has changed, and not the job's state. `parked`, `released`: it begins or ends a wait for its upfront flows.
+             * @enum {string}
+             */
+            readonly change?: "status" | "details" | "parked" | "released";
             /** @description How many of its steps have failed with this change, and will be tried again. */
             readonly stepRetries?: number;
+            /** @description With `outcomes=true`, at the end of a job whose retention is 0. */
+            readonly outcome?: {
+                readonly state: components["schemas"]["JobStateName"];
+                readonly result: unknown;
+                readonly error: {
+                    readonly name: string;
+                    readonly message: string;
+                } | null;
+            };
             /** @description How late the current attempt started, in ms. */
             readonly lag: number | null;
             /** Format: date-time */
@@ -2042,6 +2094,14 @@ export interface components {
             readonly uniqueKey: string | null;
             readonly scheduleId: string | null;
             readonly flowId: string | null;
+            /** @description Only for a job of upfront flows. */
+            readonly upfront?: {
+                readonly flows: readonly string[];
+                /** @description It waits for its parents. */
+                readonly waiting: boolean;
+                /** @description A parent with an `early` dependency has failed. */
+                readonly early: boolean;
+            };
             /** @description The job whose handler submitted this one. */
             readonly submittedBy: string | null;
             /** @description Ids of the jobs that this job's handler submitted, created when it completed. */
@@ -2221,7 +2281,7 @@ export interface components {
              */
             readonly jitter: number;
             /** @enum {string} */
-            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire: {
                 /** @enum {string} */
                 readonly policy: "fire-once" | "skip" | "catch-up";
@@ -2448,6 +2508,23 @@ export interface components {
                  * @enum {string}
                  */
                 readonly onConflict?: "reject" | "keep" | "replace" | "queue-one";
+                /**
+                 * @description With keep: a job with a delay, or in a backoff, is deleted for the new one.
+                 * @constant
+                 */
+                readonly ifDelayed?: "replace";
+                /**
+                 * @description With keep: while the job runs, the latest new submission waits and runs next.
+                 * @constant
+                 */
+                readonly ifRunning?: "queue-one";
+                /**
+                 * @description With keep and a window: a job that has failed holds the key too.
+                 * @constant
+                 */
+                readonly ifFailed?: "keep";
+                /** @description With keep: each submission begins the window again; with ifDelayed, each new job. */
+                readonly extend?: boolean;
             };
             /** @description Runs only the last submission with this key, after `wait` without a new one. */
             readonly debounce?: {
@@ -2548,7 +2625,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -2700,6 +2777,11 @@ export interface components {
             readonly waiting: number;
             /** @description With `by=waitingFor`: job counts per kind of wait and per name, largest first. A job counts for up to 8 names. Without a filter, the first 1000 names of each kind in alphabetical order are counted. */
             readonly waits?: readonly components["schemas"]["WaitCount"][];
+            /** @description With `by=priority`: job counts per priority, highest first. */
+            readonly priorities?: readonly {
+                readonly priority: number;
+                readonly count: number;
+            }[];
             /** @description With `by=concurrencyKey`: job counts per concurrency key and queue. */
             readonly keys?: readonly {
                 readonly queue: string;
@@ -2998,6 +3080,11 @@ export interface components {
             readonly dryRun?: boolean;
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
+            /**
+             * @description Cancel and delete the jobs that are scheduled, pending or retrying, instead of finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.
+             * @constant
+             */
+            readonly queued?: true;
             /** @description Also delete their children, their undos and the jobs that they have submitted, at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`. */
             readonly descendants?: boolean;
         };
@@ -3241,6 +3328,26 @@ export interface components {
             /** @description A namespace: the queue NAME and all queues NAME.*. */
             readonly namespace?: string;
         };
+        readonly JobAmendment: {
+            /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
+            readonly payload?: unknown;
+            /** @description As with ctx.status. */
+            readonly status?: unknown;
+            /** @description As with ctx.checkpoint. */
+            readonly checkpoint?: unknown;
+            /** @description Lines to add. */
+            readonly log?: readonly string[];
+            readonly retention?: {
+                /** @description How long to keep the job after it completes. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly completed?: number | string;
+                /** @description How long to keep the job after it fails or is cancelled. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly failed?: number | string;
+            };
+            /** @description Frees its unique key for another job. The job itself goes on. */
+            readonly releaseUniqueKey?: boolean;
+            /** @description Its next attempt starts when its parents in upfront flows let it. */
+            readonly awaitParents?: boolean;
+        };
         readonly SchedulePage: {
             readonly schedules: readonly components["schemas"]["Schedule"][];
             /** @description Null on the last page. */
@@ -3299,7 +3406,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -3498,7 +3605,7 @@ export interface components {
              * @default skip
              * @enum {string}
              */
-            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous";
+            readonly overlap?: "skip" | "queue-one" | "queue-all" | "allow" | "cancel-previous" | "skip-unstarted";
             readonly misfire?: {
                 /**
                  * @default fire-once
@@ -3628,6 +3735,8 @@ export interface components {
             };
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
+            /** @constant */
+            readonly upfront?: true;
             readonly callbackJobId: components["schemas"]["JobId"] | null;
             /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
@@ -3660,6 +3769,7 @@ export interface components {
                     readonly key: string;
                     /** @enum {string} */
                     readonly onFailure: "fail" | "ignore" | "compensate";
+                    readonly early?: boolean;
                 }[];
             }[];
             /** @description Warnings about settings that may not behave as you expect. */
@@ -3673,6 +3783,8 @@ export interface components {
         readonly FlowNodeState: "waiting" | "active" | "completed" | "failed" | "cancelled" | "skipped";
         readonly FlowRequest: {
             readonly id?: components["schemas"]["FlowId"];
+            /** @description Creates all jobs at once. Each waits until its parents have completed or are purged. */
+            readonly upfront?: boolean;
             readonly jobs: readonly components["schemas"]["FlowNodeRequest"][];
             /**
              * @description The default for dependencies without their own policy, and for jobs without children.
@@ -3686,6 +3798,10 @@ export interface components {
             /** @description Unique in the flow; defaults to the job's name. The job's id is <flow>/<key>. */
             readonly key?: string;
             readonly job: components["schemas"]["FlowJobRequest"];
+            /** @description Required in an upfront flow. If the job's queue has a job with this id, the flow uses that. */
+            readonly jobId?: components["schemas"]["JobId"];
+            /** @description In an upfront flow: never create this job. If it is missing, it counts as deleted. */
+            readonly existing?: boolean;
             /** @description Jobs that must finish before this one is created. */
             readonly dependsOn?: readonly components["schemas"]["FlowParent"][];
         };
@@ -3750,6 +3866,8 @@ export interface components {
         readonly FlowParent: string | {
             readonly key: string;
             readonly onFailure?: components["schemas"]["FlowPolicy"];
+            /** @description In an upfront flow: if this parent fails, the job starts without waiting for its others. */
+            readonly early?: boolean;
         };
         /**
          * @description What happens to a job when its parent does not complete. `fail`: it is skipped, and the flow fails; `ignore`: it runs anyway; `compensate`: it runs only in that case.
@@ -3780,6 +3898,8 @@ export interface components {
             };
             /** @enum {string} */
             readonly onFailure: "fail" | "ignore" | "compensate";
+            /** @constant */
+            readonly upfront?: true;
             readonly callbackJobId: components["schemas"]["JobId"] | null;
             /** @description The schedule that started the flow. */
             readonly scheduleId?: string;
@@ -3797,6 +3917,24 @@ export interface components {
             readonly late?: boolean;
             /** @description Increases with every change. */
             readonly version: number;
+        };
+        readonly FlowParents: {
+            readonly parents: readonly {
+                readonly key: string;
+                readonly jobId: components["schemas"]["JobId"];
+                readonly state: components["schemas"]["FlowNodeState"];
+                readonly deleted: boolean;
+                readonly metadata: {
+                    readonly [key: string]: string;
+                } | null;
+                readonly result?: unknown;
+                readonly error?: {
+                    readonly name: string;
+                    readonly message: string;
+                } | null;
+            }[];
+            /** @description The `offset` of the next page. */
+            readonly next: number | null;
         };
         readonly FailureGroups: {
             readonly failures: readonly components["schemas"]["FailureGroup"][];
@@ -5547,6 +5685,7 @@ export type Queue = components['schemas']['Queue'];
 export type QueuePauses = components['schemas']['QueuePauses'];
 export type QueueUpdate = components['schemas']['QueueUpdate'];
 export type QueuePauseRequest = components['schemas']['QueuePauseRequest'];
+export type JobAmendment = components['schemas']['JobAmendment'];
 export type SchedulePage = components['schemas']['SchedulePage'];
 export type ScheduleRequest = components['schemas']['ScheduleRequest'];
 export type JobTemplateRequest = components['schemas']['JobTemplateRequest'];
@@ -5572,6 +5711,7 @@ export type FlowParent = components['schemas']['FlowParent'];
 export type FlowPolicy = components['schemas']['FlowPolicy'];
 export type FlowPage = components['schemas']['FlowPage'];
 export type FlowSummary = components['schemas']['FlowSummary'];
+export type FlowParents = components['schemas']['FlowParents'];
 export type FailureGroups = components['schemas']['FailureGroups'];
 export type FailureGroup = components['schemas']['FailureGroup'];
 export type FailureWorker = components['schemas']['FailureWorker'];
@@ -5739,6 +5879,7 @@ export interface operations {
                 readonly finishedTo?: components["schemas"]["Instant"];
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
+                readonly queued?: "true";
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;
                 readonly cursor?: string;
@@ -5946,7 +6087,8 @@ export interface operations {
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
-                readonly by?: "concurrencyKey" | "waitingFor";
+                readonly queued?: "true";
+                readonly by?: "concurrencyKey" | "priority" | "waitingFor";
                 readonly cursor?: string;
             };
             readonly header?: never;
@@ -6724,6 +6866,7 @@ export interface operations {
                 readonly queue?: string;
                 readonly name?: string;
                 readonly state?: components["schemas"]["JobStateName"];
+                readonly outcomes?: string;
             };
             readonly header?: {
                 /** @description the id of the last event that the client received */
@@ -6962,6 +7105,50 @@ export interface operations {
                 };
             };
             /** @description A node with an older version would ignore the pause */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly amendJob: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["JobAmendment"];
+            };
+        };
+        readonly responses: {
+            /** @description Changed */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7375,7 +7562,9 @@ export interface operations {
     };
     readonly triggerSchedule: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly unlessRunSince?: components["schemas"]["Instant"];
+            };
             readonly header?: never;
             readonly path: {
                 readonly id: components["schemas"]["ScheduleId"];
@@ -7391,6 +7580,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["ScheduleTriggered"];
+                };
+            };
+            /** @description It has had a run since `unlessRunSince` */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -7744,6 +7942,92 @@ export interface operations {
                 };
             };
             /** @description Not allowed in the flow's current state */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getFlowParents: {
+        readonly parameters: {
+            readonly query: {
+                readonly job: components["schemas"]["JobId"];
+                readonly offset?: number;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["FlowId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description A page */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["FlowParents"];
+                };
+            };
+            /** @description It is no upfront flow with that job */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly detachFlowParent: {
+        readonly parameters: {
+            readonly query: {
+                readonly job: components["schemas"]["JobId"];
+                readonly parent: components["schemas"]["JobId"];
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["FlowId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Done */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Flow"];
+                };
+            };
+            /** @description It is no upfront flow with that dependency */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;

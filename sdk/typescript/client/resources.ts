@@ -63,8 +63,12 @@ export class Schedules<Handlers = AnyHandlers> {
   }
 
   /** Fires now: `{jobId}`. Not repeated without an answer. */
-  async trigger(id: string): Promise<api.ScheduleTriggered> {
-    return await this.#requester.call("POST", `${schedule(id)}/trigger`);
+  async trigger(
+    id: string,
+    { unlessRunSince }: { readonly unlessRunSince?: Date } = {},
+  ): Promise<api.ScheduleTriggered> {
+    const query = { unlessRunSince: unlessRunSince?.toISOString() };
+    return await this.#requester.call("POST", withQuery(`${schedule(id)}/trigger`, query));
   }
 
   /** When it fires next. */
@@ -106,6 +110,23 @@ export class Flows<Handlers = AnyHandlers> {
   /** A page of them. */
   async list(query: QueryOf<"listFlows"> = {}): Promise<Page<"flows", api.FlowSummary>> {
     return await this.#requester.call("GET", withQuery("/flows", query));
+  }
+
+  /** What has become of the jobs that the job `jobId` of an upfront flow depends on. */
+  async parents(id: string, jobId: string): Promise<api.FlowParents["parents"]> {
+    const all: api.FlowParents["parents"][number][] = [];
+    for (let offset: number | null = 0; offset !== null;) {
+      const path = withQuery(`${flow(id)}/parents`, { job: jobId, offset });
+      const page: api.FlowParents = await this.#requester.call("GET", path);
+      all.push(...page.parents);
+      offset = page.next;
+    }
+    return all;
+  }
+
+  /** The `job` of an upfront flow no longer depends on `parent`. Both are ids of jobs. */
+  async detach(id: string, edge: QueryOf<"detachFlowParent">): Promise<api.Flow> {
+    return await this.#requester.call("DELETE", withQuery(`${flow(id)}/parents`, edge));
   }
 
   /** Cancels all of it. */

@@ -36,6 +36,10 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await assert.rejects(queue.addBulk([refused, { name: "a", data: 2 }]), /jobs\[0\]/);
     assert.equal(await queue.count(), 1);
   },
+  "parents": async ({ queue }) => {
+    const { id } = await queue.add("a", {});
+    await queue.add("b", {}, { parent: { id: id!, queue: queue.qualifiedName } });
+  },
   "lost-answer": checkLostAnswers,
   "missed-events": ({ name, side: { connection } }) =>
     new layer.QueueEvents(name, { connection, lastEventId: "0", autorun: false }),
@@ -44,19 +48,18 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await scene.run(1, () => 1, { removeOnComplete: { count: 0 } });
     assert.deepEqual(await scene.queue.getCompleted(), []);
   },
-  "priority": add({ priority: 10 }),
+  "priority": add({ priority: 2 ** 21 }),
   "attempts": add({ attempts: 101 }),
   "deduplication": add({ deduplication: { id: "a", keepLastIfActive: true } }),
   "retry": ({ queue }) => queue.retryJobs(),
   "scheduler": ({ queue }) => queue.upsertJobScheduler("a", LEAP_DAY),
   "limiter": async ({ queue }) => {
     await queue.setGlobalRateLimit(1, 100);
-    assert.deepEqual(await queue.getGlobalRateLimit(), { max: 10, duration: 1_000 });
+    const { rate } = await queue.link.client.queues.get(queue.link.queue);
+    assert.deepEqual(rate, { limit: 10, per: "second", burst: 1 });
   },
-  "rate-limit": ({ queue }) => queue.rateLimit(1),
   "short-delay": (scene) => inProcessor(scene, (job) => job.moveToWait()),
-  "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 0, autorun: false }),
-  "pause": (scene) => scene.worker(() => 1, { autorun: false }).pause(true),
+  "stalls": (scene) => scene.worker(() => 1, { maxStalledCount: 3, autorun: false }),
   "force": async (scene) => {
     const job = await scene.queue.add("a", {});
     const began = Promise.withResolvers<void>();
@@ -68,7 +71,9 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await until(() => job.isWaiting());
   },
   "tuning": (scene) => scene.queueWith({ streams: { events: { maxLen: 1 } } }),
-  "silent-events": (scene) => scene.worker(() => 1, { autorun: false }).on("stalled", () => {}),
+  "metrics": ({ queue }) => queue.getMetrics("failed"),
+  "silent-events": (scene) =>
+    scene.worker(() => 1, { autorun: false }).on("locksRenewed", () => {}),
   "drained": (scene) =>
     new Promise<void>((resolve) => scene.worker(() => 1).on("drained", resolve)),
   "waiting": async (scene) => (await scene.events()).on("waiting", () => {}),
@@ -77,11 +82,6 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     const told = new Promise((resolve) => events.on("progress", ({ data }) => resolve(data)));
     await inProcessor(scene, (job) => job.updateProgress({ page: 2 }).then(() => told));
     assert.deepEqual(await told, { page: 2 });
-  },
-  "removed-result": async (scene) => {
-    const job = await scene.queue.add("a", {}, { jobId: "a" });
-    await job.remove();
-    await assert.rejects(job.waitUntilFinished());
   },
   "logs": add({ keepLogs: 1 }),
   "counts": async (scene) => {
@@ -105,24 +105,19 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
 };
 
 const REFUSALS: Record<keyof typeof REFUSED, Use> = {
-  "redis": ({ queue }) => queue.client,
-  "flows": () => new layer.FlowProducer(),
+  "redis": async ({ queue }) => (await queue.client).get("key"),
+  "flows": ({ name: queueName, side }) => {
+    const job = { name: "a", queueName };
+    return new layer.FlowProducer(side).add({ ...job, children: Array(2_000).fill(job) });
+  },
   "lifo": add({ lifo: true }),
   "sandbox": ({ name, side: { connection } }) => new layer.Worker(name, "./a.js", { connection }),
-  "manual": (scene) => scene.worker(() => 1, { autorun: false }).getNextJob("token"),
-  "outside": async (scene) => (await add({})(scene)).updateProgress(1),
-  "update-data": async (scene) => {
-    const job = await add({})(scene);
-    await scene.run(1, () => 1);
-    await job.updateData({});
-  },
+  "outside": async (scene) => (await add({})(scene)).moveToWait(),
   "size": (scene) => inProcessor(scene, (job) => job.updateData("x".repeat(70_000))),
   "active": ({ queue }) => queue.clean(0, 0, "active"),
   "reset-attempts": async (scene) =>
     (await add({})(scene)).retry("failed", { resetAttemptsMade: true }),
-  "deduplication-key": ({ queue }) => queue.removeDeduplicationKey("a"),
   "repeat": ({ queue }) => queue.upsertJobScheduler("a", { every: 999 }),
-  "monitoring": ({ queue }) => queue.getWorkers(),
 };
 
 /** The first write of each call gets the answer of a proxy whose node has died. */
