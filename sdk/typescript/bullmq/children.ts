@@ -24,7 +24,7 @@ const PAGE_DEFAULT = 20;
 const UNPAGED = { keys: 128, chars: 64 };
 const REQUESTS_AT_ONCE = 16;
 const PAUSE_MS = { first: 4, max: 250 };
-const PARENT_FOLLOWS_MS = 2_000;
+export const PARENT_FOLLOWS_MS = 2_000;
 
 export interface Child {
   readonly key: string;
@@ -90,7 +90,7 @@ export async function childrenOf({ client }: Link, job: StoredJob | undefined): 
 }
 
 /** Undefined: it is no dependency any more. */
-function kindOf(
+export function kindOf(
   { state, deleted }: { state: string; deleted: boolean },
   opts: JobsOptions,
 ): DependencyKind | undefined {

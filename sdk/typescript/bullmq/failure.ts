@@ -49,8 +49,9 @@ async function wishesOf(
   if (!isCustom(backoff)) {
     const fullMs = delay * (type === "fixed" ? 1 : 2 ** (made - 1));
     job.delay = Math.round(fullMs * (1 - jitter * Math.random()));
-    // Without jitter, the node comes to the same delay.
-    return jitter > 0 && job.delay <= RETRY_AFTER_MS_MAX ? { retryAfter: `${job.delay}ms` } : {};
+    // Otherwise the node comes to the same delay.
+    const isOwn = jitter > 0 || run.reset !== undefined;
+    return isOwn && job.delay <= RETRY_AFTER_MS_MAX ? { retryAfter: `${job.delay}ms` } : {};
   }
   try {
     if (strategy === undefined) {

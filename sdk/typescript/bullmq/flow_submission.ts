@@ -15,6 +15,7 @@ import { isUnanswered, type Link, unless } from "./link.ts";
 import { storedIdOf } from "./names.ts";
 import type { ParentKeys, ParentOptions } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
+import { openRuns } from "./run.ts";
 import { requestOf } from "./submission.ts";
 
 const TREE_JOBS_MAX = 2_000;
@@ -109,6 +110,8 @@ async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {
     throw Object.assign(error, { code: ErrorCode.ParentJobNotExist });
   }
   const { id: jobId, name, queue } = stored;
+  const run = openRuns.get(jobId);
+  if (run !== undefined) run.mayHaveOpenChildren = true;
   return { request: { jobId, existing: true, job: { name, queue } } };
 }
 

@@ -8,7 +8,6 @@ import type { HandlerContext } from "../worker.ts";
 import { reachOfJob } from "./call_order.ts";
 import * as family from "./children.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
-import { UnrecoverableError } from "./errors.ts";
 import type {
   Dependencies,
   DependenciesOpts,
@@ -24,8 +23,10 @@ import {
   priorityFieldsOf,
   priorityIn,
 } from "./job_fields.ts";
+import { clearingLineOf, readLog } from "./job_log.ts";
 import { type Outcome, unless } from "./link.ts";
 import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
+import { currentChildren, currentJob, failedChildError, whyNoCompletion } from "./open_children.ts";
 import type {
   FinishedStatus,
   JobJson,
@@ -36,7 +37,7 @@ import type {
   RetryOptions,
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
-import { asJson, dataIn, type Run } from "./run.ts";
+import { asJson, notesIn, type Run } from "./run.ts";
 import { checkRemovable } from "./schedulers.ts";
 import { isStall } from "./stalls.ts";
 import { submit, submitAll } from "./submission.ts";
@@ -129,8 +130,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return stored && jobOf(queue, stored) as Job<Data, Result, Name>;
   }
 
-  static addJobLog(queue: QueueBase, id: string, line: string, _keep?: number): Promise<number> {
-    return new Job(queue, "", {}, {}, id).log(line);
+  static addJobLog(queue: QueueBase, id: string, line: string, keep?: number): Promise<number> {
+    return new Job(queue, "", {}, {}, id).#append(keep ? [line, clearingLineOf(keep)] : [line]);
   }
 
   get queue(): QueueBase {
@@ -173,8 +174,9 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
       const stored = await this.#stored("updateData");
       const [handle, payload] = [this.#handle(stored), asJson(data)];
       // What a processor has set would take precedence.
-      if (dataIn(stored.checkpoint) !== undefined) {
-        await handle.amend({ payload, checkpoint: { bullmq: {} } });
+      const { data: changed, ...bullmq } = notesIn(stored.checkpoint) ?? {};
+      if (changed !== undefined) {
+        await handle.amend({ payload, checkpoint: { bullmq } });
       } else if (!await unless(409, handle.update({ payload }))) await handle.amend({ payload });
     });
   }
@@ -187,13 +189,12 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async log(line: string): Promise<number> {
-    if (this.#run?.isOver === false) return this.#run.log(line);
-    const handle = this.#handle(await this.#amend({ log: [String(line)] }));
-    for (let after = 0;;) {
-      const { lines, next } = await handle.logs({ after });
-      if (lines.length === 0) return after;
-      after = next;
-    }
+    if (this.#run?.isOver === false) return this.#run.log(line, this.opts.keepLogs);
+    return await this.#append([line]);
+  }
+
+  async #append(lines: readonly string[]): Promise<number> {
+    return (await readLog(this.#queue.link, await this.#amend({ log: lines.map(String) }))).count;
   }
 
   /** The job runs again at that time, however its processor ends. */
@@ -213,7 +214,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async getState(): Promise<JobState | "unknown"> {
-    return stateOf(await this.#queue.link.find(this.id));
+    return stateOf(await currentJob(this.#queue.link, this.id));
   }
 
   async isCompleted(): Promise<boolean> {
@@ -286,12 +287,10 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async retry(state: FinishedStatus = "failed", opts: RetryOptions = {}): Promise<void> {
-    if (opts.resetAttemptsMade || opts.resetAttemptsStarted) {
-      throw new NotSupportedError("reset-attempts", "resetting the attempts of a job");
-    }
     await this.#inOrder(async () => {
       const stored = await this.#stored("reprocessJob", state);
-      const data = dataIn(stored.checkpoint);
+      if (opts.resetAttemptsMade || opts.resetAttemptsStarted) await this.#reset(stored, opts);
+      const data = notesIn(stored.checkpoint)?.data;
       if (stored.uniqueKey || priorityIn(stored.tags) > 0) warnOnce("retry");
       await this.#handle(stored).retry(
         state === "failed" ? {} : { fromStart: true, ...(data !== undefined && { payload: data }) },
@@ -299,6 +298,25 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     });
     const none = { failedReason: null, finishedOn: null, processedOn: null, returnvalue: null };
     Object.assign(this, none);
+    if (opts.resetAttemptsMade) this.attemptsMade = 0;
+    if (opts.resetAttemptsStarted) this.attemptsStarted = 0;
+  }
+
+  async #reset(stored: StoredJob, opts: RetryOptions): Promise<void> {
+    const notes = notesIn(stored.checkpoint);
+    // A completed job runs again without its checkpoint.
+    if (stored.state === "completed" || stored.checkpoint !== null && notes === undefined) {
+      throw new NotSupportedError(
+        "reset-attempts",
+        `resetting the attempts of the job ${this.id}, which has completed or uses \`ctx.checkpoint\``,
+      );
+    }
+    const all = jobOf(this.#queue, { ...stored, checkpoint: null });
+    const reset = {
+      made: opts.resetAttemptsMade ? all.attemptsMade : notes?.reset?.made ?? 0,
+      started: opts.resetAttemptsStarted ? all.attemptsStarted : notes?.reset?.started ?? 0,
+    };
+    await this.#handle(stored).amend({ checkpoint: { bullmq: { ...notes, reset } } });
   }
 
   /** Resolves with the job's result, or rejects with its `failedReason`. It needs no events. */
@@ -324,8 +342,15 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return Promise.resolve(1);
   }
 
-  clearLogs(_keepLogs?: number): Promise<void> {
-    return Promise.reject(new NotSupportedError("outside", "`clearLogs`"));
+  async clearLogs(keepLogs?: number): Promise<void> {
+    warnOnce("logs");
+    if (this.#run?.isOver === false) return this.#run.clearLog(keepLogs);
+    await this.#inOrder(async () => {
+      const stored = await this.#queue.link.find(this.id);
+      if (stored !== undefined) {
+        await this.#handle(stored).amend({ log: [clearingLineOf(keepLogs)] });
+      }
+    });
   }
 
   async removeDeduplicationKey(): Promise<boolean> {
@@ -334,7 +359,11 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   /** It fetches no next job. */
   async moveToCompleted(result: Result, token: string, _fetchNext?: boolean): Promise<Unchecked> {
-    await this.#locked("moveToCompleted", token).finish({ result });
+    const run = this.#locked("moveToCompleted", token);
+    const refusal = run.mayHaveOpenChildren &&
+      await whyNoCompletion(this.#queue.link, run.ctx.jobId);
+    if (refusal) throw refusal;
+    await run.finish({ result });
     return [];
   }
 
@@ -410,7 +439,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   async #children(kind?: DependencyKind): Promise<family.Child[]> {
     const { link } = this.#queue;
-    const all = await family.childrenOf(link, await link.find(this.id));
+    const all = await currentChildren(link, await link.find(this.id));
     return kind === undefined ? all : family.only(kind, all);
   }
 
@@ -418,9 +447,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   async #openChildren(): Promise<family.Child[]> {
     const all = await this.#children();
     if (family.only("failed", all).length === 0) return family.only("unprocessed", all);
-    throw new UnrecoverableError(
-      `Cannot complete job ${this.id} because it has at least one failed child. moveToWaitingChildren`,
-    );
+    throw failedChildError(this.id!, "moveToWaitingChildren");
   }
 
   /** Calls that aren't awaited keep their order. */
@@ -477,7 +504,7 @@ export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
   const origin: Origin = originOf(facts.name, facts.metadata) ??
     { name: facts.name, opts: maxAttempts > 1 ? { attempts: maxAttempts } : {} };
   const { opts, attemptsMade = 0 } = origin;
-  const changed = dataIn(facts.checkpoint);
+  const { data: changed, reset } = notesIn(facts.checkpoint) ?? {};
   const id = opts.jobId && storedIdOf(queue.link.queue, opts.jobId) === facts.id
     ? opts.jobId
     : shownIdOf(queue.link.queue, facts.id);
@@ -492,7 +519,8 @@ export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
   job.timestamp = opts.timestamp || origin.timestamp || new Date(facts.createdAt).getTime();
   job.priority = priorityIn(tags);
   job.delay = 0;
-  job.attemptsMade = job.attemptsStarted = attemptsMade + ended;
+  job.attemptsMade = attemptsMade + ended - (reset?.made ?? 0);
+  job.attemptsStarted = attemptsMade + ended - (reset?.started ?? 0);
   return job;
 }
 
@@ -508,6 +536,8 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   job.attemptsStarted +=
     attempts.filter((one) => one.outcome === "interrupted" || isStall(one)).length +
     Number(isRunning);
+  // The history may have dropped starts that a reset has counted.
+  job.attemptsStarted = Math.max(job.attemptsStarted, Number(isRunning));
   job.progress = (stored.status ?? stored.progress ?? 0) as JobProgress;
   job.returnvalue = stored.result;
   for (const error of errors) {

@@ -234,7 +234,8 @@ export interface JobSchedulerTemplateJson<Data = Unchecked> {
 }
 
 export interface QueueMeta
-  extends Optional<RateLimiterOptions & { concurrency: number; paused: boolean }> {}
+  extends
+    Optional<RateLimiterOptions & { concurrency: number; paused: boolean; version: string }> {}
 
 export interface MetricsOptions extends Optional<{ maxDataPoints: number }> {}
 

@@ -294,10 +294,6 @@ export class Queue<
     return Promise.resolve(0);
   }
 
-  getVersion(): Promise<string> {
-    return Promise.reject(new NotSupportedError("redis", "`getVersion`"));
-  }
-
   /** A job here always has a state. */
   removeOrphanedJobs(_count?: number, _limit?: number): Promise<number> {
     return Promise.resolve(0);
@@ -313,8 +309,8 @@ export class Queue<
     this.emit("progress", jobId, progress);
   }
 
-  addJobLog(jobId: string, line: string, _keepLogs?: number): Promise<number> {
-    return Job.addJobLog(this as QueueBase, jobId, line);
+  addJobLog(jobId: string, line: string, keepLogs?: number): Promise<number> {
+    return Job.addJobLog(this as QueueBase, jobId, line, keepLogs);
   }
 
   async removeDeduplicationKey(id: string): Promise<number> {

@@ -5,6 +5,7 @@
  * `paused` while the queue is.
  * @module
  */
+import { VERSION } from "../../../runtime/version.ts";
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { reachOfJob } from "./call_order.ts";
@@ -19,10 +20,12 @@ import {
   priorityTagOf,
   uniqueKeyOf,
 } from "./job_fields.ts";
+import { readLog } from "./job_log.ts";
 import { globalLimit } from "./limiter.ts";
 import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
 import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
+import { currentJob } from "./open_children.ts";
 import type {
   JobJson,
   JobState,
@@ -36,6 +39,8 @@ import { recordCounts } from "./telemetry.ts";
 
 /** Up to so many jobs of one type are all read, to sort them. Of more, only the range is. */
 const SORTED_JOBS_MAX = 1_000;
+/** Up to so many finished jobs are read to count them: the node also counts those that it is about to delete. */
+const RECOUNTED_JOBS_MAX = 20;
 const ALL_TYPES: readonly JobType[] = [
   "active",
   "completed",
@@ -74,7 +79,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
 
   async getJobState(jobId: string): Promise<JobState | "unknown"> {
     await this.link.order.settled(reachOfJob(jobId));
-    return stateOf(await this.link.find(jobId));
+    return stateOf(await currentJob(this.link, jobId));
   }
 
   async getDeduplicationJobId(id: string): Promise<string | null> {
@@ -105,8 +110,12 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return globalLimit(this.link);
   }
 
+  getVersion(): Promise<string> {
+    return Promise.resolve(`orrery-bullmq:${VERSION}`);
+  }
+
   async getMeta(): Promise<
-    { paused: boolean; concurrency?: number } & Partial<RateLimiterOptions>
+    { paused: boolean; version: string; concurrency?: number } & Partial<RateLimiterOptions>
   > {
     warnOnce("tuning");
     const [paused, concurrency, rate] = await Promise.all([
@@ -114,12 +123,21 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       this.getGlobalConcurrency(),
       globalLimit(this.link),
     ]);
-    return { paused, ...(concurrency !== null && { concurrency }), ...rate };
+    const version = await this.getVersion();
+    return { paused, version, ...(concurrency !== null && { concurrency }), ...rate };
   }
 
   async getJobCounts(...types: JobType[]): Promise<Record<string, number>> {
     const { counts, isRough } = await this.#count(completed(types));
     if (isRough) warnOnce("counts");
+    await Promise.all((["completed", "failed"] as const).map(async (type) => {
+      const counted = counts[type];
+      if (!counted || counted > RECOUNTED_JOBS_MAX) return;
+      let kept = 0;
+      for await (const jobs of this.#pagesOf(type, {})) kept += jobs.length;
+      // A job that has ended since is in the count of another state.
+      counts[type] = Math.min(counted, kept);
+    }));
     return counts;
   }
 
@@ -268,14 +286,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   ): Promise<{ logs: string[]; count: number }> {
     warnOnce("logs");
     const stored = await this.link.find(jobId);
-    const logs: string[] = [];
-    for (let after = 0; stored !== undefined;) {
-      const { lines, next } = await this.link.client.job(stored.id).logs({ after });
-      if (lines.length === 0) break;
-      // Each line begins with its time.
-      logs.push(...lines.map(({ text }) => text.slice(text.indexOf(" ") + 1)));
-      after = next;
-    }
+    const logs = stored === undefined ? [] : (await readLog(this.link, stored)).logs;
     return { logs: rangeOf(asc ? logs : logs.reverse(), start, end), count: logs.length };
   }
 

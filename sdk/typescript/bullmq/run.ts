@@ -4,15 +4,27 @@
  */
 import type { HandlerContext } from "../worker.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
+import { clearingLineOf, linesOf } from "./job_log.ts";
 import type { JobProgress } from "./options.ts";
 
 const STATUS_CHARS_MAX = 1_024;
 const CHECKPOINT_CHARS_MAX = 64 * 1_024;
 const POSTPONED_MS_MIN = 1_000;
 
-interface Checkpoint {
-  readonly bullmq: { readonly data?: unknown };
+/** What changes of a job beside its state. It is stored in the checkpoint. */
+export interface Notes {
+  /** What a processor has given to `updateData`. */
+  readonly data?: unknown;
+  /** The attempts that no longer count, since a retry has reset them. */
+  readonly reset?: { readonly made: number; readonly started: number } | undefined;
 }
+
+interface Checkpoint {
+  readonly bullmq: Notes;
+}
+
+/** This process's runs whose processor hasn't ended, by their job's stored id. */
+export const openRuns: Map<string, Run> = new Map();
 
 export type Outcome = { readonly result: unknown } | { readonly thrown: unknown };
 
@@ -29,9 +41,11 @@ export class Run {
   /** The processor has taken `job.ctx`, so its errors may be Orrery's own. */
   usesContext: boolean = false;
   isOver: boolean = false;
+  /** Only then are its children read before it completes. */
+  mayHaveOpenChildren: boolean = false;
   #lines = 0;
 
-  constructor(readonly ctx: HandlerContext) {}
+  constructor(readonly ctx: HandlerContext, readonly reset?: Notes["reset"]) {}
 
   /** It is the job's `status`, which outlasts the attempt. A percentage also moves the dashboard's bar. */
   async setProgress(progress: JobProgress): Promise<void> {
@@ -43,14 +57,19 @@ export class Run {
     await this.ctx.status(asJson(progress));
   }
 
-  log(line: string): number {
+  log(line: string, keep: number | undefined): number {
     this.ctx.log(line);
-    return ++this.#lines;
+    return this.#lines = Math.min(this.#lines + 1, linesOf(keep) || Infinity);
+  }
+
+  clearLog(keep: number | undefined): void {
+    this.ctx.log(clearingLineOf(keep));
+    this.#lines = Math.min(this.#lines, linesOf(keep));
   }
 
   /** A running job's payload can't change, so later runs find the data in its checkpoint. */
   async setData(data: unknown): Promise<void> {
-    const text = JSON.stringify({ bullmq: { data } } satisfies Checkpoint);
+    const text = JSON.stringify({ bullmq: { data, reset: this.reset } } satisfies Checkpoint);
     if (text.length > CHECKPOINT_CHARS_MAX) {
       throw new NotSupportedError("size", `\`updateData\` with ${text.length} characters`);
     }
@@ -70,9 +89,9 @@ export class Run {
   }
 }
 
-/** What a processor has given to `updateData`; undefined: none has. */
-export function dataIn(checkpoint: unknown): unknown {
-  return (checkpoint as Partial<Checkpoint> | null)?.bullmq?.data;
+/** Undefined: it is empty, or the processor's own. */
+export function notesIn(checkpoint: unknown): Notes | undefined {
+  return (checkpoint as Partial<Checkpoint> | null)?.bullmq;
 }
 
 /** BullMQ drops what JSON can't hold, where Orrery would refuse it or write more. */

@@ -17,9 +17,10 @@ import { holdsParent } from "./flow_submission.ts";
 import { type Job, jobAfter, jobOf, noteFailure, setRun } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
 import { type Rate, rateFor, setRate } from "./limiter.ts";
+import { mayHaveOpenChildren, whyNoCompletion } from "./open_children.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
-import { asJson, Run } from "./run.ts";
+import { asJson, notesIn, openRuns, Run } from "./run.ts";
 import { isStall, whyNoStart } from "./stalls.ts";
 import { recordEnd, traced } from "./telemetry.ts";
 import { retentionBy, Trimmer } from "./trimmer.ts";
@@ -321,19 +322,22 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#running.add(ctx);
     clearTimeout(this.#drainTimer);
     try {
-      if (ctx.fence <= FIRST_FENCE_MAX) return await this.#call(ctx, this.#jobOf(ctx, payload));
-      const { job, attempts, refusal } = await this.#readAgain(ctx, payload);
+      if (ctx.fence <= FIRST_FENCE_MAX) {
+        return await this.#call(new Run(ctx), this.#jobOf(ctx, payload));
+      }
+      const { job, run, attempts, refusal } = await this.#readAgain(ctx, payload);
       if (attempts.slice(-1).some(isStall)) this.emit("stalled", job.id, "active");
-      return await this.#call(ctx, job, refusal ?? whyNoStart(job, { attempts, opts: this.opts }));
+      return await this.#call(run, job, refusal ?? whyNoStart(job, { attempts, opts: this.opts }));
     } finally {
       this.#left(ctx);
     }
   }
 
   /** With a `refusal`, the job fails for that reason without its processor. */
-  async #call(ctx: Context, job: Job, refusal?: string): Promise<unknown> {
+  async #call(run: Run, job: Job, refusal?: string): Promise<unknown> {
+    const ctx: Context = run.ctx;
     if (job.repeatJobKey !== undefined) job.opts.prevMillis = ctx.scheduledFor.getTime();
-    const run = new Run(ctx);
+    openRuns.set(ctx.jobId, run);
     const cancellation = (this.#processor?.length ?? 0) > 2 ? cancellationOf(ctx) : undefined;
     const call: Call = ctx[CALL] = { job, run, cancellation };
     setRun(job, run);
@@ -351,6 +355,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         run.outcome ??= { thrown };
       }
     }
+    if (run.mayHaveOpenChildren) await this.#checkChildren(run);
     const retention = retentionBy(this.opts, job.opts);
     // If the node refuses this, the trimmer deletes the job.
     if (retention) {
@@ -358,6 +363,16 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         .then(() => call.isDroppedByNode = true, () => {});
     }
     return await this.#conclude(call);
+  }
+
+  /** If they can't be read, the result stands: a failure would repeat work that is done. */
+  async #checkChildren(run: Run): Promise<void> {
+    if ("thrown" in run.outcome! || run.movedToMs !== undefined || this.#isFetching) return;
+    const thrown = await whyNoCompletion(this.link, run.ctx.jobId)
+      .catch((error) => void this.emit("error", error));
+    if (thrown === undefined) return;
+    run.outcome = { thrown };
+    this.emit("error", thrown);
   }
 
   #callProcessor({ job, cancellation }: Call): Promise<unknown> {
@@ -414,9 +429,13 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         ctx.postpone(RETRY_START_MS);
       }
     });
-    return stored?.state === "running"
-      ? { job: jobOf(this as QueueBase, stored), attempts: stored.attempts ?? [], refusal }
-      : { job: this.#jobOf(ctx, payload, ctx.lastCheckpoint), attempts: [] };
+    if (stored?.state !== "running") {
+      const run = new Run(ctx, notesIn(ctx.lastCheckpoint)?.reset);
+      return { job: this.#jobOf(ctx, payload, ctx.lastCheckpoint), run, attempts: [] };
+    }
+    const run = new Run(ctx, notesIn(stored.checkpoint)?.reset);
+    run.mayHaveOpenChildren = mayHaveOpenChildren(stored);
+    return { job: jobOf(this as QueueBase, stored), run, attempts: stored.attempts ?? [], refusal };
   }
 
   /** Puts the job back, with the pause that `rateLimit` couldn't store. */
@@ -437,6 +456,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   #left(ctx: Context): void {
     const call = ctx[CALL];
     if (call !== undefined) call.run.isOver = true;
+    if (openRuns.get(ctx.jobId) === call?.run) openRuns.delete(ctx.jobId);
     if (!this.#running.delete(ctx)) return;
     if (this.#endsWhenIdle && this.#running.size === 0) this.#endLife();
     this.#watchDrain();

@@ -115,8 +115,11 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
   "outside": async (scene) => (await add({})(scene)).moveToWait(),
   "size": (scene) => inProcessor(scene, (job) => job.updateData("x".repeat(70_000))),
   "active": ({ queue }) => queue.clean(0, 0, "active"),
-  "reset-attempts": async (scene) =>
-    (await add({})(scene)).retry("failed", { resetAttemptsMade: true }),
+  "reset-attempts": async (scene) => {
+    const job = await add({})(scene);
+    await scene.run(1, () => 1);
+    await job.retry("completed", { resetAttemptsMade: true });
+  },
   "repeat": ({ queue }) => queue.upsertJobScheduler("a", { every: 999 }),
 };
 

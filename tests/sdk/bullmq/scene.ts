@@ -65,6 +65,11 @@ export class Scene implements AsyncDisposable {
     return ends;
   }
 
+  /** The messages of the `error` events so far, which then don't fail the scene. */
+  takeErrors(): string[] {
+    return this.#errors.splice(0).map(({ message }) => message);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const open of this.#gates) open();
     await Promise.all(this.#open.map((one) => one.close()));
