@@ -33,7 +33,7 @@ export const APPROXIMATED = {
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
-    "Events aren't stored. Possible gaps emit `error`: read your jobs then, as `waitUntilFinished` does. Redis event ids are errors. Nodes before 0.7.0 may lose a removed job's result",
+    "Events aren't stored. Possible gaps emit `error`: read your jobs then, as `waitUntilFinished` does, which may resolve even for a removed job. Redis event ids are errors. Nodes before 0.7.0 may lose a removed job's result",
   ],
   "keep-by-worker": [
     "`removeOnComplete` and `removeOnFail` with a `count`, or on a `Worker`",

@@ -355,7 +355,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         run.outcome ??= { thrown };
       }
     }
-    if (run.mayHaveOpenChildren) await this.#checkChildren(run);
+    if (run.mayHaveOpenChildren) await this.#checkChildren(call);
     const retention = retentionBy(this.opts, job.opts);
     // If the node refuses this, the trimmer deletes the job.
     if (retention) {
@@ -366,11 +366,13 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   /** If they can't be read, the result stands: a failure would repeat work that is done. */
-  async #checkChildren(run: Run): Promise<void> {
+  async #checkChildren({ job, run }: Call): Promise<void> {
     if ("thrown" in run.outcome! || run.movedToMs !== undefined || this.#isFetching) return;
+    const { result } = run.outcome!;
     const thrown = await whyNoCompletion(this.link, run.ctx.jobId)
       .catch((error) => void this.emit("error", error));
     if (thrown === undefined) return;
+    job.returnvalue = result;
     run.outcome = { thrown };
     this.emit("error", thrown);
   }
