@@ -29,6 +29,7 @@ import { FLOW_WARNINGS } from "./warnings.ts";
 
 const GONE = "the flow no longer exists, or the key may not see it";
 const SKIPPED = "the flow has skipped this job: resume it from the job that has failed before";
+const REVOKED = "this job was revoked: retry the whole flow when it has ended";
 const NEEDLESS = "the flow has completed, and no longer needs this job: dismiss its failure";
 const FOLLOWS =
   "a job before it in its flow is retried too: once the flow is resumed from that one, " +
@@ -189,7 +190,7 @@ export class Outlooks {
       this.#standings.set(id, {
         flow: { id: flow.id, state, createdAtMs },
         status,
-        whyNoResume: status === "s" ? whySkipped : why,
+        whyNoResume: status === "s" ? whySkipped : status === "n" ? why ?? REVOKED : why,
         started: [...new Set(started)],
         isBlocked,
         failedBefore: failed.map((one) => flowJobId(flow.id, nodes[one]!.key)),
