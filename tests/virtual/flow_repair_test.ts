@@ -267,9 +267,9 @@ Deno.test("GraphQL warns of a flow that won't go on, and resumes flows", async (
 });
 
 Deno.test("a flow isn't resumed from a job that it has revoked since the failure", async () => {
-  const { failed, orrery, send, client } = pipeline();
+  const { failed, orrery, send } = pipeline();
   await failed("f", { fetch: [], total: [{ key: "fetch", onFailure: "ignore" }] });
-  await client.queues.pause("fetch");
+  await orrery("queue fetch --pause");
   await orrery("flow retry f");
   assert.ok((await send("http://localhost/flow/f/revoke?key=total", { method: "POST" })).ok);
   const { code, err } = await orrery("retry f/total --resume-flow");

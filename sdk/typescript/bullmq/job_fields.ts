@@ -25,7 +25,7 @@ const BULLMQ_PRIORITY_MAX = 2 ** 21;
 const ATTEMPTS_MAX = 100;
 const KEY_CHARS_MAX = 255;
 /** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
-export const FOR_EVER_MS = 3_653 * 86_400_000;
+export const FOR_EVER_MS: number = 3_653 * 86_400_000;
 const [NAME, OPTIONS, ATTEMPTS_MADE] = ["bullmq.name", "bullmq.opts", "bullmq.attemptsMade"];
 const TIMESTAMP = "bullmq.timestamp";
 /** Without a parent, one of them has no effect in BullMQ either, and two are an error. */
