@@ -103,6 +103,7 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/typescript/bullmq.ts", "sdk/typescript/bullmq/**"],
     // (bullmq.B1)
     mayImport: [
+      "runtime/version.ts",
       "sdk/typescript/bullmq/**",
       "sdk/typescript/client.ts",
       "sdk/typescript/client/handler_types.ts",
