@@ -41,6 +41,7 @@ export function decodeTimedPause({ id, head }: Snapshot): TimedPause {
       name: "string",
       place: "string",
       isCooldown: "boolean",
+      hold: "string?",
       sinceMs: "number",
       untilMs: "number",
       count: "number",

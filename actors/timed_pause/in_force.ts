@@ -22,6 +22,11 @@ export class TimedPausesInForce {
     return this.#pauses[kind].size > 0;
   }
 
+  hasHold(queue: string): boolean {
+    const pauses = this.#pauses.queue.get(queue);
+    return pauses !== undefined && [...pauses.values()].some(({ hold }) => hold !== undefined);
+  }
+
   countIn(place: string): number {
     return this.#countByPlace.get(place) ?? 0;
   }

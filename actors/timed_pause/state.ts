@@ -15,6 +15,8 @@ export const TIMED_KINDS = ["queues", "queue", "handler", "tenant", "worker"] as
 
 /** Enough for a provider's daily quota, and a wrong `Retry-After` doesn't stop a queue for a year, ms. */
 export const COOLDOWN_MS_MAX = 86_400_000;
+/** Only who has begun a hold knows its name, so it must end soon by itself, ms. */
+export const HOLD_MS_MAX = 60_000;
 /** In one queue or pattern: each node of a cluster reads all of them every few seconds. */
 export const TIMED_PAUSES_MAX = 10_000;
 /** A record outlasts its pause by this, ms: nodes that missed an early end read it, and a next cooldown counts on. */
@@ -28,6 +30,8 @@ export interface TimedTarget {
   /** Where: in one queue, or in those of a pattern (actors/queue/pauses.ts). */
   readonly place: string;
   readonly isCooldown: boolean;
+  /** The name of a hold: a queue's cooldown apart from all others, while somebody removes its jobs. */
+  readonly hold?: string | undefined;
 }
 
 /** A new end. 0 ends the pause, whatever a node's clock says. */
@@ -50,8 +54,8 @@ export function cooldownOf(queue: string, key?: string): TimedTarget {
 }
 
 /** The same text for the same target (pause.TP1). */
-export function keyOf({ kind, name, place, isCooldown }: TimedTarget): string {
-  return JSON.stringify([kind, name, place, isCooldown]);
+export function keyOf({ kind, name, place, isCooldown, hold }: TimedTarget): string {
+  return JSON.stringify([kind, name, place, isCooldown, ...hold === undefined ? [] : [hold]]);
 }
 
 /** When its record is no longer needed. */

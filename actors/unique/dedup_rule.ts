@@ -61,7 +61,7 @@ export type HolderJob =
     JobState,
     "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
   >
-  & Partial<Pick<JobState, "runAtMs" | "waiting">>;
+  & Partial<Pick<JobState, "runAtMs" | "waiting" | "waits">>;
 
 /** A key as read. `job` is null when it is missing, and so had ended; both are null for a new key. */
 export interface KeyLookup {
@@ -112,11 +112,15 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
     return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow } };
   }
   const isFollower = job.waiting === "key" && holder.after !== undefined;
-  if (gate.ifDelayed && !isFollower && isDelayed(job, holder, nowMs)) {
+  // A handler that waits has done half of its work.
+  const isSuspended = job.finishedAtMs === null && job.waits?.suspended === true;
+  if (gate.ifDelayed && !isFollower && !isSuspended && isDelayed(job, holder, nowMs)) {
     const window = gate.extend || gate.windowMs === null ? newWindow : windowTo(holder.untilMs);
     return { kind: "admit", holder: { dueAtMs: runAtMs, ...window }, displaces: true };
   }
-  switch ((job.state === "running" || isFollower) && gate.ifRunning || gate.onConflict) {
+  switch (
+    (job.state === "running" || isSuspended || isFollower) && gate.ifRunning || gate.onConflict
+  ) {
     case "reject":
       return { kind: "refuse", why: "another job has this key" };
     case "keep":

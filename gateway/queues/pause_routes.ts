@@ -2,7 +2,7 @@
  * Pauses: `GET /pauses`, `PUT /queue/{name}/cooldown`, and `POST /handlers|tenants|workers/pause|resume`.
  * @module
  */
-import { COOLDOWN_MS_MAX, TIMED_KINDS } from "../../actors/timed_pause/state.ts";
+import { COOLDOWN_MS_MAX, HOLD_MS_MAX, TIMED_KINDS } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Principal } from "../../services/access/permissions.ts";
@@ -71,7 +71,18 @@ const TIMED_REQUESTS = {
 const cooldownSchema = z.strictObject({
   for: duration({ maxMs: COOLDOWN_MS_MAX, about: "How long it lasts from now; 0 ends it" }),
   key: tagText.optional().meta({ description: "Only for this concurrency key." }),
-}).meta({ id: "CooldownRequest" });
+  hold: tagText.optional().meta({
+    description:
+      "Your name for a separate cooldown while you remove jobs. Meanwhile, a submission " +
+      "whose id or unique key is taken gets a 503.",
+  }),
+}).refine(
+  ({ hold, key, for: ms }) => hold === undefined || key === undefined && ms <= HOLD_MS_MAX,
+  {
+    path: ["hold"],
+    message: "a hold has no key, and lasts a minute at most: renew it",
+  },
+).meta({ id: "CooldownRequest" });
 
 const IN_EFFECT = { description: "The pauses that are in effect", schema: pausesSchema };
 
@@ -131,7 +142,11 @@ function cooldownRoute(serviceOf: ServiceOf): Route {
     handle: async ({ params: { name }, body, raw }, caller) => {
       noteForAudit(raw, { filter: body });
       const service = serviceOf(caller);
-      const outcome = await service.coolDown(name, { key: body.key, forMs: body.for });
+      const outcome = await service.coolDown(name, {
+        key: body.key,
+        hold: body.hold,
+        forMs: body.for,
+      });
       return outcome.kind === "done" ? await view(service) : unmetProblem(outcome, "queue", name);
     },
   });

@@ -243,7 +243,9 @@ function view(
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
   const pausedBy = patternOver(patterns, name);
   const [pausedUntil, cooldownUntil] = [false, true].map((isCooldown) => {
-    const pause = timed.find((one) => one.name === name && one.isCooldown === isCooldown);
+    const pause = timed.find((one) =>
+      one.name === name && one.isCooldown === isCooldown && !one.hold
+    );
     return pause && new Date(pause.untilMs).toISOString();
   });
   return {

@@ -77,6 +77,7 @@ import type {
   UniqueKeyQuery,
 } from "./service.ts";
 import { jobOfUniqueKey } from "./submit/shared_key.ts";
+import { unlessHeld } from "./submit/held_queue.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
@@ -128,7 +129,7 @@ class Jobs implements JobService {
     const ended = this.#deps.submitting?.();
     this.#submissions.submitAll(this.#deps, submissions, (at, result) => {
       ended?.(result);
-      answer(at, result);
+      answer(at, unlessHeld(result, submissions[at]!.spec.queue, this.#deps.queues.pauses.timed));
     });
   }
 

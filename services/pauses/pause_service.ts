@@ -105,9 +105,12 @@ export class PauseService {
   /** Gives a queue, or a key in it, a cooldown of so long; 0 ends it. */
   coolDown(
     queue: string,
-    { key, forMs }: { readonly key?: string | undefined; readonly forMs: number },
+    { key, hold, forMs }: Pick<TimedTarget, "hold"> & {
+      readonly key?: string | undefined;
+      readonly forMs: number;
+    },
   ): Promise<PauseOutcome> {
-    return this.#setTimed([cooldownOf(queue, key)], forMs);
+    return this.#setTimed([{ ...cooldownOf(queue, key), ...(hold && { hold }) }], forMs);
   }
 
   /** Without `forMs`: until it is resumed. */

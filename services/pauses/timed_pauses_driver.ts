@@ -106,8 +106,9 @@ export class TimedPauses {
 
   /** Why the target can't be paused; undefined: it can. */
   whyNoRoom(target: TimedTarget): string | undefined {
-    const { kind, place } = target;
-    const hasRoom = kind === "queue" || kind === "queues" || this.inForce.get(target) ||
+    const { kind, place, hold } = target;
+    const hasRoom = kind === "queue" && hold === undefined || kind === "queues" ||
+      this.inForce.get(target) ||
       this.inForce.countIn(place) < TIMED_PAUSES_MAX;
     if (hasRoom) return undefined;
     return `${TIMED_PAUSES_MAX} pauses with an end are in effect in "${place}": pause a whole queue`;

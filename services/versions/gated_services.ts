@@ -98,10 +98,14 @@ export function withVersionGate(
       submitAll: layer((submission: Submission) => {
         const { spec, naming } = submission;
         const rule = naming.kind === "gated" ? naming.gate : undefined;
-        const queuesOne = rule?.mode === "unique" && rule.onConflict === "queue-one";
+        const queuesOne = rule?.mode === "unique" &&
+          (rule.ifRunning ?? rule.onConflict) === "queue-one";
+        // An older node would cancel the displaced job even if it has started.
+        const displaces = rule?.mode === "unique" && rule.ifDelayed !== undefined;
         const hasIdAndKey = naming.kind === "gated" && naming.id !== undefined;
         const isUsed = (feature: Feature) =>
           feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"] ||
+          displaces && feature === FEATURES["if-delayed"] ||
           hasIdAndKey && feature === FEATURES["id-with-unique"];
         if (deps.versions.refusalOfAny(isUsed) === null) return submission;
         return requireUsed(deps, isUsed).then(() => submitOne(jobs, submission));

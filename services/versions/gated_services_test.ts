@@ -90,6 +90,13 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
         naming: { kind: "gated", gate: { ...gate, onConflict: "keep" }, id: "a" },
       }),
     ],
+    [
+      /ifDelayed/,
+      submitOne(jobs, {
+        spec: jobOf(),
+        naming: { kind: "gated", gate: { ...gate, onConflict: "keep", ifDelayed: "replace" } },
+      }),
+    ],
     [/from the start/, jobs.command("a", "retry", { fromStart: true })],
     [/accepted change/, jobs.command("a", "retry", { acceptChange: true })],
     [/accepted change/, jobs.bulk({ command: "retry", filter: {}, limit: 1, acceptChange: true })],

@@ -11,6 +11,7 @@ function setup() {
   const runs: unknown[] = [];
   const node = commandNode({
     work: (_ctx, payload) => (runs.push(payload), payload),
+    sleeper: async (ctx, payload) => (await ctx.sleep("1m"), runs.push(payload)),
     broken: () => Promise.reject(new Error("no")),
   });
   const ids = async (filter = {}) =>
@@ -113,4 +114,19 @@ Deno.test("the exceptions of a unique key are refused where they would have no e
   const submit = (rule: object) => client.submit("work", 1, { unique: { key: "k", ...rule } });
   await assert.rejects(submit({ ifDelayed: "replace" }), /need onConflict: keep/);
   await assert.rejects(submit({ onConflict: "keep", extend: true }), /need a window/);
+});
+
+Deno.test("a job that waits in its handler counts as running, not as delayed", async () => {
+  const { client, pass, runs } = setup();
+  const unique = {
+    key: "k",
+    onConflict: "keep",
+    ifDelayed: "replace",
+    ifRunning: "queue-one",
+  } as const;
+  await client.submit("sleeper", 1, { unique });
+  await pass("1s");
+  await client.submit("sleeper", 2, { unique });
+  await pass("5m");
+  assert.deepEqual(runs, [1, 2]);
 });

@@ -168,3 +168,19 @@ Deno.test("only an operator's pause that has not ended is in the way of a rollba
   await ask("PUT /queue/mail", { paused: false });
   assert.deepEqual(await problems(), []);
 });
+
+Deno.test("holds end neither each other nor a job's cooldown (pause.TP1)", async () => {
+  const { ask, pass, work, refuse, starts } = setup();
+  const hold = (queue: string, hold: string, ms: number) =>
+    ask(`PUT /queue/${queue}/cooldown`, { hold, for: ms });
+  await refuse(["10m", "queue"]);
+  for (const queue of ["default", "other"]) {
+    await hold(queue, "a", 60_000);
+    await hold(queue, "b", 60_000);
+    await work(queue, { queue });
+    await hold(queue, "a", 0);
+  }
+  assert.equal((await ask<Queue>("GET /queue/other")).cooldownUntil, undefined);
+  await pass("1h");
+  assert.deepEqual(starts(), { default: 10, other: 1 });
+});

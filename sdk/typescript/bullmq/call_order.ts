@@ -51,6 +51,10 @@ export class CallOrder {
     await Promise.all(reach ? this.#before(reach) : this.#all);
   }
 
+  wouldWait(reach: Reach): boolean {
+    return this.#before(reach).length > 0;
+  }
+
   /** Begins `call` at once if nothing is in its way. It must not wait for another call of this order. */
   run<Result>(reach: Reach, call: () => Promise<Result>): Promise<Result> {
     const { result, end } = this.#begin(this.#before(reach), call);

@@ -2,47 +2,26 @@
  * Clearing: which jobs `drain`, `clean` and `obliterate` mean. removal.ts deletes them.
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Job as StoredJob } from "../client.ts";
 import { removeEmptiedParents } from "./children.ts";
 import { warnOnce } from "./differences.ts";
+import { withHold } from "./hold.ts";
 import { backoffOf, deduplicationOf, originOf, priorityIn } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
 import type { JobType } from "./options.ts";
 import { choose, type Chosen, goneOf, removeAll, removeFinished, removeQueued } from "./removal.ts";
 
 const QUEUED = { queued: "true" } as const;
-const HOLD_MS = 10_000;
 const DELETIONS_AT_ONCE = 50;
 
 export async function drain(link: Link, withDelayed: boolean): Promise<void> {
   const isMeant = (job: StoredJob, atMs: number) =>
     !isSpared(job) && !job.upfront?.waiting && (withDelayed || !isDelayed(job, atMs));
-  const done = new AbortController();
-  // A key without the scope `admin`, and a node before 0.7.0, refuse this.
-  const holding = holdWorkers(link, done.signal).catch(() => warnOnce("force"));
-  try {
-    const jobs = await choose(link, { filter: QUEUED, isMeant });
+  await withHold(link, async (held) => {
+    const [jobs] = await Promise.all([choose(link, { filter: QUEUED, isMeant }), held]);
     await removeEmptiedParents(link, jobs);
     await removeQueued(link, jobs);
-  } finally {
-    done.abort();
-    await holding;
-  }
-}
-
-/** With short cooldowns, which end by themselves if this process dies. Another one is left as it is. */
-async function holdWorkers({ client: { queues }, queue }: Link, done: AbortSignal): Promise<void> {
-  const untilOf = async () => (await queues.get(queue)).cooldownUntil;
-  let own: string | undefined;
-  while (true) {
-    const present = await untilOf();
-    if (present !== undefined && present !== own) return;
-    if (done.aborted) return void (present && await queues.cooldown(queue, { for: 0 }));
-    await queues.cooldown(queue, { for: HOLD_MS });
-    own = await untilOf();
-    await sleep(HOLD_MS / 2, undefined, { signal: done }).catch(() => {});
-  }
+  });
 }
 
 /** Resolves with the ids that programs see. */
@@ -66,13 +45,27 @@ export async function clean(
       !isSpared(job) && typeOf(job, atMs) === type && sinceMsOf(job) <= untilMs;
     jobs = await choose(link, { filter: QUEUED, isMeant, most });
   }
-  await removeEmptiedParents(link, jobs);
-  const isComplete = await (isFinished ? removeFinished : removeQueued)(link, jobs);
+  const remove = async () => {
+    await removeEmptiedParents(link, jobs);
+    return await (isFinished ? removeFinished : removeQueued)(link, jobs);
+  };
+  // Programs clean regularly, which must not stop their workers.
+  const isComplete = isFinished || jobs.length === 0
+    ? await remove()
+    : await withHold(link, (held) => held.then(remove));
   return (isComplete ? jobs : await goneOf(link, jobs)).map(({ shownId }) => shownId);
 }
 
 /** Leaves the queue paused. False: jobs run, and without `force` nothing is deleted. */
-export async function obliterate(link: Link, force: boolean): Promise<boolean> {
+export function obliterate(link: Link, force: boolean): Promise<boolean> {
+  return withHold(link, (held) => removeEverything(link, force, held));
+}
+
+async function removeEverything(
+  link: Link,
+  force: boolean,
+  held: Promise<unknown>,
+): Promise<boolean> {
   const { client, queue } = link;
   // As in BullMQ, a parent stays while it has children in other queues.
   const all = { isMeant: ({ upfront }: StoredJob) => !upfront?.waiting, hasRunning: true } as const;
@@ -80,6 +73,7 @@ export async function obliterate(link: Link, force: boolean): Promise<boolean> {
     choose(link, { ...all, filter: {} }),
     link.schedules(),
     client.queues.put(queue, { paused: true }),
+    held,
   ]);
   if ((await client.counts({ queue })).states.running > 0) {
     if (!force) return false;

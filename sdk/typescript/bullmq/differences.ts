@@ -73,7 +73,7 @@ export const APPROXIMATED = {
   ],
   "force": [
     "`worker.close(true)`, `obliterate`, `drain`",
-    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock. Until a removal ends, its jobs keep their ids for other processes, and without the scope `admin` some may start",
+    "Running jobs are told to stop, and have 5 s for it. Those of a closed worker then stall, without waiting for their lock. Without the scope `admin`, a removal's jobs may start until it ends, and keep their ids for other processes",
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents` of `getMeta`, `trimEvents`, `telemetry`",

@@ -34,6 +34,7 @@ import type {
 import { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import * as schedulers from "./schedulers.ts";
+import { payloadOf } from "./submission.ts";
 import { bulkOf, traced } from "./telemetry.ts";
 
 /** The events of this object's own calls. */
@@ -94,10 +95,10 @@ export class Queue<
       const template = { ...opts, jobId: undefined };
       return await this.#upsert({ key, name, data, opts: template, repeat: rule, isAligned: true });
     }
-    const job = await this.link.order.run(
-      reachOf([{ opts }]),
-      () => Job.create<Data, Result, Name>(this as QueueBase, name, data, opts),
-    );
+    const job = (await this.#addInOrder(
+      [{ name, data, opts }],
+      async ([one]) => [await Job.create(this as QueueBase, name, one!.data, opts)],
+    ))[0]!;
     this.emit("waiting", job);
     return job;
   }
@@ -111,11 +112,21 @@ export class Queue<
         data,
         opts: carry(this.#withDefaults(opts)),
       }));
-      return this.link.order.run(
-        reachOf(list),
-        () => Job.createBulk<Data, Result, Name>(this as QueueBase, list),
-      );
+      return this.#addInOrder(list, (all) => Job.createBulk(this as QueueBase, all));
     });
+  }
+
+  /** Jobs that wait for earlier calls get a copy of their data, which the program may change meanwhile. */
+  async #addInOrder(
+    list: readonly { name: Name; data: Data; opts: JobsOptions }[],
+    create: (jobs: typeof list) => Promise<Job<Data, Result, Name>[]>,
+  ): Promise<Job<Data, Result, Name>[]> {
+    const [{ order }, reach] = [this.link, reachOf(list)];
+    if (!order.wouldWait(reach)) return await order.run(reach, () => create(list));
+    const copies = list.map((job) => ({ ...job, data: payloadOf(job) as Data }));
+    const jobs = await order.run(reach, () => create(copies));
+    jobs.forEach((job, at) => job.data = list[at]!.data);
+    return jobs;
   }
 
   upsertJobScheduler(

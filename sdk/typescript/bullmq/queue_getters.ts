@@ -135,12 +135,11 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
-    const [prioritized, isPaused, parents] = await Promise.all([
-      asksWaiting && states.pending > 0 ? this.#countPrioritized() : 0,
+    const [{ plain, prioritized }, isPaused, parents] = await Promise.all([
+      this.#splitPending(asksWaiting ? states.pending : 0),
       asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
       asks("delayed", "waiting-children") && states.scheduled > 0 ? this.#countParents() : 0,
     ]);
-    const plain = Math.max(0, states.pending - prioritized);
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
       states.completed + states.failed > 0 && asks("completed", "failed");
@@ -368,14 +367,24 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   /** The store counts by priority. Jobs of Orrery's own clients have low ones too, but not the tag. */
-  async #countPrioritized(): Promise<number> {
+  async #splitPending(pending: number): Promise<{ plain: number; prioritized: number }> {
     const { client, queue } = this.link;
+    const split = (prioritized: number) => ({
+      prioritized,
+      plain: Math.max(0, pending - prioritized),
+    });
+    if (pending === 0) return split(0);
     const { jobs, cursor } = await client.jobs({ queue, ...FILTERS.prioritized[0], limit: 1 });
-    if (cursor === null) return jobs.length;
-    const counted = client.matching({ queue, state: "pending" }).priorities().then((all) =>
-      all.reduce((sum, { priority, count }) => priority < PRIORITY_FIRST ? sum + count : sum, 0)
-    );
-    return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED));
+    if (cursor === null) return split(jobs.length);
+    // Both are of one moment: a difference would be off by the jobs that came in between.
+    const counted = client.matching({ queue, state: "pending" }).priorities().then((all) => {
+      const sums = { plain: 0, prioritized: 0 };
+      for (const { priority, count } of all) {
+        sums[priority < PRIORITY_FIRST ? "prioritized" : "plain"] += count;
+      }
+      return sums;
+    });
+    return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED).then(split));
   }
 
   /** The store counts all jobs that wait. Only if some do so in `job.ctx` must they be read. */

@@ -76,8 +76,10 @@ async function recover(
       const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
       return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
     }
-    const unique = error.problem.errors?.some(({ path }) => path.startsWith("unique")) &&
-      request.unique && olderUniqueOf(request.unique);
+    // An older node doesn't know the rule, and a cluster that has one answers with a conflict.
+    const mayBeOlder = error.status === 409 ||
+      error.problem.errors?.some(({ path }) => path.startsWith("unique"));
+    const unique = mayBeOlder && request.unique && olderUniqueOf(request.unique);
     if (unique) {
       return await send(link, { ...request, unique }, tries);
     }

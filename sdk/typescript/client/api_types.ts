@@ -5288,6 +5288,8 @@ export interface components {
             readonly for: number | string;
             /** @description Only for this concurrency key. */
             readonly key?: string;
+            /** @description Your name for a separate cooldown while you remove jobs. Meanwhile, a submission whose id or unique key is taken gets a 503. */
+            readonly hold?: string;
         };
         readonly HandlerPauseRequest: {
             readonly name: string;

@@ -1,7 +1,6 @@
 /** `orrery/bullmq` in an outage, in a drain beside a worker, and with several workers that trim. */
 import assert from "node:assert/strict";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
-import { createClient } from "../../../sdk/typescript/client.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { Scene, until } from "./scene.ts";
 
@@ -11,12 +10,12 @@ const jobs = (length: number, opts = {}) =>
 /** `before` may answer in the node's place. */
 function proxyOf(
   url: string,
-  before: (path: string) => Promise<Response | void> | Response | void,
+  before: (path: string, search: string) => Promise<Response | void> | Response | void,
 ) {
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
     const { method, headers } = request;
     const [body, { pathname, search }] = [await request.text() || null, new URL(request.url)];
-    return await before(pathname) ??
+    return await before(pathname, search) ??
       await fetch(url + pathname + search, { method, headers, body });
   });
 }
@@ -25,6 +24,9 @@ Deno.test("orrery/bullmq in trouble", async (test) => {
   await using workspace = await Workspace.create();
   const { url } = await workspace.start();
   const side = { library: layer, connection: { url } };
+  const behind = ({ addr }: Deno.HttpServer<Deno.NetAddr>) => ({
+    connection: { url: `http://127.0.0.1:${addr.port}` },
+  });
 
   await test.step("adding outlasts the client's attempts, unless the offline queue is off", async () => {
     await using scene = new Scene(side);
@@ -47,13 +49,72 @@ Deno.test("orrery/bullmq in trouble", async (test) => {
   await test.step("a drain holds the workers back, and only until it ends", async () => {
     await using scene = new Scene(side);
     const isHeld = async () =>
-      "cooldownUntil" in await createClient({ url }).queues.get(scene.queue.link.queue);
+      (await (await fetch(`${url}/pauses`)).text()).includes(`"${scene.queue.link.queue}"`);
     await using proxy = proxyOf(url, async (path) => {
       if (path === "/jobs/purge") await until(isHeld);
     });
     await scene.queue.addBulk(jobs(3));
-    await scene.queueWith({ connection: { url: `http://127.0.0.1:${proxy.addr.port}` } }).drain();
+    await scene.queueWith(behind(proxy)).drain();
     assert.deepEqual([await scene.queue.count(), await isHeld()], [0, false]);
+  });
+
+  await test.step("a drain leaves a rate limit that begins meanwhile", async () => {
+    await using scene = new Scene(side);
+    let limited: Promise<void> | undefined;
+    await using proxy = proxyOf(url, async (path) => {
+      if (path.endsWith("/cooldown")) await (limited ??= scene.queue.rateLimit(600_000));
+    });
+    await scene.queue.addBulk(jobs(3));
+    await scene.queueWith(behind(proxy)).drain();
+    assert.ok(await scene.queue.getRateLimitTtl() > 500_000);
+  });
+
+  const removals = {
+    drain: (queue: layer.Queue) => queue.drain(),
+    clean: (queue: layer.Queue) => queue.clean(0, 0, "wait"),
+    obliterate: (queue: layer.Queue) => queue.obliterate(),
+  };
+  for (const [name, remove] of Object.entries(removals)) {
+    await test.step(`another process adds a job whose id ${name} is about to free`, async () => {
+      await using scene = new Scene(side);
+      const both = (data: string) =>
+        [{ jobId: "a" }, { deduplication: { id: "b" } }].map((opts) => ({ name, data, opts }));
+      await scene.queue.addBulk(both("old"));
+      let [requests, isAdded] = [0, false];
+      let adding: Promise<unknown> | undefined;
+      await using other = proxyOf(url, () => void requests++);
+      await using proxy = proxyOf(url, async (path) => {
+        if (path !== "/jobs/purge" && path !== "/jobs/cancel") return;
+        adding ??= scene.queueWith(behind(other)).addBulk(both("new")).then(() => isAdded = true);
+        await until(() => isAdded || requests > 1);
+      });
+      await remove(scene.queueWith(behind(proxy)));
+      await adding;
+      assert.deepEqual((await scene.queue.getWaiting()).map(({ data }) => data), ["new", "new"]);
+    });
+  }
+
+  await test.step("prioritized jobs that come during a count hide no waiting job", async () => {
+    await using scene = new Scene(side);
+    await scene.queue.addBulk([...jobs(1), ...jobs(2, { priority: 1 })]);
+    await using proxy = proxyOf(url, async (_path, search) => {
+      if (search.includes("by=priority")) await scene.queue.add("a", {}, { priority: 1 });
+    });
+    assert.equal((await scene.queueWith(behind(proxy)).getWaiting()).length, 1);
+  });
+
+  await test.step("a job that waits for an earlier call has its data as it was given", async () => {
+    await using scene = new Scene(side);
+    const [{ queue }, batch] = [scene, [1]];
+    const calls = [
+      queue.drain(),
+      queue.add("a", batch),
+      queue.addBulk([{ name: "a", data: batch }]),
+    ];
+    await new Promise((resolve) => setTimeout(resolve));
+    batch.length = 0;
+    await Promise.all(calls);
+    assert.deepEqual((await queue.getWaiting()).map(({ data }) => data), [[1], [1]]);
   });
 
   await test.step("a count to keep holds over all workers", async () => {
