@@ -6,7 +6,7 @@ import type { Job as StoredJob } from "../client.ts";
 import { removeEmptiedParents } from "./children.ts";
 import { warnOnce } from "./differences.ts";
 import { withHold } from "./hold.ts";
-import { backoffOf, deduplicationOf, originOf, priorityIn } from "./job_fields.ts";
+import { backoffOf, deduplicationOf, isCustom, originOf, priorityIn } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
 import type { JobType } from "./options.ts";
 import { choose, type Chosen, goneOf, removeAll, removeFinished, removeQueued } from "./removal.ts";
@@ -99,12 +99,14 @@ function typeOf(job: StoredJob, atMs: number): JobType {
 /** In BullMQ, only a worker ends a delay. */
 function isDelayed(job: StoredJob, atMs: number): boolean {
   const { state, runAt, createdAt, waiting, waitingFor = [] } = job;
-  const failedAt = job.attempts?.at(-1)?.finishedAt;
+  const { finishedAt: failedAt, error } = job.attempts?.at(-1) ?? {};
   const delayMs = Date.parse(runAt) - Date.parse(failedAt ?? createdAt);
   if (state === "pending" && delayMs <= 0) return false;
   if (Date.parse(runAt) >= atMs || state !== "pending" && waitingFor.length > 0) return true;
   const { delay, backoff } = originOf(job.name, job.metadata)?.opts ?? {};
-  const askedMs = Number(failedAt ? backoffOf(backoff)?.delay : delay);
+  const rule = backoffOf(backoff);
+  const isByWorker = error?.name === "Postponed" || rule !== undefined && isCustom(rule);
+  const askedMs = Number(!failedAt ? delay : isByWorker ? delayMs : rule?.delay);
   // One that was promoted has waited less than it was to.
   return askedMs > 0 && delayMs > askedMs / 2 &&
     (state === "scheduled" || waiting?.reason === "handler-unknown");

@@ -553,6 +553,25 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await until(() => seen.includes("failed"));
     return seen;
   },
+  async "drain spares jobs whose processor's delay has ended while no worker was there"(scene) {
+    const [{ queue }, { passed, open }, delayMs] = [scene, scene.gate(), 1_500];
+    await queue.add("moved", {});
+    await queue.add("custom", {}, { attempts: 2, backoff: { type: "own" } });
+    let started = 0;
+    const worker = scene.worker(async (job, token) => {
+      started++;
+      await passed;
+      if (job.name === "custom") fail("no");
+      await job.moveToDelayed(Date.now() + delayMs, token);
+      throw new scene.side.library.DelayedError();
+    }, { concurrency: 2, settings: { backoffStrategy: () => delayMs } });
+    await until(() => started === 2);
+    await Promise.all([worker.close(), open()]);
+    const dueMs = Date.now() + delayMs;
+    await until(() => Date.now() > dueMs + 500);
+    await queue.drain();
+    return (await queue.getJobs()).map(({ name }) => name).sort();
+  },
   async "QueueEvents, and waitUntilFinished"(scene) {
     const events = await scene.events();
     const seen: Record<string, unknown[]> = { good: [], bad: [], late: [] };
