@@ -73,7 +73,7 @@ export const APPROXIMATED = {
   ],
   "force": [
     "`worker.close(true)`, `obliterate`, `drain`",
-    "Running jobs get 5 s to stop; those of a closed worker then stall immediately. Until a removal ends, other processes find its ids taken, and without the scope `admin` its jobs may start",
+    "Running jobs get 5 s to stop; those of a closed worker then stall immediately. Without the scope `admin`, a removal's jobs may start until it ends, and keep their ids for other processes",
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents`, `trimEvents`, `telemetry`",
