@@ -176,7 +176,7 @@ export const jobResponseSchema = z.strictObject({
     flows: z.array(z.string()),
     waiting: z.boolean().meta({ description: "It waits for its parents." }),
     early: z.boolean().meta({ description: "A parent with an `early` dependency has failed." }),
-  }).optional().meta({ description: "Only for a job of upfront flows." }),
+  }).nullable().meta({ description: "Only for a job of upfront flows." }),
   submittedBy: z.string().nullable().meta({
     description: "The job whose handler submitted this one.",
   }),
@@ -317,7 +317,7 @@ function remainder(record: JobRecord) {
     uniqueKey: shownUniqueKey(spec),
     scheduleId: spec.scheduleId ?? null,
     flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
-    upfront: job.upfront && {
+    upfront: job.upfront === undefined ? null : {
       flows: job.upfront.flows.map(({ id }) => id),
       waiting: isParked(job),
       early: job.upfront.isEarly === true,

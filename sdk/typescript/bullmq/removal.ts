@@ -153,7 +153,7 @@ function chosenOf({ queue }: Link, job: StoredJob): Chosen {
   return {
     id,
     shownId,
-    isInFlow: job.upfront !== undefined,
+    isInFlow: !!job.upfront,
     createdMs,
     changedMs: Math.max(createdMs, endedMs),
   };

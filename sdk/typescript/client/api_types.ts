@@ -2095,13 +2095,13 @@ export interface components {
             readonly scheduleId: string | null;
             readonly flowId: string | null;
             /** @description Only for a job of upfront flows. */
-            readonly upfront?: {
+            readonly upfront: {
                 readonly flows: readonly string[];
                 /** @description It waits for its parents. */
                 readonly waiting: boolean;
                 /** @description A parent with an `early` dependency has failed. */
                 readonly early: boolean;
-            };
+            } | null;
             /** @description The job whose handler submitted this one. */
             readonly submittedBy: string | null;
             /** @description Ids of the jobs that this job's handler submitted, created when it completed. */
