@@ -96,6 +96,11 @@ nodeSuite("the command line", {
   "keeps queues, calendars and schedules": async (context) => {
     assert.match(await done(context, "queue", "mail", "--concurrency", "3"), /at most 3 at once/);
     assert.match(await done(context, "queue", "mail", "--ordered", "true"), /each key +in order/);
+    for (const [span, isSet] of [["1m", true], ["0s", false]] as const) {
+      await done(context, "cooldown", "mail", "--for", span);
+      const { cooldownUntil } = JSON.parse(await done(context, "queue", "mail", "--json"));
+      assert.equal(Boolean(cooldownUntil), isSet);
+    }
     await done(context, "calendar", "put", "de", "2027-12-25");
     assert.match(await done(context, "calendars"), /^de +api +1$/m);
     assert.equal(await done(context, "calendar", "get", "de"), "2027-12-25");

@@ -60,7 +60,11 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
   });
   assert.equal(state.maxAttempts, 5);
   const { head, index } = jobBehaviour().encode(state);
-  assert.deepEqual([index.lane, index.rank, index.tally], ["job/mail/eu", 7, "mail/pending"]);
+  assert.deepEqual([index.lane, index.rank, index.tally], [
+    "job/mail/eu",
+    7,
+    `mail/pending/${"0".repeat(3 + 7)}10`,
+  ]);
   const stored = { kind: "job", version: 7, shard: 0 as never, head, index, id: context.id };
   const { createdAtMs } = job;
   assert.deepEqual(decodeJob({ ...stored, createdAtMs, body: carries!.body! }), state);
