@@ -25,4 +25,4 @@ export { Worker } from "./bullmq/worker.ts";
 export type * from "./bullmq/options.ts";
 export type { QueueListener } from "./bullmq/queue.ts";
 export type { QueueEventsListener } from "./bullmq/queue_events.ts";
-export type { Processor, WorkerListener } from "./bullmq/worker.ts";
+export type { Processor, SandboxedJobProcessor, WorkerListener } from "./bullmq/worker.ts";

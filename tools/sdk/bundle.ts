@@ -29,10 +29,26 @@ const HEARTBEAT_THREAD: esbuild.Plugin = {
     }),
 };
 
+/** The same for the sandboxes of `orrery/bullmq`. It goes on a command line, and must declare no globals. */
+const BULLMQ_SANDBOX: esbuild.Plugin = {
+  name: "BullMQ's sandbox",
+  setup: (build) =>
+    build.onLoad({ filter: /[\\/]bullmq[\\/]sandbox_entry\.ts$/ }, async () => {
+      const { outputFiles } = await esbuild.build({
+        ...FOR_NODE,
+        entryPoints: ["sdk/typescript/bullmq/sandbox_main.ts"],
+        format: "iife",
+        minify: true,
+        write: false,
+      });
+      return { contents: `export const SANDBOX_ENTRY = ${JSON.stringify(outputFiles[0]?.text)};` };
+    }),
+};
+
 /** Builds with `options`, which name the entry points and the output. */
 export async function bundle(options: esbuild.BuildOptions): Promise<esbuild.BuildResult> {
   try {
-    const plugins = [HEARTBEAT_THREAD, ...options.plugins ?? []];
+    const plugins = [HEARTBEAT_THREAD, BULLMQ_SANDBOX, ...options.plugins ?? []];
     return await esbuild.build({ ...FOR_NODE, ...options, plugins });
   } finally {
     await esbuild.stop();

@@ -2,6 +2,8 @@
  * Options: the types of BullMQ that programs name. Fields mean what they mean there; differences.ts has the exceptions.
  * @module
  */
+import type { ForkOptions } from "node:child_process";
+import type { WorkerOptions as ThreadOptions } from "node:worker_threads";
 import type { SubmitOptions } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 
@@ -191,7 +193,17 @@ export interface RateLimiterOptions {
   duration: number;
 }
 
+export interface SandboxedOptions extends
+  Optional<
+    {
+      useWorkerThreads: boolean;
+      workerForkOptions: ForkOptions;
+      workerThreadsOptions: ThreadOptions;
+    }
+  > {}
+
 export interface WorkerOptions extends
+  SandboxedOptions,
   QueueBaseOptions,
   Optional<{
     name: string;
@@ -212,7 +224,6 @@ export interface WorkerOptions extends
     lockRenewTime: number;
     drainDelay: number;
     runRetryDelay: number;
-    useWorkerThreads: boolean;
   }> {}
 
 export interface ObliterateOpts extends Optional<{ force: boolean; count: number }> {}

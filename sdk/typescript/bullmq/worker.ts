@@ -22,6 +22,7 @@ import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./
 import { QueueBase } from "./queue_base.ts";
 import { announceRetry, withdrawn } from "./retries.ts";
 import { asJson, notesIn, openRuns, Run } from "./run.ts";
+import { Sandboxes } from "./sandboxes.ts";
 import { isStall, whyNoStart } from "./stalls.ts";
 import { recordEnd, traced } from "./telemetry.ts";
 import { retentionBy, Trimmer } from "./trimmer.ts";
@@ -41,6 +42,8 @@ export type Processor<Data = Unchecked, Result = Unchecked, Name extends string 
   token?: string,
   signal?: AbortSignal,
 ) => Promise<Result> | Result;
+
+export type SandboxedJobProcessor<Data = Unchecked, Result = Unchecked> = Processor<Data, Result>;
 
 export interface WorkerListener<
   Data = Unchecked,
@@ -83,6 +86,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   extends QueueBase<WorkerListener<Data, Result, Name>, WorkerOptions> {
   readonly id: string = randomUUID();
   readonly #processor: Processor | undefined;
+  readonly #sandboxes: Sandboxes | undefined;
   readonly #worker: OrreryWorker;
   readonly #fetcher: Fetcher;
   readonly #rate: Rate | null;
@@ -115,11 +119,12 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   ) {
     super(name, checkedOptions(opts));
     if (processor && typeof processor !== "function") {
-      throw new NotSupportedError("sandbox", "a file as the processor");
+      this.#sandboxes = new Sandboxes(processor, this.opts);
     }
     this.#concurrency = this.opts.concurrency!;
     this.#rate = rateFor(this.opts.limiter);
-    this.#processor = (processor || undefined) as Processor | undefined;
+    this.#processor = this.#sandboxes?.process.bind(this.#sandboxes) ??
+      (processor || undefined) as Processor | undefined;
     const fail = (error: unknown) => this.emit("error", error);
     const log = (message: string) => {
       if (this.#isAbandoned) return;
@@ -299,6 +304,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.emit("closing", "closing queue");
     if (force && this.#running.size > 0) warnOnce("force");
     else await stopped;
+    await this.#sandboxes?.close();
     clearTimeout(this.#limitTimer);
     clearTimeout(this.#drainTimer);
     await Promise.all(Object.values(this.#trimmers).map((trimmer) => trimmer.flush()));

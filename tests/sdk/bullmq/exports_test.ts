@@ -14,9 +14,9 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
     CompressableJobOptions createScripts createValkeyGlideClient removeAllQueueData
     KeyPrefixOptions runMigrations BULLMQ_MAJOR_VERSION MIGRATION_ADVISORY_LOCK_KEY
     QUEUE_EVENT_SUFFIX`,
-  "sandboxed processors, which are refused": `
+  "the inside of its sandboxes": `
     Child ChildPool ChildProcessor ChildCommand ParentCommand ChildMessage ParentMessage
-    SandboxedJobProcessor SandboxedOptions Receiver asyncSend childSend`,
+    Receiver asyncSend childSend`,
   "the inside of its classes": `
     AsyncFifoQueue BuiltInStrategies AddNodeOpts AddChildrenOpts JobScheduler
     defaultRepeatStrategy LockManagerOptions LockManager Repeat getNextMillis

@@ -32,7 +32,11 @@ export class Scene implements AsyncDisposable {
     return this.#keep(new library.Queue(name, { connection, ...opts }));
   }
 
-  worker(processor: Processor, opts: Layer.WorkerOptions = {}, name = this.name): Worker {
+  worker(
+    processor: Processor | string | URL,
+    opts: Layer.WorkerOptions = {},
+    name = this.name,
+  ): Worker {
     const { library, connection } = this.side;
     const worker = new library.Worker(name, processor, { connection, ...opts });
     return this.#keep(worker.on("error", (error) => this.#errors.push(error)));
@@ -55,7 +59,7 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Runs a worker until `count` attempts have ended; returns the event and the job's fields at each end. */
-  async run(count: number, processor: Processor, opts: Layer.WorkerOptions = {}) {
+  async run(count: number, processor: Processor | string | URL, opts: Layer.WorkerOptions = {}) {
     const ends: unknown[] = [];
     const worker = this.worker(processor, opts)
       .on("completed", (job, result) => ends.push(["completed", result, fieldsOf(job)]))
