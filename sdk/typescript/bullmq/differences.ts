@@ -57,7 +57,7 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "A run becomes a job, and gets its `timestamp`, only when due. It lacks `opts.delay` and `opts.repeat.count`, and once due may keep its name and options through an upsert. On nodes before 0.7.0, and between import and upsert, runs never overlap",
+    "A run gets its events and final `timestamp`, and can be awaited, only when due or promoted. It lacks `opts.delay` and `opts.repeat.count`, and once due may keep its name and options through an upsert. On nodes before 0.7.0, and between import and upsert, runs never overlap",
   ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`, `rateLimit`",
@@ -135,9 +135,9 @@ export const REFUSED = {
     "`lifo`",
     "Give the other jobs a `priority`, so that this one runs first",
   ],
-  "sandbox": [
-    "a file as the processor",
-    "Pass the function, or move the file to a node's handlers folder",
+  "next-run": [
+    "changing a scheduler's next run",
+    "Use `promote` or `upsertJobScheduler`",
   ],
   "outside": [
     "`moveTo…` outside the job's processor or `getNextJob`; both on one worker",

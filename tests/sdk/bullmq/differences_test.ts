@@ -111,7 +111,7 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
     return new layer.FlowProducer(side).add({ ...job, children: Array(2_000).fill(job) });
   },
   "lifo": add({ lifo: true }),
-  "sandbox": ({ name, side: { connection } }) => new layer.Worker(name, "./a.js", { connection }),
+  "next-run": async ({ queue }) => (await queue.upsertJobScheduler("a", LEAP_DAY)).changeDelay(1),
   "outside": async (scene) => (await add({})(scene)).moveToWait(),
   "size": (scene) => inProcessor(scene, (job) => job.updateData("x".repeat(70_000))),
   "active": ({ queue }) => queue.clean(0, 0, "active"),
@@ -247,7 +247,10 @@ async function checkImport(ours: Side, url: string): Promise<void> {
   const keysOf = async (queue: layer.Queue) =>
     (await queue.getJobSchedulers()).map(({ key }) => key);
   await declare(queue);
-  assert.deepEqual([await queue.count(), await keysOf(queue)], [4, await keysOf(old)]);
+  assert.deepEqual([await queue.count(), await keysOf(queue)], [
+    await old.count(),
+    await keysOf(old),
+  ]);
   const retried = (await queue.getJob("1"))!;
   assert.deepEqual([retried.name, retried.attemptsMade, retried.opts.attempts], [
     "send mail",
