@@ -26,6 +26,7 @@ import {
 import { clearingLineOf, readLog } from "./job_log.ts";
 import { type Outcome, unless } from "./link.ts";
 import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
+import { nextRun, promote } from "./next_runs.ts";
 import { currentChildren, currentJob, failedChildError, whyNoCompletion } from "./open_children.ts";
 import type {
   FinishedStatus,
@@ -127,7 +128,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     queue: QueueBase,
     id: string,
   ): Promise<Job<Data, Result, Name> | undefined> {
-    const stored = await queue.link.find(id);
+    const stored = await queue.link.find(id) ?? await nextRun(queue.link, id);
     return stored && jobOf(queue, stored) as Job<Data, Result, Name>;
   }
 
@@ -267,7 +268,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   #setDelay(call: string, delay: number): Promise<void> {
     return this.#inOrder(async () => {
-      await this.#handle(await this.#stored(call, "delayed")).update({ delay });
+      const isPromoted = delay === 0 && await promote(this.#queue.link, this.id);
+      if (!isPromoted) await this.#handle(await this.#stored(call, "delayed")).update({ delay });
       this.delay = delay;
     });
   }
@@ -477,6 +479,9 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   /** Programs match on these messages, which end in the name that BullMQ has for the command. */
   async #stored(command: string, wanted?: JobState): Promise<StoredJob> {
     const stored = await this.#queue.link.find(this.id);
+    if (stored === undefined && await nextRun(this.#queue.link, this.id)) {
+      throw new NotSupportedError("next-run", `changing the job ${this.id} before it is due`);
+    }
     if (stored === undefined) throw new Error(`Missing key for job ${this.id}. ${command}`);
     const state = stateOf(stored);
     if (state === (wanted ?? state)) return stored;

@@ -185,7 +185,11 @@ export class Link {
     const all: Schedule[] = [];
     let cursor: string | undefined;
     do {
-      const page = await this.client.schedules.list({ queue: this.queue, cursor });
+      const page = await this.client.schedules.list({
+        queue: this.queue,
+        cursor,
+        limit: PAGE_JOBS,
+      });
       all.push(...page.schedules.filter(({ id, job }) => job && id.startsWith(SCHEDULE_PREFIX)));
       cursor = page.cursor ?? undefined;
     } while (cursor !== undefined);

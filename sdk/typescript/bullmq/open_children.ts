@@ -17,6 +17,7 @@ import {
 } from "./children.ts";
 import { UnrecoverableError } from "./errors.ts";
 import { type Link, unless } from "./link.ts";
+import { nextRun } from "./next_runs.ts";
 import { shownIdOf } from "./names.ts";
 
 /** With more open children, a getter takes the flow's word. */
@@ -42,7 +43,7 @@ export async function currentJob(
   link: Link,
   id: string | undefined,
 ): Promise<StoredJob | undefined> {
-  let job = await link.find(id);
+  let job = await link.find(id) ?? await nextRun(link, id);
   if (!job?.upfront?.waiting) return job;
   // The key may not reach the children's queues.
   const children = await unless(403, currentChildren(link, job)) ?? [];

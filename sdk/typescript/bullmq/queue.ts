@@ -18,6 +18,7 @@ import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { Job } from "./job.ts";
 import { deduplicationOf } from "./job_fields.ts";
 import { dropGlobalNote, rateFor, setRate } from "./limiter.ts";
+import { promoteAll } from "./next_runs.ts";
 import type {
   BulkJobOptions,
   FinishedStatus,
@@ -300,7 +301,10 @@ export class Queue<
   }
 
   async promoteJobs(_options?: { count?: number }): Promise<void> {
-    await this.#apply("run", { state: "scheduled", waitingFor: "nothing" }, { state: "retrying" });
+    await Promise.all([
+      this.link.order.runAlone(() => promoteAll(this.link)),
+      this.#apply("run", { state: "scheduled", waitingFor: "nothing" }, { state: "retrying" }),
+    ]);
   }
 
   trimEvents(_maxLength: number): Promise<number> {

@@ -25,6 +25,7 @@ import { globalLimit } from "./limiter.ts";
 import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
 import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
+import { nextRuns } from "./next_runs.ts";
 import { currentJob } from "./open_children.ts";
 import type {
   JobJson,
@@ -153,10 +154,11 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");
-    const [{ plain, prioritized }, isPaused, parents] = await Promise.all([
+    const [{ plain, prioritized }, isPaused, parents, next] = await Promise.all([
       this.#splitPending(asksWaiting ? states.pending : 0),
       asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
       asks("delayed", "waiting-children") && states.scheduled > 0 ? this.#countParents() : 0,
+      asks("delayed") ? nextRuns(this.link) : [],
     ]);
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
@@ -164,7 +166,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const counts: Record<JobType, number> = {
       "active": states.running,
       "completed": states.completed,
-      "delayed": Math.max(0, states.scheduled - parents) + states.retrying,
+      "delayed": Math.max(0, states.scheduled - parents) + states.retrying + next.length,
       "failed": states.failed + states.cancelled,
       "paused": isPaused ? plain : 0,
       prioritized,
@@ -173,7 +175,11 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       "waiting-children": parents,
       "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
     };
-    return { counts: Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0])), isRough };
+    return {
+      counts: Object.fromEntries(asked.map((type) => [type, counts[type] ?? 0])),
+      isRough,
+      next,
+    };
   }
 
   async getJobCountByTypes(...types: JobType[]): Promise<number> {
@@ -242,9 +248,13 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   async #list(types: readonly JobType[], { start, end, asc }: Range): Promise<Found[]> {
-    const { counts } = await this.#count(types);
+    const { counts, next } = await this.#count(types);
     const range = { start: Number(start), end: Number(end), asc };
-    const lists = await Promise.all(types.map((type) => this.#range(type, range, counts[type]!)));
+    const lists = await Promise.all(
+      types.map((type) =>
+        this.#range(type, range, { count: counts[type]!, next: type === "delayed" ? next : [] })
+      ),
+    );
     const jobs = new Map(lists.flat().map((stored) => [stored.id, stored]));
     return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
   }
@@ -355,7 +365,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   async #range(
     type: JobType,
     { start, end, asc }: Range,
-    count: number,
+    { count, next }: { readonly count: number; readonly next: readonly StoredJob[] },
   ): Promise<StoredJob[]> {
     if (count === 0) return [];
     const needed = start < 0 || end < 0 ? Infinity : Math.floor(end) + 1;
@@ -364,10 +374,10 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const rankOf = ({ tags }: StoredJob) => type === "prioritized" ? priorityIn(tags) : 0;
     const compare = (one: StoredJob, other: StoredJob) =>
       (asc ? 1 : -1) * (rankOf(one) - rankOf(other) || timeOf(one) - timeOf(other));
-    const isLong = count > Math.max(needed, SORTED_JOBS_MAX);
+    const isLong = count - next.length > Math.max(needed, SORTED_JOBS_MAX);
     if (isLong) warnOnce("long-list");
     const limit = isLong ? Math.min(needed, PAGE_JOBS) : undefined;
-    const jobs: StoredJob[] = [];
+    const jobs = [...next];
     for await (const page of this.#pagesOf(type, { order: asc ? "oldest" : "newest" }, limit)) {
       if (jobs.push(...page) < needed) continue;
       if (isLong) break;

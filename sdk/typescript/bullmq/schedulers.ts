@@ -197,18 +197,21 @@ async function trigger(link: Link, id: string, before: Schedule | undefined) {
   }
 }
 
-async function unstartedRun(link: Link, schedule: Schedule | undefined) {
+export async function unstartedRun(
+  link: Link,
+  schedule: Schedule | undefined,
+): Promise<StoredJob | undefined> {
   const { state, jobId } = schedule?.last ?? {};
   const job = state === "pending" && jobId ? await link.read(jobId) : undefined;
   return job?.startedAt === null ? job : undefined;
 }
 
-async function nextMsOf({ client }: Link, timing: ScheduleRequest): Promise<number> {
+export async function nextMsOf({ client }: Link, timing: ScheduleRequest): Promise<number> {
   const [next] = (await client.schedules.preview(timing)).next;
   return next === undefined ? Infinity : Date.parse(next.at);
 }
 
-async function read({ client }: Link, id: string): Promise<Schedule | undefined> {
+export async function read({ client }: Link, id: string): Promise<Schedule | undefined> {
   const schedule = await unless(404, client.schedules.get(id));
   return schedule?.state === "deleted" ? undefined : schedule;
 }
@@ -239,7 +242,7 @@ function timingOf(
       runsNow: immediately,
       cron: libraryCron(pattern),
       timezone: utc ? "UTC" : tz || new Intl.DateTimeFormat().resolvedOptions().timeZone,
-      startAt: startMs > nowMs ? new Date(startMs + 1) : undefined,
+      startAt: startMs > nowMs ? new Date(startMs + 1) : keptStart(before, repeat),
     };
   }
   const every = Number(repeat.every);
@@ -250,6 +253,14 @@ function timingOf(
   }
   if (immediately || !(isAligned || offset > 0)) return from(nowMs + every, true);
   return from((Math.floor((nowMs - offset) / every) + 1) * every + offset);
+}
+
+/** A promotion has moved the start, and an upsert of the same rule must not bring that time back. */
+function keptStart(before: Schedule | undefined, { pattern, tz, startDate }: RepeatOptions) {
+  const old = before?.job && originOf(before.job.name, before.job.metadata)?.opts.repeat;
+  const isSame = old && old.pattern === pattern && old.tz === tz &&
+    msOf(old.startDate) === msOf(startDate);
+  return isSame && msOf(before.startAt)! > Date.now() ? before.startAt : undefined;
 }
 
 function unlessEmpty(value: unknown): unknown {

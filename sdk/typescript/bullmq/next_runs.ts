@@ -1,0 +1,104 @@
+/**
+ * NextRuns: shows the next run of each scheduler as a delayed job, which the node creates only when it is due.
+ *
+ * Intuition: as in BullMQ, a scheduler has a next run once the one before has started. To promote it, the schedule is
+ * made to start after that time, and the run is added as a job of its own, with the id that it was shown with.
+ * @module
+ */
+import type { Job as StoredJob, Schedule, ScheduleRequest } from "../client.ts";
+import { mapSome } from "./children.ts";
+import { originOf } from "./job_fields.ts";
+import { type Link, unless } from "./link.ts";
+import { fireIdOf, runOf, shownIdOf, storedIdOf } from "./names.ts";
+import { nextMsOf, read, schedulerJsonOf, unstartedRun } from "./schedulers.ts";
+import { submit } from "./submission.ts";
+
+/** What a schedule shows of its request, beside its times. */
+const SETTINGS = [
+  ...["reading", "cron", "dialect", "every", "rrule", "timezone", "daily", "dst", "exclude"],
+  ...[
+    "jitter",
+    "overlap",
+    "misfire",
+    "succeedBy",
+    "pauseAfterFailures",
+    "alertAfterFailures",
+    "job",
+  ],
+] as const;
+
+export async function nextRuns(link: Link): Promise<StoredJob[]> {
+  const schedules = await unless(403, link.schedules()) ?? [];
+  return (await mapSome(schedules, (one) => nextRunOf(link, one))).flatMap((run) => run ?? []);
+}
+
+/** The next run that programs see as `id`. */
+export async function nextRun(link: Link, id: string | undefined): Promise<StoredJob | undefined> {
+  const schedule = await scheduleBefore(link, id);
+  return schedule && await nextRunOf(link, schedule);
+}
+
+/** Tells whether `id` was a next run. */
+export async function promote(link: Link, id: string | undefined): Promise<boolean> {
+  const schedule = await scheduleBefore(link, id);
+  if (schedule === undefined) return false;
+  // It may have become due meanwhile.
+  if ((await skipNext(link, schedule)).fired > schedule.fired) return true;
+  const { name, metadata, payload: data } = schedule.job!;
+  const origin = originOf(name, metadata);
+  const repeatJobKey = schedulerJsonOf(link.queue, schedule).key;
+  const opts = { ...origin?.opts, repeatJobKey, jobId: id };
+  await submit(link, { name: origin?.name ?? name, data, opts });
+  return true;
+}
+
+export async function promoteAll(link: Link): Promise<void> {
+  await mapSome(await nextRuns(link), ({ id }) => promote(link, shownIdOf(link.queue, id)));
+}
+
+async function scheduleBefore(link: Link, id: string | undefined): Promise<Schedule | undefined> {
+  const run = runOf(link.queue, String(id));
+  const schedule = run && await read(link, run.scheduleId);
+  return schedule?.nextAt && Date.parse(schedule.nextAt) === run!.atMs ? schedule : undefined;
+}
+
+async function skipNext(link: Link, schedule: Schedule): Promise<Schedule> {
+  const { id, nextAt, every = 1, endAt, count, fired } = schedule;
+  const request: ScheduleRequest = {
+    ...Object.fromEntries(SETTINGS.map((name) => [name, Reflect.get(schedule, name)])),
+    startAt: new Date(Date.parse(nextAt!) + every),
+  };
+  const isLast = count === fired + 1 || endAt && await nextMsOf(link, request) > Date.parse(endAt);
+  const { schedules } = link.client;
+  return await (isLast
+    ? schedules.delete(id)
+    : schedules.put(id, { ...request, endAt, count: count && count - 1 }));
+}
+
+async function nextRunOf(link: Link, schedule: Schedule): Promise<StoredJob | undefined> {
+  const { id, job, nextAt, last, createdAt } = schedule;
+  // The node creates a job a moment before its time.
+  const isAhead = last?.state === "scheduled" && Date.parse(last.nominalAt) > Date.now();
+  if (nextAt === null || isAhead) return undefined;
+  if (await unstartedRun(link, schedule) || await awaitsPromoted(link, schedule)) return undefined;
+  const run = {
+    ...job,
+    id: fireIdOf(id, Date.parse(nextAt)),
+    tags: job!.tags ?? [],
+    state: "scheduled",
+    createdAt: last?.nominalAt ?? createdAt,
+    runAt: nextAt,
+    attempt: 0,
+    ...{ startedAt: null, finishedAt: null, checkpoint: null, result: null, error: null },
+  };
+  // It has what `jobOf` and `stateOf` need.
+  return run as unknown as StoredJob;
+}
+
+/** The run before its start was promoted, and hasn't started. */
+async function awaitsPromoted(link: Link, { id, startAt, every = 1 }: Schedule): Promise<boolean> {
+  const atMs = Date.parse(startAt ?? "") - every;
+  if (!(atMs > Date.now())) return false;
+  const job = await link.read(storedIdOf(link.queue, shownIdOf(link.queue, fireIdOf(id, atMs))));
+  return job?.state === "pending" && job.startedAt === null;
+}

@@ -1,0 +1,85 @@
+/** A scheduler's next run as a delayed job, beside the real BullMQ's. */
+import assert from "node:assert/strict";
+import type { RepeatOptions } from "../../../sdk/typescript/bullmq.ts";
+import { isInstalled } from "../../../tools/programs.ts";
+import { fieldsOf, HOUR_MS, outcomeOf, type Scene } from "./scene.ts";
+import { compareWorkers } from "./worker_comparison.ts";
+import type { Scenarios } from "./worker_scenarios.ts";
+
+const LEAP_DAY = { pattern: "0 0 29 2 *", tz: "UTC" };
+const TEMPLATE = { name: "a b", data: { n: 1 }, opts: { attempts: 2 } };
+const START_MS = (Math.ceil(Date.now() / HOUR_MS) + 1) * HOUR_MS;
+
+async function shown({ queue }: Scene) {
+  const jobs = await queue.getDelayed();
+  return [await queue.getJobCounts(), jobs.map((job) => [job.id, job.repeatJobKey, fieldsOf(job)])];
+}
+
+async function promoteTwice(scene: Scene, repeat: RepeatOptions) {
+  await scene.queue.upsertJobScheduler("s", repeat, TEMPLATE);
+  const seen: unknown[] = [];
+  for (const _ of [1, 2]) {
+    const job = (await scene.queue.getDelayed())[0]!;
+    await Promise.allSettled([job.promote(), job.promote()]);
+    seen.push(await job.getState(), await outcomeOf(job.promote()), await shown(scene));
+    seen.push(await scene.run(1, ({ id }) => id), await job.getState(), await shown(scene));
+  }
+  return seen;
+}
+
+const SCENARIOS: Scenarios = {
+  async "it is counted, listed and found"(scene) {
+    const { queue } = scene;
+    const { id } = await queue.upsertJobScheduler("s", LEAP_DAY, TEMPLATE);
+    await queue.add("later", {}, { jobId: "later", delay: 50_000 * HOUR_MS });
+    const job = (await queue.getJob(id!))!;
+    const dueAt = Math.round((job.timestamp + job.delay) / HOUR_MS);
+    const second = (await queue.getDelayed(1, 1)).map(fieldsOf);
+    return [await shown(scene), dueAt, second, await job.getState(), await queue.getJobLogs(id!)];
+  },
+  async "it goes only with its scheduler"(scene) {
+    const { queue } = scene;
+    const job = await queue.upsertJobScheduler("s", LEAP_DAY);
+    await queue.drain(true);
+    const seen = [
+      await outcomeOf(job.remove()),
+      await queue.clean(0, 0, "delayed"),
+      await shown(scene),
+    ];
+    await queue.removeJobScheduler("s");
+    return [seen, await shown(scene), await job.getState(), await outcomeOf(job.promote())];
+  },
+  async "there is none until the run before has started"(scene) {
+    await scene.queue.upsertJobScheduler("s", { every: HOUR_MS });
+    const before = await scene.queue.count();
+    await scene.run(1, () => 1);
+    return [before, await scene.queue.getJobCounts()];
+  },
+  "a pattern is promoted": (scene) => promoteTwice(scene, LEAP_DAY),
+  "an interval is promoted": (scene) =>
+    promoteTwice(scene, { every: HOUR_MS, startDate: START_MS }),
+  "promoted runs count for the limit": (scene) => promoteTwice(scene, { ...LEAP_DAY, limit: 2 }),
+  "the last run before the end is promoted": (scene) =>
+    promoteTwice(scene, {
+      pattern: "0 * * * *",
+      tz: "UTC",
+      startDate: START_MS + 1,
+      endDate: START_MS + 2.5 * HOUR_MS,
+    }),
+  async "promoteJobs runs a repeatable job once"(scene) {
+    const add = () => scene.queue.add("a", { n: 1 }, { repeat: LEAP_DAY });
+    const { id } = await add();
+    await scene.queue.promoteJobs();
+    await scene.queue.promoteJobs();
+    const seen = [await scene.run(1, () => 1), await scene.queue.getJobCounts()];
+    // BullMQ goes back to the promoted time.
+    if ("url" in scene.side.connection) assert.notEqual((await add()).id, id);
+    return seen;
+  },
+};
+
+Deno.test({
+  name: "a scheduler's next run is a delayed job, as in BullMQ",
+  ignore: !isInstalled("redis-server"),
+  fn: (test) => compareWorkers(test, { scenarios: SCENARIOS }),
+});
