@@ -34,6 +34,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.6.0"],
+    test: "imported jobs and schedulers are found by their old ids, and run",
+    failure: /^\+ +6,\n- +4,/m,
+    reason: "wrong: the counts of orrery/bullmq left out the next runs of schedulers",
+  },
+  {
+    releases: ["0.6.0"],
     test: "the manual has the table of differences",
     failure: /^- +'flows and `parent`',\n- +'warns'/m,
     reason: "lifted: orrery/bullmq has flows and more, so its table is not that of the old manual",

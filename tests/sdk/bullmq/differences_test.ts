@@ -247,8 +247,9 @@ async function checkImport(ours: Side, url: string): Promise<void> {
   const keysOf = async (queue: layer.Queue) =>
     (await queue.getJobSchedulers()).map(({ key }) => key);
   await declare(queue);
+  // A schedule doesn't wait for an imported run, so it has its next one already.
   assert.deepEqual([await queue.count(), await keysOf(queue)], [
-    await old.count(),
+    await old.count() + 1,
     await keysOf(old),
   ]);
   const retried = (await queue.getJob("1"))!;
@@ -263,6 +264,8 @@ async function checkImport(ours: Side, url: string): Promise<void> {
   after.worker((job) => ran.push(job.id!), opts, before.name);
   await until(async () => ran.length === 3 && await queue.getJob("post 70") === undefined);
   assert.deepEqual(ran.sort(), dueIds.sort());
+  await queue.promoteJobs();
+  await until(() => ran.length === 6);
   assert.ok(await queue.removeJobScheduler("every day"));
   assert.ok(await queue.removeRepeatable("leap", LEAP_DAY));
 }
