@@ -38,6 +38,7 @@ import type {
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
 import { asJson, notesIn, type Run } from "./run.ts";
+import { withdrawRetry } from "./retries.ts";
 import { checkRemovable } from "./schedulers.ts";
 import { isStall } from "./stalls.ts";
 import { submit, submitAll } from "./submission.ts";
@@ -243,7 +244,9 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   async remove(options?: { removeChildren?: boolean }): Promise<void> {
     const { link } = this.#queue;
+    const withdraw = withdrawRetry(link, this.id);
     const isGone = await this.#inOrder(async () => {
+      await withdraw?.();
       const stored = await link.find(this.id);
       await checkRemovable(link, String(this.id), stored);
       return stored === undefined || await family.removeTree(link, stored, options?.removeChildren);
@@ -549,7 +552,11 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   if (stateOf(stored) === "failed") job.failedReason = reasonOf(stored);
   // A retry by hand forgets the reason and the start.
   const isAnew = stored.error === null && finishedAt === null && last?.outcome !== "interrupted";
-  if (isAnew) Reflect.deleteProperty(job, "failedReason");
+  const hadFailed = errors.length >= (stored.retry?.attempts ?? stored.maxAttempts) ||
+    errors.at(-1)?.name === "UnrecoverableError";
+  if (isAnew || hadFailed && stored.state === "completed") {
+    Reflect.deleteProperty(job, "failedReason");
+  }
   if (stateOf(stored) === "delayed") {
     const delay = Date.parse(stored.runAt) - Date.parse(last?.finishedAt ?? stored.createdAt);
     // A node counts the delay from a moment before it creates the job.

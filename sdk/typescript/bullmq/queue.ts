@@ -33,6 +33,7 @@ import type {
 } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
+import { withdrawRetry } from "./retries.ts";
 import * as schedulers from "./schedulers.ts";
 import { payloadOf } from "./submission.ts";
 import { bulkOf, traced } from "./telemetry.ts";
@@ -228,7 +229,9 @@ export class Queue<
 
   /** Resolves with 0 if the job runs, and so stays. */
   async remove(jobId: string, options?: { removeChildren?: boolean }): Promise<number> {
+    const withdraw = withdrawRetry(this.link, jobId);
     const isGone = await this.link.order.run(reachOfJob(jobId), async () => {
+      await withdraw?.();
       const stored = await this.link.find(jobId);
       await schedulers.checkRemovable(this.link, jobId, stored);
       return stored === undefined || await removeTree(this.link, stored, options?.removeChildren);

@@ -20,6 +20,7 @@ import { type Rate, rateFor, setRate } from "./limiter.ts";
 import { mayHaveOpenChildren, whyNoCompletion } from "./open_children.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
+import { announceRetry, withdrawn } from "./retries.ts";
 import { asJson, notesIn, openRuns, Run } from "./run.ts";
 import { isStall, whyNoStart } from "./stalls.ts";
 import { recordEnd, traced } from "./telemetry.ts";
@@ -326,6 +327,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         return await this.#call(new Run(ctx), this.#jobOf(ctx, payload));
       }
       const { job, run, attempts, refusal } = await this.#readAgain(ctx, payload);
+      if (withdrawn.has(ctx.jobId)) ctx.postpone(RETRY_START_MS);
       if (attempts.slice(-1).some(isStall)) this.emit("stalled", job.id, "active");
       return await this.#call(run, job, refusal ?? whyNoStart(job, { attempts, opts: this.opts }));
     } finally {
@@ -504,7 +506,9 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       failure?.error.message.slice(0, COMPARED_CHARS) === reported.message.slice(0, COMPARED_CHARS);
     const { error, thrown } = isOwn ? failure : { error: reported, thrown: reported };
     noteFailure(job, error);
-    this.emit("failed", job, thrown ?? error, "active");
+    const emit = () => void this.emit("failed", job, thrown ?? error, "active");
+    if (state !== "retrying") return emit();
+    announceRetry({ queue: this.link.queue, id: job.id, storedId: ctx.jobId }, emit);
   }
 }
 

@@ -47,6 +47,13 @@ export const JOB_SCENARIOS: Scenarios = {
     await scene.run(1, () => fail("no"));
     return Math.round((await scene.queue.getJob(job.id!))!.delay / HOUR_MS);
   },
+  async "a job that succeeds after a retry by hand has no failedReason"(scene) {
+    const job = await scene.queue.add("a", {});
+    await scene.run(1, () => fail("no"));
+    await job.retry();
+    await scene.run(1, () => Promise.resolve());
+    return (await scene.queue.getJob(job.id!))!.failedReason ?? null;
+  },
   async "logs are shortened and cleared"(scene) {
     const { queue } = scene;
     const job = await queue.add("a", {}, { jobId: "a", keepLogs: 3 });
