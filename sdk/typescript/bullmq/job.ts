@@ -557,7 +557,7 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   if (stateOf(stored) === "failed") job.failedReason = reasonOf(stored);
   // A retry by hand forgets the reason and the start.
   const isAnew = stored.error === null && finishedAt === null && last?.outcome !== "interrupted";
-  const hadFailed = errors.length >= stored.retry.attempts ||
+  const hadFailed = errors.length >= (stored.retry?.attempts ?? stored.maxAttempts) ||
     errors.at(-1)?.name === "UnrecoverableError";
   if (isAnew || hadFailed && stored.state === "completed") {
     Reflect.deleteProperty(job, "failedReason");
