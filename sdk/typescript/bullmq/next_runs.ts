@@ -1,17 +1,26 @@
 /**
  * NextRuns: shows the next run of each scheduler as a delayed job, which the node creates only when it is due.
  *
- * Intuition: as in BullMQ, a scheduler has a next run once the one before has started. To promote it, the schedule is
- * made to start after that time, and the run is added as a job of its own, with the id that it was shown with.
+ * Intuition: as in BullMQ, a scheduler has a next run once the one before has started. To promote it, the run is added as
+ * a job of its own, with the id that it was shown with, and the schedule is made to start after that time. In that order,
+ * a crash may repeat the run, but can't lose it.
  * @module
  */
-import type { Job as StoredJob, Schedule, ScheduleRequest } from "../client.ts";
+import {
+  type Job as StoredJob,
+  RefusedError,
+  type Schedule,
+  type ScheduleRequest,
+} from "../client.ts";
 import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
 import { type Link, unless } from "./link.ts";
 import { fireIdOf, runOf, shownIdOf, storedIdOf } from "./names.ts";
 import { nextMsOf, read, schedulerJsonOf, unstartedRun } from "./schedulers.ts";
 import { submit } from "./submission.ts";
+
+/** A run whose promotion breaks off starts this long after its time. */
+const PROMOTION_MS_MAX = 60_000;
 
 /** What a schedule shows of its request, beside its times. */
 const SETTINGS = [
@@ -42,13 +51,20 @@ export async function nextRun(link: Link, id: string | undefined): Promise<Store
 export async function promote(link: Link, id: string | undefined): Promise<boolean> {
   const schedule = await scheduleBefore(link, id);
   if (schedule === undefined) return false;
-  // It may have become due meanwhile.
-  if ((await skipNext(link, schedule)).fired > schedule.fired) return true;
   const { name, metadata, payload: data } = schedule.job!;
   const origin = originOf(name, metadata);
   const repeatJobKey = schedulerJsonOf(link.queue, schedule).key;
-  const opts = { ...origin?.opts, repeatJobKey, jobId: id };
+  const delay = Math.max(0, Date.parse(schedule.nextAt!) - Date.now()) + PROMOTION_MS_MAX;
+  const opts = { ...origin?.opts, repeatJobKey, jobId: id, delay };
   await submit(link, { name: origin?.name ?? name, data, opts });
+  const added = link.client.job(storedIdOf(link.queue, id!));
+  const takeBack = async () => await link.remove(await added.get());
+  const { fired } = await skipNext(link, schedule).catch(async (error) => {
+    if (error instanceof RefusedError && error.status < 500) await takeBack();
+    throw error;
+  });
+  // It may have become due meanwhile.
+  await (fired > schedule.fired ? takeBack() : unless([404, 409], added.update({ delay: 0 })));
   return true;
 }
 
