@@ -8,13 +8,14 @@ from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
+from .._client.calls import Outcome
+from .._errors import OrreryError
 from .._values.annotations import signature_of
 from .canvas import Canvas, Chain, Place, copies_of, listed_callbacks, parts_in, with_arguments
 from .celery_nesting import follows_celery, members_of
 from .celery_options import SignatureOptions, from_celery, without_links
 from .celery_results import AsyncResult, GroupResult, result_of_delay
 from .flow_plan import FlowPlan, FlowSizeError, Output
-from .group_submission import GroupError as GroupError
 from .group_submission import MemberFlows, submit_jobs
 from .signature import Signature
 
@@ -25,6 +26,14 @@ T = TypeVar("T")
 U = TypeVar("U")
 
 _Jobs = Canvas[Any] | Mapping[str, Any] | Iterable[Canvas[Any] | Mapping[str, Any]]
+
+
+class GroupError(OrreryError):
+    """Not all jobs of a group were accepted. The others run; `outcomes` tells which."""
+
+    def __init__(self, message: str, outcomes: list[Outcome]) -> None:
+        super().__init__(message)
+        self.outcomes = outcomes
 
 
 class Group(Canvas[GroupResult]):

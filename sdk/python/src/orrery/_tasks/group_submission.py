@@ -20,12 +20,10 @@ _SHARED_FLOW_JOBS = 200
 """Single tasks share a flow until it has so many jobs, which saves requests."""
 
 
-class GroupError(OrreryError):
-    """Not all jobs of a group were accepted. The others run; `outcomes` tells which."""
+def _group_error(message: str, outcomes: list[Outcome]) -> OrreryError:
+    from .group import GroupError  # Its stored path keeps it there, and that file imports this one.
 
-    def __init__(self, message: str, outcomes: list[Outcome]) -> None:
-        super().__init__(message)
-        self.outcomes = outcomes
+    return GroupError(message, outcomes)
 
 
 class MemberFlows:
@@ -60,7 +58,7 @@ class MemberFlows:
 
     def _partly(
         self, sent: set[FlowPlan], failed: FlowPlan, error: RefusedError | UnreachableError
-    ) -> GroupError:
+    ) -> OrreryError:
         def outcome_of(plan: FlowPlan, job_id: str | None) -> Outcome:
             if plan in sent:
                 return Outcome("accepted", job_id)
@@ -72,7 +70,7 @@ class MemberFlows:
 
         outcomes = [outcome_of(*member) for member in self._members]
         missing = sum(one.kind != "accepted" for one in outcomes)
-        return GroupError(
+        return _group_error(
             f"{missing} of {len(outcomes)} members weren't accepted: {error}", outcomes
         )
 
@@ -104,7 +102,7 @@ def _submit_all(jobs: list[Any]) -> list[JobHandle[Any]]:
     if missing := [at for at, one in enumerate(outcomes) if one.kind != "accepted"]:
         first = outcomes[missing[0]]
         reason = (first.problem or {}).get("detail", "no node has answered")
-        raise GroupError(
+        raise _group_error(
             f"{len(missing)} of {len(outcomes)} jobs weren't accepted, first job {missing[0]}"
             f" ({first.kind}): {reason}",
             outcomes,
