@@ -41,6 +41,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
       "GET /jobs queued",
       "POST /jobs/purge queued",
       "POST /schedule/{id}/trigger unlessRunSince",
+      "PUT /queue/{name}/cooldown hold",
     ],
     ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],
