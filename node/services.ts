@@ -86,7 +86,13 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       quotas,
       alertRules: alerts.rules,
     })),
-    flows: createFlowService({ system, clock, ids, quotas }),
+    flows: createFlowService({
+      system,
+      clock,
+      ids,
+      quotas,
+      hasHold: (queue) => queues.pauses.timed.hasHold(queue),
+    }),
     history: new HistoryService({
       system,
       clock,

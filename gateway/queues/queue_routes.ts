@@ -253,6 +253,7 @@ function view(
     paused: paused || pausedUntil !== undefined,
     ...(!paused && pausedUntil !== undefined && { pausedUntil }),
     ...(cooldownUntil !== undefined && { cooldownUntil }),
+    ...(timed.some((one) => one.name === name && one.hold) && { hasHold: true }),
     ...(pausedBy !== undefined && { pausedBy }),
     ...limitsView(settings),
     perKey: {

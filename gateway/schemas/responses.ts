@@ -34,6 +34,9 @@ export const queueResponseSchema = z.strictObject({
     format: "date-time",
     description: "When `paused` becomes false by itself; absent if it won't.",
   }),
+  hasHold: z.boolean().optional().meta({
+    description: "True during a cooldown with a `hold`, while jobs are being removed.",
+  }),
   cooldownUntil: z.string().optional().meta({
     format: "date-time",
     description: "The end of its cooldown. Until then it starts no jobs, regardless of `paused`.",

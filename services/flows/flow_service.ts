@@ -29,6 +29,7 @@ import type { RequestedBy } from "../jobs/requests.ts";
 import type { Naming } from "../jobs/service.ts";
 import { firstTakenId } from "../jobs/submit/claimed_ids.ts";
 import { isSameRequest } from "../jobs/submit/fingerprint.ts";
+import { refusalByHold } from "../jobs/submit/held_queue.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
@@ -56,6 +57,8 @@ export interface FlowServiceDeps {
   readonly ids: { next(nowMs: number): ActorId };
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
+  /** Tells whether jobs of the queue are being removed. */
+  readonly hasHold?: (queue: string) => boolean;
 }
 
 /** The node's flow service. It holds no resources: nothing to close. */
@@ -223,8 +226,20 @@ class Flows implements FlowService {
     });
   }
 
+  /** An upfront flow uses the jobs that it finds, so none of them may be about to be removed. */
+  async #checkHolds({ nodes, jobIds = [] }: FlowPlan): Promise<void> {
+    const held = jobIds.filter((_, at) =>
+      !nodes[at]!.isExisting && this.deps.hasHold?.(nodes[at]!.job.queue)
+    );
+    const taken = await firstTakenId(this.#indexes, held);
+    if (taken !== undefined) {
+      throw refusalByHold(nodes[jobIds.findIndex((id) => id === taken)]!.job.queue);
+    }
+  }
+
   /** Inserts a flow; undefined when the id is taken. */
   async #insert(plan: FlowPlan, id: string): Promise<FlowRecord | undefined> {
+    await this.#checkHolds(plan);
     const nowMs = this.deps.clock.wallMs();
     const made = await this.deps.system.create(draftOfFlow(plan, { id, nowMs }));
     return made.kind === "created" ? recordOf(made.snapshot) : undefined;

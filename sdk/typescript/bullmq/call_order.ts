@@ -29,6 +29,13 @@ export function reachOfScheduler(key: string): Reach {
   return { after: [`scheduler ${key}`], as: [`scheduler ${key}`] };
 }
 
+/** To promote a scheduler's run changes the scheduler too. */
+export function reachOfPromoting(id: string | undefined, schedulerKey: string | undefined): Reach {
+  const key = schedulerKey ?? /^repeat:(.+):\d+$/.exec(String(id))?.[1];
+  const all = [reachOfJob(id), ...(key === undefined ? [] : [reachOfScheduler(key)])];
+  return { after: all.flatMap((one) => one.after), as: all.flatMap((one) => one.as) };
+}
+
 export function reachOfAdding(
   jobs: readonly { jobId: string | undefined; deduplicationId: string | undefined }[],
 ): Reach {

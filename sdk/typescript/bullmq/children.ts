@@ -153,16 +153,22 @@ export async function failureByChildren(link: Link, job: StoredJob): Promise<str
   return isPending ? `Job ${shownIdOf(link.queue, job.id)} has pending dependencies` : undefined;
 }
 
-/** Tells whether the job is gone. It stays if it runs, or a child does that would go with it. */
+/**
+ * Tells whether the job is gone. It stays if it runs, or a child does that would go with it.
+ * `stop` is called once the children are read and checked, because it may delete the job.
+ */
 export async function removeTree(
   link: Link,
   job: StoredJob,
-  removeChildren: boolean = true,
+  { removeChildren = true, stop }: {
+    readonly removeChildren: boolean | undefined;
+    readonly stop: (() => Promise<void>) | undefined;
+  },
 ): Promise<boolean> {
   const levels = removeChildren ? await levelsBelow(link, job, () => true) : [];
-  if (levels.flat().some(({ state }) => state === "running") || !await link.remove(job)) {
-    return false;
-  }
+  if (levels.flat().some(({ state }) => state === "running")) return false;
+  await stop?.();
+  if (!await link.remove(job)) return false;
   await removeLevels(link, levels);
   await parentFollows(link, job);
   return true;

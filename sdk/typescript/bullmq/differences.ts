@@ -59,6 +59,10 @@ export const APPROXIMATED = {
     "job schedulers and `repeat`",
     "A run gets its events and final `timestamp`, and can be awaited, only when due or promoted. It lacks `opts.delay` and `opts.repeat.count`, and once due may keep its name and options through an upsert. On nodes before 0.7.0, and between import and upsert, runs never overlap",
   ],
+  "next-run": [
+    "changing a scheduler's next run",
+    "Until it is due, its data, delay, priority, progress and log stay as they are. Use `promote` or `upsertJobScheduler`",
+  ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`, `rateLimit`",
     "They apply to all workers. A `limiter` stays in the queue's settings. Its window slides, is scaled to between a second and a day, is all that `getRateLimitTtl` knows, and survives `removeRateLimitKey`. `rateLimit` lasts a day at most, needs the scope `admin` or a `RateLimitError`, and on nodes before 0.7.0 holds only that worker",
@@ -134,10 +138,6 @@ export const REFUSED = {
   "lifo": [
     "`lifo`",
     "Give the other jobs a `priority`, so that this one runs first",
-  ],
-  "next-run": [
-    "changing a scheduler's next run",
-    "Use `promote` or `upsertJobScheduler`",
   ],
   "outside": [
     "`moveTo…` outside the job's processor or `getNextJob`; both on one worker",

@@ -53,6 +53,7 @@ export function newId({ jobId }: { readonly jobId?: string | undefined } = {}): 
 export async function submitTrees(trees: readonly Tree[]): Promise<void> {
   const parents = new Map<string, Planned>();
   const plans: Planned[][] = [];
+  const unheld = new Set<string>();
   // Before anything is awaited, because callers may change their data afterwards.
   const own = trees.map((tree) => planOf(tree));
   for (const [at, tree] of trees.entries()) {
@@ -65,7 +66,7 @@ export async function submitTrees(trees: readonly Tree[]): Promise<void> {
       const above = parents.get(parentKey) ?? await existing(link, parent);
       parents.set(parentKey, above);
       plans.push([above, { ...root!, ...edgeOf(tree.job, above.request.jobId) }, ...rest]);
-    } else if (!await isRepeated(tree)) plans.push(own[at]!);
+    } else if (!await isRepeated(tree, unheld)) plans.push(own[at]!);
   }
   for (const plan of shared(plans)) await submit(trees[0]!.job.queue.link, plan);
 }
@@ -115,14 +116,24 @@ async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {
   return { request: { jobId, existing: true, job: { name, queue } } };
 }
 
-/** All its jobs are there, under these parents. A further flow would change nothing, but stay as long as they do. */
+/**
+ * All its jobs are there, under these parents. A further flow would change nothing, but stay as long as they do.
+ * Jobs of a queue with a hold may be about to go, so then the node decides. `unheld`: the queues that had none.
+ */
 async function isRepeated(
-  { job, children = [] }: Tree,
+  tree: Tree,
+  unheld: Set<string>,
   flows?: readonly string[],
 ): Promise<boolean> {
-  const own = job.opts.jobId && (await unless(403, job.queue.link.find(job.id)))?.upfront?.flows;
+  const { job: { id, opts, queue: { link } }, children = [] } = tree;
+  const own = opts.jobId && (await unless(403, link.find(id)))?.upfront?.flows;
   if (!own || flows?.some((flow) => own.includes(flow)) === false) return false;
-  for (const child of children) if (!await isRepeated(child, own)) return false;
+  if (!unheld.has(link.queue)) {
+    if ((await link.patientClient.queues.get(link.queue)).hasHold) return false;
+    // A hold may have ended since the job was read.
+    return await isRepeated(tree, unheld.add(link.queue), flows);
+  }
+  for (const child of children) if (!await isRepeated(child, unheld, own)) return false;
   return true;
 }
 

@@ -5,7 +5,7 @@
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import type { HandlerContext } from "../worker.ts";
-import { reachOfJob } from "./call_order.ts";
+import { reachOfJob, reachOfPromoting } from "./call_order.ts";
 import * as family from "./children.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import type {
@@ -39,8 +39,7 @@ import type {
 } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
 import { asJson, notesIn, type Run } from "./run.ts";
-import { withdrawRetry } from "./retries.ts";
-import { checkRemovable } from "./schedulers.ts";
+import { removeJob } from "./retries.ts";
 import { isStall } from "./stalls.ts";
 import { submit, submitAll } from "./submission.ts";
 
@@ -173,7 +172,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     this.data = data;
     if (this.#run?.isOver === false) return await this.#run.setData(data);
     await this.#inOrder(async () => {
-      const stored = await this.#stored("updateData");
+      const stored = await this.#changeable("updateData");
+      if (stored === undefined) return;
       const [handle, payload] = [this.#handle(stored), asJson(data)];
       // What a processor has set would take precedence.
       const { data: changed, ...bullmq } = notesIn(stored.checkpoint) ?? {};
@@ -196,7 +196,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async #append(lines: readonly string[]): Promise<number> {
-    return (await readLog(this.#queue.link, await this.#amend({ log: lines.map(String) }))).count;
+    const stored = await this.#amend({ log: lines.map(String) });
+    return stored ? (await readLog(this.#queue.link, stored)).count : 0;
   }
 
   /** The job runs again at that time, however its processor ends. */
@@ -244,15 +245,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   async remove(options?: { removeChildren?: boolean }): Promise<void> {
-    const { link } = this.#queue;
-    const withdraw = withdrawRetry(link, this.id);
-    const isGone = await this.#inOrder(async () => {
-      await withdraw?.();
-      const stored = await link.find(this.id);
-      await checkRemovable(link, String(this.id), stored);
-      return stored === undefined || await family.removeTree(link, stored, options?.removeChildren);
-    });
-    if (!isGone) {
+    if (!await removeJob(this.#queue.link, this.id, options?.removeChildren)) {
       throw new Error(`Job ${this.id} could not be removed because it is locked by another worker`);
     }
     this.#queue.emit("removed", this);
@@ -267,9 +260,13 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   #setDelay(call: string, delay: number): Promise<void> {
-    return this.#inOrder(async () => {
-      const isPromoted = delay === 0 && await promote(this.#queue.link, this.id);
-      if (!isPromoted) await this.#handle(await this.#stored(call, "delayed")).update({ delay });
+    const { link } = this.#queue;
+    return link.order.run(reachOfPromoting(this.id, this.repeatJobKey), async () => {
+      if (delay !== 0 || !await promote(link, this.id)) {
+        const stored = await this.#changeable(call, "delayed");
+        if (stored === undefined) return;
+        await this.#handle(stored).update({ delay });
+      }
       this.delay = delay;
     });
   }
@@ -281,7 +278,8 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   async changePriority({ priority, lifo }: { priority?: number; lifo?: boolean }): Promise<void> {
     if (lifo) throw new NotSupportedError("lifo", "`lifo`");
     checkPriority(priority);
-    const stored = await this.#stored("changePriority");
+    const stored = await this.#changeable("changePriority");
+    if (stored === undefined) return;
     // A new time puts it behind the jobs that have this priority.
     const isInLine = stored.state === "pending" && !stored.waitingFor?.length;
     const changes = { ...priorityFieldsOf(priority, stored.tags), ...(isInLine && { delay: 0 }) };
@@ -456,12 +454,11 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
   }
 
   /** Calls that aren't awaited keep their order. */
-  #amend(amendment: { status?: unknown; log?: string[] }): Promise<StoredJob> {
-    const amend = async () =>
-      await this.#handle(await this.#stored(amendment.log ? "addLog" : "updateProgress")).amend(
-        amendment,
-      );
-    return this.#inOrder(amend);
+  #amend(amendment: { status?: unknown; log?: string[] }): Promise<StoredJob | undefined> {
+    return this.#inOrder(async () => {
+      const stored = await this.#changeable(amendment.log ? "addLog" : "updateProgress");
+      return stored && await this.#handle(stored).amend(amendment);
+    });
   }
 
   /** As in BullMQ, the token "0" fits any lock. */
@@ -476,12 +473,18 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     return this.#queue.link.client.job(id);
   }
 
+  /** Undefined, with a warning: it is a scheduler's next run, which isn't stored yet. A finished job may have its id. */
+  async #changeable(command: string, wanted?: JobState): Promise<StoredJob | undefined> {
+    const { link } = this.#queue;
+    const isNext = !this.finishedOn && await nextRun(link, this.id) &&
+      (await link.find(this.id))?.finishedAt !== null;
+    return isNext ? void warnOnce("next-run") : await this.#stored(command, wanted);
+  }
+
   /** Programs match on these messages, which end in the name that BullMQ has for the command. */
   async #stored(command: string, wanted?: JobState): Promise<StoredJob> {
-    const stored = await this.#queue.link.find(this.id);
-    if (stored === undefined && await nextRun(this.#queue.link, this.id)) {
-      throw new NotSupportedError("next-run", `changing the job ${this.id} before it is due`);
-    }
+    const { link } = this.#queue;
+    const stored = await link.find(this.id) ?? await nextRun(link, this.id);
     if (stored === undefined) throw new Error(`Missing key for job ${this.id}. ${command}`);
     const state = stateOf(stored);
     if (state === (wanted ?? state)) return stored;

@@ -36,8 +36,10 @@ const SETTINGS = [
   ],
 ] as const;
 
-export async function nextRuns(link: Link): Promise<StoredJob[]> {
-  const schedules = await unless(403, link.schedules()) ?? [];
+/** With `isRough`, a waiting run isn't read, but taken for one that has never started. */
+export async function nextRuns(link: Link, isRough: boolean = false): Promise<StoredJob[]> {
+  const schedules = (await unless(403, link.schedules()) ?? [])
+    .filter(({ last }) => !(isRough && last?.state === "pending"));
   return (await mapSome(schedules, (one) => nextRunOf(link, one))).flatMap((run) => run ?? []);
 }
 
@@ -49,15 +51,20 @@ export async function nextRun(link: Link, id: string | undefined): Promise<Store
 
 /** Tells whether `id` was a next run. */
 export async function promote(link: Link, id: string | undefined): Promise<boolean> {
+  if (runOf(link.queue, String(id)) === undefined) return false;
+  // Read before the schedule, so that a run which another process promotes right now isn't taken for an old one.
+  const earlier = await link.read(storedIdOf(link.queue, id!));
   const schedule = await scheduleBefore(link, id);
   if (schedule === undefined) return false;
+  // A scheduler that was added again has times that were promoted before.
+  if (earlier?.finishedAt ? !await link.remove(earlier) : earlier?.startedAt) return false;
   const { name, metadata, payload: data } = schedule.job!;
   const origin = originOf(name, metadata);
   const repeatJobKey = schedulerJsonOf(link.queue, schedule).key;
   const delay = Math.max(0, Date.parse(schedule.nextAt!) - Date.now()) + PROMOTION_MS_MAX;
   const opts = { ...origin?.opts, repeatJobKey, jobId: id, delay };
   await submit(link, { name: origin?.name ?? name, data, opts });
-  const added = link.client.job(storedIdOf(link.queue, id!));
+  const added = link.patientClient.job(storedIdOf(link.queue, id!));
   const takeBack = async () => await link.remove(await added.get());
   const { fired } = await skipNext(link, schedule).catch(async (error) => {
     if (error instanceof RefusedError && error.status < 500) await takeBack();
@@ -84,11 +91,12 @@ async function skipNext(link: Link, schedule: Schedule): Promise<Schedule> {
     ...Object.fromEntries(SETTINGS.map((name) => [name, Reflect.get(schedule, name)])),
     startAt: new Date(Date.parse(nextAt!) + every),
   };
-  const isLast = count === fired + 1 || endAt && await nextMsOf(link, request) > Date.parse(endAt);
-  const { schedules } = link.client;
-  return await (isLast
-    ? schedules.delete(id)
-    : schedules.put(id, { ...request, endAt, count: count && count - 1 }));
+  const isLast = count === fired + 1 ||
+    endAt && await nextMsOf({ client: link.patientClient }, request) > Date.parse(endAt);
+  const { schedules } = link.patientClient;
+  // A try whose answer was lost may have deleted it.
+  if (isLast) return await unless(404, schedules.delete(id)) ?? schedule;
+  return await schedules.put(id, { ...request, endAt, count: count && count - 1 });
 }
 
 async function nextRunOf(link: Link, schedule: Schedule): Promise<StoredJob | undefined> {
@@ -112,9 +120,13 @@ async function nextRunOf(link: Link, schedule: Schedule): Promise<StoredJob | un
 }
 
 /** The run before its start was promoted, and hasn't started. */
-async function awaitsPromoted(link: Link, { id, startAt, every = 1 }: Schedule): Promise<boolean> {
+async function awaitsPromoted(link: Link, schedule: Schedule): Promise<boolean> {
+  const { id, startAt, every = 1 } = schedule;
   const atMs = Date.parse(startAt ?? "") - every;
   if (!(atMs > Date.now())) return false;
+  const { startDate = 0 } = schedulerJsonOf(link.queue, schedule);
+  // The start is still where the upsert has put it.
+  if (Date.parse(startAt!) <= startDate + 1) return false;
   const job = await link.read(storedIdOf(link.queue, shownIdOf(link.queue, fireIdOf(id, atMs))));
   return job?.state === "pending" && job.startedAt === null;
 }

@@ -4,14 +4,7 @@
  */
 import type { JobCommand, JobFilter, QueueUpdate } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
-import {
-  type Reach,
-  REACH_OF_CLEANING,
-  reachOfAdding,
-  reachOfJob,
-  reachOfScheduler,
-} from "./call_order.ts";
-import { removeTree } from "./children.ts";
+import { type Reach, REACH_OF_CLEANING, reachOfAdding, reachOfScheduler } from "./call_order.ts";
 import * as clearing from "./clearing.ts";
 import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
@@ -34,7 +27,7 @@ import type {
 } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
-import { withdrawRetry } from "./retries.ts";
+import { removeJob } from "./retries.ts";
 import * as schedulers from "./schedulers.ts";
 import { payloadOf } from "./submission.ts";
 import { bulkOf, traced } from "./telemetry.ts";
@@ -230,14 +223,7 @@ export class Queue<
 
   /** Resolves with 0 if the job runs, and so stays. */
   async remove(jobId: string, options?: { removeChildren?: boolean }): Promise<number> {
-    const withdraw = withdrawRetry(this.link, jobId);
-    const isGone = await this.link.order.run(reachOfJob(jobId), async () => {
-      await withdraw?.();
-      const stored = await this.link.find(jobId);
-      await schedulers.checkRemovable(this.link, jobId, stored);
-      return stored === undefined || await removeTree(this.link, stored, options?.removeChildren);
-    });
-    if (!isGone) return 0;
+    if (!await removeJob(this.link, jobId, options?.removeChildren)) return 0;
     this.emit("removed", jobId);
     return 1;
   }

@@ -148,7 +148,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return counts;
   }
 
-  async #count(asked: readonly JobType[]) {
+  async #count(asked: readonly JobType[], { isForList = false } = {}) {
     const { client, order, queue } = this.link;
     await order.settled();
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
@@ -158,7 +158,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       this.#splitPending(asksWaiting ? states.pending : 0),
       asksWaiting && states.pending + states.scheduled > 0 && this.link.isPaused(),
       asks("delayed", "waiting-children") && states.scheduled > 0 ? this.#countParents() : 0,
-      asks("delayed") ? nextRuns(this.link) : [],
+      asks("delayed") ? nextRuns(this.link, !isForList) : [],
     ]);
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
@@ -248,7 +248,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   }
 
   async #list(types: readonly JobType[], { start, end, asc }: Range): Promise<Found[]> {
-    const { counts, next } = await this.#count(types);
+    const { counts, next } = await this.#count(types, { isForList: true });
     const range = { start: Number(start), end: Number(end), asc };
     const lists = await Promise.all(
       types.map((type) =>

@@ -1,12 +1,15 @@
 /**
- * Retries: a `failed` listener can remove a job before its retry, even if that has no backoff.
+ * Retries: removes a job, so that a `failed` listener can do it before the retry, even if that has no backoff.
  *
  * Intuition: when the listener is called, the node may have sent the retry already, and a running job can't be removed.
  * So this removal cancels it, and the process's workers don't begin it meanwhile.
  * @module
  */
+import { reachOfJob } from "./call_order.ts";
+import { removeTree } from "./children.ts";
 import { type Link, unless } from "./link.ts";
 import { openRuns } from "./run.ts";
+import { checkRemovable } from "./schedulers.ts";
 
 interface Retry {
   readonly queue: string;
@@ -29,22 +32,30 @@ export function announceRetry(retry: Retry, emit: () => void): void {
   }
 }
 
-/** Must be called with the program's call, and its result when that has its turn. Undefined: it is no such retry. */
-export function withdrawRetry(
+/** Tells whether the job is gone. Nothing may be awaited between the program's call and this one. */
+export function removeJob(
   link: Link,
   id: string | undefined,
-): (() => Promise<void>) | undefined {
-  if (announced?.queue !== link.queue || announced.id !== id) return undefined;
-  const { storedId } = announced;
-  if (openRuns.has(storedId)) return undefined;
-  withdrawn.add(storedId);
-  return async () => {
+  removeChildren: boolean | undefined,
+): Promise<boolean> {
+  const isRetry = announced?.queue === link.queue && announced.id === id &&
+    !openRuns.has(announced.storedId);
+  const retryId = isRetry ? announced!.storedId : undefined;
+  if (retryId) withdrawn.add(retryId);
+  return link.order.run(reachOfJob(id), async () => {
     try {
-      const handle = link.client.job(storedId);
-      const job = await unless([404, 409], handle.cancel());
-      if (job?.state === "running") await unless(404, handle.ended());
+      const stored = await link.find(id);
+      await checkRemovable(link, String(id), stored);
+      const stop = retryId ? () => cancel(link, retryId) : undefined;
+      return stored === undefined || await removeTree(link, stored, { removeChildren, stop });
     } finally {
-      withdrawn.delete(storedId);
+      if (retryId) withdrawn.delete(retryId);
     }
-  };
+  });
+}
+
+async function cancel({ client }: Link, storedId: string): Promise<void> {
+  const handle = client.job(storedId);
+  const job = await unless([404, 409], handle.cancel());
+  if (job?.state === "running") await unless(404, handle.ended());
 }

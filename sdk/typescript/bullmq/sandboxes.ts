@@ -56,6 +56,11 @@ export class Sandboxes {
     return value;
   }
 
+  /** The job's attempt was given up, and its slot is free. If its processor still runs, that ends with `reason`. */
+  abandon(job: Job, reason: unknown): void {
+    for (const sandbox of this.#all) sandbox.abandon(job, reason);
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all(Array.from(this.#all, (sandbox) => sandbox.stop()));
@@ -112,6 +117,14 @@ class Sandbox {
   send(orrery: ToSandbox): void {
     if (this.#child instanceof Thread) this.#child.postMessage({ orrery });
     else if (this.#child.connected) this.#child.send({ orrery }, () => {});
+  }
+
+  abandon(job: Job, reason: unknown): void {
+    if (this.#current?.job !== job) return;
+    this.#isSpent = true;
+    this.#current.end({ error: errorFieldsOf(reason) });
+    if (this.#child instanceof Thread) void this.#child.terminate();
+    else this.#child.kill("SIGKILL");
   }
 
   async stop(): Promise<void> {

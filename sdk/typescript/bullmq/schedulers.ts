@@ -206,7 +206,10 @@ export async function unstartedRun(
   return job?.startedAt === null ? job : undefined;
 }
 
-export async function nextMsOf({ client }: Link, timing: ScheduleRequest): Promise<number> {
+export async function nextMsOf(
+  { client }: Pick<Link, "client">,
+  timing: ScheduleRequest,
+): Promise<number> {
   const [next] = (await client.schedules.preview(timing)).next;
   return next === undefined ? Infinity : Date.parse(next.at);
 }
@@ -237,17 +240,18 @@ function timingOf(
 ): Pick<ScheduleRequest, "cron" | "timezone" | "every" | "startAt"> & { runsNow: boolean } {
   const { pattern, tz, utc, immediately = false, offset = 0 } = repeat;
   const startMs = msOf(repeat.startDate) ?? 0;
+  const kept = keptStart(before, repeat);
   if (pattern) {
     return {
       runsNow: immediately,
       cron: libraryCron(pattern),
       timezone: utc ? "UTC" : tz || new Intl.DateTimeFormat().resolvedOptions().timeZone,
-      startAt: startMs > nowMs ? new Date(startMs + 1) : keptStart(before, repeat),
+      startAt: kept ?? (startMs > nowMs ? new Date(startMs + 1) : undefined),
     };
   }
   const every = Number(repeat.every);
   const from = (atMs: number, runsNow = false) => ({ runsNow, every, startAt: new Date(atMs) });
-  if (startMs > nowMs) return from(startMs);
+  if (startMs > nowMs) return from(msOf(kept) ?? startMs);
   if (before?.every === every && before.state !== "ended") {
     return from(Date.parse(before.startAt ?? before.createdAt));
   }
@@ -256,9 +260,9 @@ function timingOf(
 }
 
 /** A promotion has moved the start, and an upsert of the same rule must not bring that time back. */
-function keptStart(before: Schedule | undefined, { pattern, tz, startDate }: RepeatOptions) {
+function keptStart(before: Schedule | undefined, { pattern, every, tz, startDate }: RepeatOptions) {
   const old = before?.job && originOf(before.job.name, before.job.metadata)?.opts.repeat;
-  const isSame = old && old.pattern === pattern && old.tz === tz &&
+  const isSame = old && old.pattern === pattern && old.every === every && old.tz === tz &&
     msOf(old.startDate) === msOf(startDate);
   return isSame && msOf(before.startAt)! > Date.now() ? before.startAt : undefined;
 }

@@ -465,7 +465,10 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   #left(ctx: Context): void {
     const call = ctx[CALL];
-    if (call !== undefined) call.run.isOver = true;
+    if (call !== undefined) {
+      call.run.isOver = true;
+      this.#sandboxes?.abandon(call.job, ctx.signal.reason);
+    }
     if (openRuns.get(ctx.jobId) === call?.run) openRuns.delete(ctx.jobId);
     if (!this.#running.delete(ctx)) return;
     if (this.#endsWhenIdle && this.#running.size === 0) this.#endLife();

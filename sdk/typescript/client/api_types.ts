@@ -3222,6 +3222,8 @@ export interface components {
              * @description When `paused` becomes false by itself; absent if it won't.
              */
             readonly pausedUntil?: string;
+            /** @description True during a cooldown with a `hold`, while jobs are being removed. */
+            readonly hasHold?: boolean;
             /**
              * Format: date-time
              * @description The end of its cooldown. Until then it starts no jobs, regardless of `paused`.

@@ -12,7 +12,10 @@ type Result = Parameters<SubmitAnswer>[1];
 export function unlessHeld(result: Result, queue: string, pauses: TimedPausesInForce): Result {
   if (result instanceof Error) return result;
   const isCovered = result.kind === "taken" || result.kind === "kept" || result.kind === "key-held";
-  if (!isCovered || !pauses.hasHold(queue)) return result;
+  return isCovered && pauses.hasHold(queue) ? refusalByHold(queue) : result;
+}
+
+export function refusalByHold(queue: string): Refused {
   return new Refused(
     "busy",
     `another job has this id or key, but jobs of queue "${queue}" are being removed: try again shortly`,

@@ -53,6 +53,17 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "deduplication": add({ deduplication: { id: "a", keepLastIfActive: true } }),
   "retry": ({ queue }) => queue.retryJobs(),
   "scheduler": ({ queue }) => queue.upsertJobScheduler("a", LEAP_DAY),
+  "next-run": async ({ queue }) => {
+    await queue.upsertJobScheduler("a", LEAP_DAY, { data: 1 });
+    const job = (await queue.getDelayed())[0]!;
+    const before = fieldsOf(job);
+    await job.updateData(2);
+    await job.changeDelay(1);
+    await job.changePriority({ priority: 1 });
+    await job.updateProgress(1);
+    await job.log("a");
+    assert.deepEqual((await queue.getDelayed()).map(fieldsOf), [before]);
+  },
   "limiter": async ({ queue }) => {
     await queue.setGlobalRateLimit(1, 100);
     const { rate } = await queue.link.client.queues.get(queue.link.queue);
@@ -111,7 +122,6 @@ const REFUSALS: Record<keyof typeof REFUSED, Use> = {
     return new layer.FlowProducer(side).add({ ...job, children: Array(2_000).fill(job) });
   },
   "lifo": add({ lifo: true }),
-  "next-run": async ({ queue }) => (await queue.upsertJobScheduler("a", LEAP_DAY)).changeDelay(1),
   "outside": async (scene) => (await add({})(scene)).moveToWait(),
   "size": (scene) => inProcessor(scene, (job) => job.updateData("x".repeat(70_000))),
   "active": ({ queue }) => queue.clean(0, 0, "active"),

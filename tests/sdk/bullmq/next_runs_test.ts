@@ -1,8 +1,9 @@
 /** A scheduler's next run as a delayed job, beside the real BullMQ's. */
 import assert from "node:assert/strict";
-import type { RepeatOptions } from "../../../sdk/typescript/bullmq.ts";
+import * as library from "../../../sdk/typescript/bullmq.ts";
 import { isInstalled } from "../../../tools/programs.ts";
-import { fieldsOf, HOUR_MS, outcomeOf, type Scene } from "./scene.ts";
+import { Workspace } from "../../support/workspace.ts";
+import { fieldsOf, HOUR_MS, outcomeOf, Scene } from "./scene.ts";
 import { compareWorkers } from "./worker_comparison.ts";
 import type { Scenarios } from "./worker_scenarios.ts";
 
@@ -15,7 +16,7 @@ async function shown({ queue }: Scene) {
   return [await queue.getJobCounts(), jobs.map((job) => [job.id, job.repeatJobKey, fieldsOf(job)])];
 }
 
-async function promoteTwice(scene: Scene, repeat: RepeatOptions) {
+async function promoteTwice(scene: Scene, repeat: library.RepeatOptions) {
   await scene.queue.upsertJobScheduler("s", repeat, TEMPLATE);
   const seen: unknown[] = [];
   for (const _ of [1, 2]) {
@@ -82,4 +83,46 @@ Deno.test({
   name: "a scheduler's next run is a delayed job, as in BullMQ",
   ignore: !isInstalled("redis-server"),
   fn: (test) => compareWorkers(test, { scenarios: SCENARIOS }),
+});
+
+Deno.test("a promotion and changes of its scheduler", async (test) => {
+  await using workspace = await Workspace.create();
+  const side = { library, connection: { url: (await workspace.start()).url } };
+
+  await test.step("a finished job with the run's id gives way", async () => {
+    await using scene = new Scene(side);
+    for (const data of [1, 2]) {
+      const job = await scene.queue.upsertJobScheduler("s", LEAP_DAY, { data });
+      await job.promote();
+      assert.equal(await job.getState(), "waiting");
+      await scene.run(1, (run) => run.data);
+      assert.equal(await job.waitUntilFinished(), data);
+      await scene.queue.removeJobScheduler("s");
+    }
+  });
+
+  await test.step("it undoes no later upsert or removal", async () => {
+    await using scene = new Scene(side);
+    const { queue } = scene;
+    const first = await queue.upsertJobScheduler("a b", LEAP_DAY, { data: 1 });
+    const [, second] = await Promise.all([
+      first.promote(),
+      queue.upsertJobScheduler("a b", LEAP_DAY, { data: 2 }),
+    ]);
+    assert.equal((await queue.getJobScheduler("a b"))!.template!.data, 2);
+    await Promise.all([second.promote(), queue.removeJobScheduler("a b")]);
+    await queue.upsertJobScheduler("c", LEAP_DAY);
+    await Promise.all([queue.promoteJobs(), queue.removeJobScheduler("c")]);
+    assert.deepEqual(await queue.getJobSchedulers(), []);
+  });
+
+  await test.step("an upsert with a future start keeps the time skipped", async () => {
+    for (const rule of [LEAP_DAY, { every: HOUR_MS }]) {
+      await using scene = new Scene(side);
+      const upsert = () => scene.queue.upsertJobScheduler("s", { ...rule, startDate: START_MS });
+      const job = await upsert();
+      await job.promote();
+      assert.notEqual((await upsert()).id, job.id);
+    }
+  });
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import * as library from "../../../sdk/typescript/bullmq.ts";
 import { Workspace } from "../../support/workspace.ts";
-import { fail, Scene, until } from "./scene.ts";
+import { fail, HOUR_MS, Scene, until } from "./scene.ts";
 
 Deno.test("a failed listener removes a job whose retry is due at once", async () => {
   await using workspace = await Workspace.create();
@@ -23,5 +23,43 @@ Deno.test("a failed listener removes a job whose retry is due at once", async ()
     }
     await Promise.all(removals);
     assert.deepEqual(ran, all);
+  }
+});
+
+Deno.test("a failed listener removes a parent with its children, or nothing while one runs", async (test) => {
+  await using workspace = await Workspace.create();
+  const connection = { url: (await workspace.start()).url };
+  for (const isRunning of [false, true]) {
+    await test.step(isRunning ? "a child runs" : "no child runs", async () => {
+      await using scene = new Scene({ library, connection });
+      const below = scene.queueWith({}, `${scene.name} below`);
+      const child = (name: string) => ({
+        name,
+        queueName: below.name,
+        opts: { continueParentOnFailure: true },
+      });
+      const { job } = await new library.FlowProducer({ connection }).add({
+        name: "parent",
+        queueName: scene.name,
+        opts: { attempts: 2, backoff: HOUR_MS, removeOnFail: true },
+        children: [child("fails"), ...(isRunning ? [child("runs")] : [])],
+      });
+      const { passed } = scene.gate();
+      scene.worker(
+        ({ name }) => name === "runs" ? passed : fail("no"),
+        { concurrency: 2 },
+        below.name,
+      );
+      await until(async () =>
+        await below.getFailedCount() === 1 && await below.getActiveCount() === Number(isRunning)
+      );
+      const removed = await new Promise((resolve) =>
+        scene.worker(() => fail("no")).on("failed", () => resolve(scene.queue.remove(job.id!)))
+      );
+      assert.deepEqual(
+        [removed, await job.getState(), (await below.getJobs()).length],
+        isRunning ? [0, "delayed", 2] : [1, "unknown", 0],
+      );
+    });
   }
 });

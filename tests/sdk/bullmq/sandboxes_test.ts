@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { createRequire } from "node:module";
+import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
@@ -9,7 +10,7 @@ import { isInstalled } from "../../../tools/programs.ts";
 import { bundle, bundleForNode } from "../../../tools/sdk/bundle.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { Workspace } from "../../support/workspace.ts";
-import { Scene } from "./scene.ts";
+import { Scene, until } from "./scene.ts";
 
 Deno.test({
   name: "processor files run as in BullMQ",
@@ -50,3 +51,32 @@ Deno.test("a processor file runs from the source, and a missing one throws", asy
     assert.equal(await job.waitUntilFinished() === Deno.pid, useWorkerThreads);
   }
 });
+
+Deno.test("a sandbox is killed when its attempt is given up", async () => {
+  await using workspace = await Workspace.create();
+  const connection = { url: (await workspace.start()).url };
+  const file = workspace.path("endless.mjs");
+  await Deno.writeTextFile(
+    file,
+    "export default (job) => new Promise(() => job.updateProgress(Deno.pid))",
+  );
+  await Promise.all(["obliterate", "close"].map(async (how) => {
+    await using scene = new Scene({ library: layer, connection });
+    await scene.queue.add("a", {});
+    const worker = scene.worker(file);
+    const pid = await new Promise((resolve) => worker.on("progress", (_job, pid) => resolve(pid)));
+    await (how === "close" ? worker.close(true) : scene.queue.obliterate({ force: true }));
+    await until(() => !isAlive(Number(pid)));
+    await worker.close();
+    // The worker reports a processor that ignores its signal.
+    scene.takeErrors();
+  }));
+});
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}

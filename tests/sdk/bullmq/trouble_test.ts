@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { Workspace } from "../../support/workspace.ts";
-import { Scene, until } from "./scene.ts";
+import { HOUR_MS, Scene, until } from "./scene.ts";
 
 const jobs = (length: number, opts = {}) =>
   Array.from({ length }, (_, data) => ({ name: "a", data, opts }));
@@ -93,6 +93,60 @@ Deno.test("orrery/bullmq in trouble", async (test) => {
       assert.deepEqual((await scene.queue.getWaiting()).map(({ data }) => data), ["new", "new"]);
     });
   }
+
+  for (const moment of ["/revoke", "/jobs/purge"]) {
+    await test.step(`another process adds a flow again, before a drain's ${moment}`, async () => {
+      await using scene = new Scene(side);
+      const flowOf = (data: string) => {
+        const job = (jobId: string) => ({
+          name: "a",
+          queueName: scene.name,
+          data,
+          opts: { jobId },
+        });
+        return { ...job("parent"), children: [job("child")] };
+      };
+      await new layer.FlowProducer(side).add(flowOf("old"));
+      let [tries, isAdded] = [0, false];
+      let adding: Promise<unknown> | undefined;
+      await using other = proxyOf(url, (path) => void (path === "/flow" && tries++));
+      await using proxy = proxyOf(url, async (path) => {
+        if (!path.endsWith(moment)) return;
+        adding ??= new layer.FlowProducer(behind(other)).add(flowOf("new")).then(() =>
+          isAdded = true
+        );
+        await until(() => isAdded || tries > 1);
+      });
+      await scene.queueWith(behind(proxy)).drain();
+      await adding;
+      assert.deepEqual((await scene.queue.getJobs()).map(({ data }) => data), ["new", "new"]);
+    });
+  }
+
+  await test.step("a promotion outlasts the client's attempts", async () => {
+    await using scene = new Scene(side);
+    const { id } = await scene.queue.upsertJobScheduler("s", { pattern: "0 0 29 2 *" });
+    let refusals = 0;
+    await using proxy = proxyOf(url, (path) => {
+      if (/^\/jobs?$/.test(path)) refusals = 6;
+      else if (refusals-- > 0) return new Response(null, { status: 503 });
+    });
+    await (await scene.queueWith(behind(proxy)).getJob(id!))!.promote();
+    assert.equal(await scene.queue.getJobState(id!), "waiting");
+  });
+
+  await test.step("a count reads no job of a scheduler", async () => {
+    await using scene = new Scene(side);
+    const startDate = Date.now() + 9 * HOUR_MS;
+    await scene.queue.upsertJobScheduler("a", { every: HOUR_MS });
+    await scene.queue.upsertJobScheduler("b", { every: HOUR_MS, startDate });
+    await scene.queue.upsertJobScheduler("c", { pattern: "0 * * * *", startDate });
+    await until(async () => await scene.queue.getWaitingCount() === 1);
+    const paths: string[] = [];
+    await using proxy = proxyOf(url, (path) => void paths.push(path));
+    assert.equal(await scene.queueWith(behind(proxy)).getDelayedCount(), 2);
+    assert.equal(paths.length, 2, paths.join());
+  });
 
   await test.step("prioritized jobs that come during a count hide no waiting job", async () => {
     await using scene = new Scene(side);
