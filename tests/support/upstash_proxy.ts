@@ -84,11 +84,17 @@ export class UpstashProxy implements AsyncDisposable {
     }
     far.pipe(near);
     near.on("end", () => far.end());
-    let unread: Buffer = Buffer.alloc(0);
+    /** Its first `size` bytes are unread. It grows by doubling: a copy for each chunk would take seconds. */
+    let room: Buffer = Buffer.alloc(0);
+    let size = 0;
+    const first = () => firstCommand(room.subarray(0, size));
     near.on("data", (chunk: Buffer) => {
-      unread = Buffer.concat([unread, chunk]);
-      for (let next = firstCommand(unread); next !== null; next = firstCommand(unread)) {
-        unread = unread.subarray(next.bytes);
+      if (size + chunk.length > room.length) {
+        room = Buffer.concat([room], 2 * (size + chunk.length));
+      }
+      size += chunk.copy(room, size);
+      for (let next = first(); next !== null; next = first()) {
+        [room, size] = [room.subarray(next.bytes), size - next.bytes];
         far.write(encoded(this.#forwarded(next.command, next.bytes)));
       }
     });
