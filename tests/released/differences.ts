@@ -133,6 +133,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "lifted: these were refused as unknown commands",
   },
   {
+    releases: ["0.6.0"],
+    test: "the command line > has tried every command",
+    failure: /\+ +'cooldown'/,
+    reason: "lifted: these were refused as unknown commands",
+  },
+  {
     releases: ["0.4.0"],
     test: "test_mistakes_are_refused_at_the_call",
     failure: /^> +untyped\.apply_async/m,
@@ -202,9 +208,9 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0", "0.5.0", "0.6.0"],
     test: "is one small file without anything of a platform's own",
-    failure: /AssertionError: 10\d{4} characters/,
+    failure: /AssertionError: 11[0-3]\d{3} characters/,
     reason:
-      "lifted: the client takes reruns, keys of signals, descendants and batches of unique jobs, which adds a few percent to it",
+      "lifted: the client takes reruns, keys of signals, descendants, cooldowns and batches of unique jobs, which adds a few percent to it",
   },
   {
     releases: ["0.5.0"],
