@@ -28,6 +28,7 @@ const BUSY: Action = { op: "ignore", ms: BUSY_MS };
 const status = (value: unknown): Action => ({ op: "status", value });
 
 interface Report {
+  readonly seq?: number;
   readonly token: string;
   readonly kind: string;
   readonly value?: string;
@@ -54,9 +55,11 @@ function requestsOf({ seen }: Balancer, id: string): { reports: Report[]; isHear
   }).filter(({ reports }) => reports.length > 0);
 }
 
+/** Without the repetitions that a stalled node causes. */
 function reportsOf(balancer: Balancer, id: string, kind: string): Report[] {
-  return requestsOf(balancer, id).flatMap(({ reports }) => reports).filter((one) =>
-    one.kind === kind
+  return requestsOf(balancer, id).flatMap(({ reports }) => reports).filter((one, at, all) =>
+    one.kind === kind && (one.seq === undefined ||
+      at === all.findIndex(({ token, seq }) => token === one.token && seq === one.seq))
   );
 }
 
@@ -162,9 +165,16 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     ) {
       const id = await scene.script([action], { concurrencyKey: kind });
       await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
-      const next = await scene.script([], { concurrencyKey: kind });
-      const { waiting } = await scene.api<{ waiting: { detail: string } }>("GET", `/job/${next}`);
-      assert.match(waiting.detail, RegExp(`^${kind} .* is paused until .* by job ${id}$`));
+      const reason = RegExp(`^${kind} .* is paused until .* by job ${id}$`);
+      // The other node hears of it a moment later.
+      await until(async () => {
+        const next = await scene.script([], { concurrencyKey: kind });
+        const { waiting } = await scene.api<{ waiting?: { detail: string } }>(
+          "GET",
+          `/job/${next}`,
+        );
+        return reason.test(waiting?.detail ?? "");
+      }, () => `a job that waits for ${reason}`);
     }
   },
 
