@@ -114,11 +114,11 @@ class Group(Canvas[GroupResult]):
         members: list[Any] = [*map(self._as_part, self._jobs)]
         if not self._has_links() and not any(map(_needs_flow, members)):
             shared = from_celery(without_links(self.options))
-            return GroupResult(map(result_of_delay, submit_jobs(members, shared)))
+            return GroupResult(map(result_of_delay, submit_jobs(members, shared, GroupError)))
         if not follows_celery():  # One flow is stored as a whole or not at all.
             with contextlib.suppress(FlowSizeError):
                 return self._submit_flow()
-        flows = MemberFlows()
+        flows = MemberFlows(GroupError)
         results = self._add_apart(flows, Place())
         flows.submit()
         if follows_celery() and len(results) == 1 and isinstance(results[0], GroupResult):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from .._client.calls import Outcome, Submitted
@@ -19,17 +19,15 @@ from .submissions import TaskCall, announced, warn_in_replay
 _SHARED_FLOW_JOBS = 200
 """Single tasks share a flow until it has so many jobs, which saves requests."""
 
-
-def _group_error(message: str, outcomes: list[Outcome]) -> OrreryError:
-    from .group import GroupError  # Its stored path keeps it there, and that file imports this one.
-
-    return GroupError(message, outcomes)
+_PartialError = Callable[[str, list[Outcome]], OrreryError]
+"""`GroupError`, which its stored path keeps in the file of `Group`."""
 
 
 class MemberFlows:
     """Each chain or chord gets its own flow, so that it can be cancelled and retried alone."""
 
-    def __init__(self) -> None:
+    def __init__(self, error: _PartialError) -> None:
+        self._error = error
         self._shared = FlowPlan("group")
         self._members: list[tuple[FlowPlan, str | None]] = []
 
@@ -70,13 +68,13 @@ class MemberFlows:
 
         outcomes = [outcome_of(*member) for member in self._members]
         missing = sum(one.kind != "accepted" for one in outcomes)
-        return _group_error(
+        return self._error(
             f"{missing} of {len(outcomes)} members weren't accepted: {error}", outcomes
         )
 
 
 def submit_jobs(
-    members: Sequence[Signature[Any] | PlainJob], shared: Mapping[str, Any]
+    members: Sequence[Signature[Any] | PlainJob], shared: Mapping[str, Any], error: _PartialError
 ) -> list[JobHandle[Any]]:
     jobs = [{**one._as_job(), **shared} for one in members]
     if task_settings.on_submit:
@@ -84,7 +82,7 @@ def submit_jobs(
         jobs = [
             announced(call, job) if call else job for call, job in zip(calls, jobs, strict=True)
         ]
-    return _submit_all(jobs)
+    return _submit_all(jobs, error)
 
 
 def _call_of(member: Signature[Any] | PlainJob) -> TaskCall | None:
@@ -96,13 +94,13 @@ def _call_of(member: Signature[Any] | PlainJob) -> TaskCall | None:
     return None
 
 
-def _submit_all(jobs: list[Any]) -> list[JobHandle[Any]]:
+def _submit_all(jobs: list[Any], error: _PartialError) -> list[JobHandle[Any]]:
     client = default_client()
     outcomes = client.submit_many(jobs)
     if missing := [at for at, one in enumerate(outcomes) if one.kind != "accepted"]:
         first = outcomes[missing[0]]
         reason = (first.problem or {}).get("detail", "no node has answered")
-        raise _group_error(
+        raise error(
             f"{len(missing)} of {len(outcomes)} jobs weren't accepted, first job {missing[0]}"
             f" ({first.kind}): {reason}",
             outcomes,
