@@ -24,7 +24,7 @@ const PAGE_DEFAULT = 20;
 const UNPAGED = { keys: 128, chars: 64 };
 const REQUESTS_AT_ONCE = 16;
 const PAUSE_MS = { first: 4, max: 250 };
-export const PARENT_FOLLOWS_MS = 2_000;
+const PARENT_FOLLOWS_MS = 2_000;
 
 export interface Child {
   readonly key: string;
@@ -278,14 +278,12 @@ async function removeLevels(link: Link, levels: readonly StoredJob[][]): Promise
 async function parentFollows(link: Link, child: StoredJob): Promise<void> {
   const { parent } = optionsIn(child.metadata);
   if (!parent || !child.upfront || child.state === "completed") return;
-  const untilMs = Date.now() + PARENT_FOLLOWS_MS;
-  await settled(async () => {
+  await briefly(async () => {
     const above = await linkOf(link, parent.queue).find(parent.id);
     const open = only("unprocessed", await childrenOf(link, above));
-    return Date.now() > untilMs ||
-      (open.length > 0
-        ? !open.some(({ storedId }) => storedId === child.id)
-        : !above?.upfront?.waiting);
+    return open.length > 0
+      ? !open.some(({ storedId }) => storedId === child.id)
+      : !above?.upfront?.waiting;
   });
 }
 
@@ -294,6 +292,12 @@ export async function settled(isDone: () => Promise<boolean>): Promise<void> {
   for (let ms = PAUSE_MS.first; !await isDone(); ms = Math.min(2 * ms, PAUSE_MS.max)) {
     await sleep(ms);
   }
+}
+
+/** The same, for as long as a parent may need to hear of its child. */
+export function briefly(isDone: () => Promise<boolean>): Promise<void> {
+  const untilMs = Date.now() + PARENT_FOLLOWS_MS;
+  return settled(async () => await isDone() || Date.now() > untilMs);
 }
 
 export async function mapSome<Item, Result>(

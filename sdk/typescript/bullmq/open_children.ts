@@ -6,15 +6,7 @@
  * @module
  */
 import type { Job as StoredJob } from "../client.ts";
-import {
-  type Child,
-  childrenOf,
-  KEY,
-  kindOf,
-  only,
-  PARENT_FOLLOWS_MS,
-  settled,
-} from "./children.ts";
+import { briefly, type Child, childrenOf, KEY, kindOf, only } from "./children.ts";
 import { UnrecoverableError } from "./errors.ts";
 import { type Link, unless } from "./link.ts";
 import { nextRun } from "./next_runs.ts";
@@ -81,9 +73,4 @@ export function failedChildError(id: string, command: string): Error {
 async function kindNow(link: Link, { storedId, opts }: Child) {
   const job = await link.read(storedId);
   return job && kindOf({ state: job.state, deleted: false }, opts);
-}
-
-function briefly(isDone: () => Promise<boolean>): Promise<void> {
-  const untilMs = Date.now() + PARENT_FOLLOWS_MS;
-  return settled(async () => await isDone() || Date.now() > untilMs);
 }
