@@ -10,6 +10,7 @@ import { waitId } from "../../../actors/job/attempt/waits.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { NO_WAITS, type OpenWait, type Signal } from "../../../actors/job/waits/state.ts";
 import type { Cut } from "./cut.ts";
+import { hasLost } from "./timers.ts";
 
 interface History {
   readonly job: JobState;
@@ -23,11 +24,11 @@ export function withoutLateSignals(
   { job, cut }: History,
   mailbox: readonly Signal[],
 ): OpenWait {
-  const old = job.waits?.open.find((one) => waitId(one) === waitId(wait));
-  const hasLost = old && (job.state === "completed" || old.dormant && !old.renewal?.isPending);
   const times = mailbox.filter((signal) => isFor(signal, wait)).map(({ atMs }) => atMs);
-  if (!hasLost || times.length === 0 || !cut.beside.has(waitId(wait))) return wait;
-  return { ...wait, lateUpToMs: Math.max(...times) };
+  const id = waitId(wait);
+  if (times.length === 0 || !cut.beside.has(id)) return wait;
+  const old = job.waits?.open.find((one) => waitId(one) === id);
+  return old && hasLost(old, job) ? { ...wait, lateUpToMs: Math.max(...times) } : wait;
 }
 
 /** The unread signals for discarded waits that had got none. */

@@ -33,10 +33,15 @@ export function renewedTimersOf(
   return renewed;
 }
 
-/** Undefined: the handler has gone on without it. */
-function oldTimeOf(wait: OpenWait | EndedWait, { state }: JobState): number | undefined {
+/** Tells whether the handler has gone on without this wait. */
+export function hasLost(wait: OpenWait, { state }: JobState): boolean {
+  return state === "completed" || wait.dormant === true && !wait.renewal?.isPending;
+}
+
+/** Undefined: it has lost. */
+function oldTimeOf(wait: OpenWait | EndedWait, job: JobState): number | undefined {
   if ("number" in wait) return Math.min(wait.untilMs!, wait.endedAtMs);
-  if (state === "completed" || wait.dormant && !wait.renewal?.isPending) return undefined;
+  if (hasLost(wait, job)) return undefined;
   return wait.renewal ? wait.renewal.dueMs : wait.untilMs;
 }
 
