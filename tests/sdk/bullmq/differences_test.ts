@@ -320,6 +320,12 @@ Deno.test("orrery/bullmq on a node", async (test) => {
     for (const { name } of handlers) await scene.queue.add(name, {});
     await scene.run(handlers.length, () => 1);
   });
+  await test.step("waiting for a job that was removed before its start rejects", async () => {
+    await using scene = new Scene(side);
+    const job = await scene.queue.add("a", {}, { jobId: "a" });
+    await job.remove();
+    await assert.rejects(job.waitUntilFinished());
+  });
   await test.step("two queues can't share a name", () => {
     new layer.Queue("{one}", side);
     assert.throws(() => new layer.Queue("one", side), /would both be "one"/);
