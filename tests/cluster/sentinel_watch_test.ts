@@ -1,8 +1,10 @@
 /** Sentinels that announce host names, and learn of a new primary one after the other. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
 import type { Redis } from "../../runtime/deps.ts";
 import { parseRedisUrl } from "../../runtime/store/redis/link/address.ts";
-import { clientFor } from "../../runtime/store/redis/link/connection.ts";
+import { clientFor, isConnectedTo } from "../../runtime/store/redis/link/connection.ts";
 import { SentinelWatch } from "../../runtime/store/redis/link/sentinel_watch.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { eventually } from "../support/eventually.ts";
@@ -55,3 +57,15 @@ Deno.test(
     assert.equal(stream.destroyed, false);
   },
 );
+
+Deno.test("a host name counts although it was resolved before the client got its socket", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const { port } = listener.addr;
+  using stack = new DisposableStack();
+  const socket = stack.adopt(connect(port, "localhost"), (one) => one.destroy());
+  await once(socket, "connect");
+  const client = clientFor(parseRedisUrl(`redis://localhost:${port}`)) as Redis;
+  client.stream = socket;
+  assert.equal(isConnectedTo(client, `localhost ${port}`), true);
+  assert.equal(isConnectedTo(client, `other ${port}`), false);
+});

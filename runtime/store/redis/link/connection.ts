@@ -59,9 +59,6 @@ const OPTIONS = {
   reconnectOnError: (error: Error) => refusalCode(error.message) === "READONLY",
 } as const;
 
-/** The host name that each socket was opened with. */
-const hostNames = new WeakMap<object, string>();
-
 // A TLS connection that a server refuses reports two errors. The client only listens for one, and the other would end
 // the process. It makes further clients itself, for Sentinels and clusters, so this is done for all of them.
 const SOCKET = Symbol("socket");
@@ -71,7 +68,6 @@ Object.defineProperty(Redis.prototype, "stream", {
     return this[SOCKET];
   },
   set(socket: Socket | undefined) {
-    socket?.once("lookup", (_error, _address, _family, host) => hostNames.set(socket, host));
     this[SOCKET] = socket?.on("error", (error) => {
       // Those that only ask where the primaries are would report "Connection is closed" instead.
       if (this.options.enableReadyCheck === false) this.flushQueue(error);
@@ -159,8 +155,9 @@ export function serverOf({ stream }: Redis): string {
 
 /** Tells whether a client is connected to `server`: a host name or an IP address, a space, and a port. */
 export function isConnectedTo(client: Redis, server: string): boolean {
-  const { stream } = client;
-  return server === serverOf(client) || server === `${hostNames.get(stream)} ${stream.remotePort}`;
+  // The event `lookup` has the name too, but Deno may emit that before the client has the socket.
+  const { _host: host, remotePort } = client.stream as Socket & { _host?: string | null };
+  return server === serverOf(client) || server === `${host} ${remotePort}`;
 }
 
 /** Connects, or rejects after `REDIS_OPEN_MS`: the client of a cluster would otherwise try for ever. */
