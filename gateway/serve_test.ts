@@ -3,7 +3,7 @@ import { StartupResponder } from "./serve.ts";
 
 const AT = "http://127.0.0.1:8080";
 
-Deno.test("Front is alive, not ready, and accepts nothing while the store is away (gateway.F1)", async () => {
+Deno.test("StartupResponder is alive, not ready, and accepts nothing while the store is away (gateway.F1)", async () => {
   const responder = new StartupResponder("a");
   const health = await responder.fetch(new Request(`${AT}/healthz`));
   assert.deepEqual([health.status, await health.json()], [200, { status: "alive", node: "a" }]);
@@ -22,7 +22,7 @@ Deno.test("Front is alive, not ready, and accepts nothing while the store is awa
   await responder.stop();
 });
 
-Deno.test("Front hands everything to the gateway once it is there", async () => {
+Deno.test("StartupResponder hands everything to the gateway once it is there", async () => {
   const front = new StartupResponder("a");
   let stopped = 0;
   front.handOver({

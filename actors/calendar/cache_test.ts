@@ -13,7 +13,7 @@ const DE: CalendarUpdate = {
   version: 2,
 };
 
-Deno.test("CalendarBook excludes the dates of what it knows, and tells once of what it does not", () => {
+Deno.test("CalendarCache excludes the dates of what it knows, and tells once of what it does not", () => {
   const missing: string[] = [];
   const cache = new CalendarCache({ missing: (name) => missing.push(name) });
   assert.equal(cache.isExcluded("de", XMAS), false);
@@ -25,7 +25,7 @@ Deno.test("CalendarBook excludes the dates of what it knows, and tells once of w
   assert.deepEqual(missing, ["de", "de"]);
 });
 
-Deno.test("CalendarBook heeds no news that is older than what it knows (settings.SE1)", () => {
+Deno.test("CalendarCache heeds no news that is older than what it knows (settings.SE1)", () => {
   const book = new CalendarCache();
   book.stored.apply(DE);
   book.stored.apply({ ...DE, version: 1, dates: [NEW_YEAR] });
@@ -35,7 +35,7 @@ Deno.test("CalendarBook heeds no news that is older than what it knows (settings
   assert.deepEqual(book.get("de")?.dates, [NEW_YEAR]);
 });
 
-Deno.test("CalendarBook goes by files before the store (calendars.K2)", () => {
+Deno.test("CalendarCache goes by files before the store (calendars.K2)", () => {
   const book = new CalendarCache();
   book.stored.apply(DE);
   book.setFiles(new Map([["de", [NEW_YEAR]], ["at", [XMAS]]]));
@@ -47,7 +47,7 @@ Deno.test("CalendarBook goes by files before the store (calendars.K2)", () => {
   assert.deepEqual(book.list(), [{ name: "de", source: "api", dates: [XMAS] }]);
 });
 
-Deno.test("CalendarBook.load() reads every calendar, page by page, and forgets what was swept", async () => {
+Deno.test("CalendarCache.load() reads every calendar, page by page, and forgets what was swept", async () => {
   const system = new FakeSystem(0);
   system.pageMax = 2;
   for (let n = 0; n < 5; n++) {

@@ -7,7 +7,7 @@ import { webhookEventSample } from "./testing/samples.ts";
 
 const ALL: WebhookFilter = { states: [], queues: [], names: [], tags: [], progress: false };
 
-Deno.test("newsOf() tells a change of state, without payload and result (webhook.NW2)", () => {
+Deno.test("webhookEventOf() tells a change of state, without payload and result (webhook.NW2)", () => {
   const before = jobIn("running");
   const spec = specOf({ payload: '"secret-in"' });
   const after = jobIn("completed", { spec, result: '"secret-out"' });
@@ -18,7 +18,7 @@ Deno.test("newsOf() tells a change of state, without payload and result (webhook
   assert.deepEqual(webhookEventOf(jobEventOf({ before, after, version: 7 })), event);
 });
 
-Deno.test("newsOf() tells progress apart, and nothing of what is neither, or the program's own (webhook.NW3)", () => {
+Deno.test("webhookEventOf() tells progress apart, and nothing of what is neither, or the program's own (webhook.NW3)", () => {
   const before = jobIn("running");
   const after = { ...before, progress: 40 };
   assert.equal(webhookEventOf(jobEventOf({ before, after }))?.progressOnly, true);
@@ -31,7 +31,7 @@ Deno.test("newsOf() tells progress apart, and nothing of what is neither, or the
   assert.equal(webhookEventOf(jobEventOf(own)), undefined);
 });
 
-Deno.test("passes() asks for a state, and for patterns of queue, name and tag", () => {
+Deno.test("matchesFilter() asks for a state, and for patterns of queue, name and tag", () => {
   const news = webhookEventSample();
   const cases: [Partial<WebhookFilter>, boolean][] = [
     [{}, true],

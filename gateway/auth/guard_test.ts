@@ -28,7 +28,7 @@ function guarded(...entries: KeyEntry[]) {
   return { ...test, as };
 }
 
-Deno.test("Guard.admit() answers at once for keys, and makes one caller of each (auth.U2)", () => {
+Deno.test("Guard.authorize() answers at once for keys, and makes one caller of each (auth.U2)", () => {
   const clock = new VirtualClock(NOW_MS);
   const keys = new KeyRing([entry("root")]);
   const security = { keys, limiter: new RateLimiter({ clock }) };

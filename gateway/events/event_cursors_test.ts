@@ -9,7 +9,7 @@ Deno.test("places read back as the numbers that they are", () => {
   }
 });
 
-Deno.test("sealedPlaces() takes neither numbers nor another process's places (events.P1)", () => {
+Deno.test("encryptedCursors() takes neither numbers nor another process's places (events.P1)", () => {
   const [places, others] = [encryptedCursors(), encryptedCursors()];
   for (const text of ["5", "", "x".repeat(22), others.write(5)]) {
     assert.equal(places.read(text), undefined, text);

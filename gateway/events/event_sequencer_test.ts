@@ -15,13 +15,13 @@ const versions = (events: readonly StreamedEvent[]) => events.map(({ version }) 
 const hear = (sequencer: EventSequencer, ...all: number[]) =>
   all.flatMap((version) => versions(sequencer.accept(event(version))));
 
-Deno.test("Story tells every version once, in order, whatever the order in which they come (events.Y1)", () => {
+Deno.test("EventSequencer tells every version once, in order, whatever the order in which they come (events.Y1)", () => {
   const story = new EventSequencer(1);
   assert.deepEqual(hear(story, 1, 2, 2, 4, 5, 3, 3, 6), [2, 3, 4, 5, 6]);
   assert.deepEqual([story.told, story.hasGap], [6, false]);
 });
 
-Deno.test("Story tells nothing over a hole, until the job was read (events.Y2)", () => {
+Deno.test("EventSequencer tells nothing over a hole, until the job was read (events.Y2)", () => {
   const story = new EventSequencer(1);
   assert.deepEqual(hear(story, 3, 6), []);
   assert.equal(story.hasGap, true);
@@ -32,21 +32,21 @@ Deno.test("Story tells nothing over a hole, until the job was read (events.Y2)",
   assert.deepEqual([story.told, story.hasGap], [6, false]);
 });
 
-Deno.test("Story takes the job's state for its next event: nothing is missing then", () => {
+Deno.test("EventSequencer takes the job's state for its next event: nothing is missing then", () => {
   const story = new EventSequencer(4);
   const { hasGap: missing, before, includesState: tellsState, after } = story.catchUp(5);
   assert.deepEqual([missing, before, tellsState, after], [false, [], true, []]);
   assert.deepEqual(hear(story, 5, 6), [6]);
 });
 
-Deno.test("Story needs no state that an event told already", () => {
+Deno.test("EventSequencer needs no state that an event told already", () => {
   const story = new EventSequencer(1);
   hear(story, 3, 4);
   const { hasGap: missing, before, includesState: tellsState } = story.catchUp(4);
   assert.deepEqual([missing, versions(before), tellsState], [true, [3, 4], false]);
 });
 
-Deno.test("Story learns nothing from a job that was read too early", () => {
+Deno.test("EventSequencer learns nothing from a job that was read too early", () => {
   const story = new EventSequencer(3);
   hear(story, 5);
   const { hasGap: missing, before, includesState: tellsState, after } = story.catchUp(3);
@@ -55,7 +55,7 @@ Deno.test("Story learns nothing from a job that was read too early", () => {
   assert.deepEqual(hear(story, 4), [4, 5]);
 });
 
-Deno.test("Story holds few events behind a hole: the job stands for the rest (events.Y3)", () => {
+Deno.test("EventSequencer holds few events behind a hole: the job stands for the rest (events.Y3)", () => {
   const story = new EventSequencer(0);
   for (let version = 2; version <= EVENTS_AHEAD_MAX + 50; version++) hear(story, version);
   const { before, includesState: tellsState } = story.catchUp(EVENTS_AHEAD_MAX + 50);

@@ -4,7 +4,7 @@ import { parse } from "./deps.ts";
 
 const why = (query: string): string | undefined => complexityError(parse(query))?.message;
 
-Deno.test("whyTooMuch() lets pass what people ask", () => {
+Deno.test("complexityError() lets pass what people ask", () => {
   assert.equal(why("{ job(id: 1) { id state logs { lines { text } } } }"), undefined);
   assert.equal(
     why("{ jobs(limit: 500) { nodes { id name state queue runAt } cursor } }"),
@@ -17,7 +17,7 @@ Deno.test("whyTooMuch() lets pass what people ask", () => {
   assert.equal(why("{ __schema { types { name fields { name type { name } } } } }"), undefined);
 });
 
-Deno.test("whyTooMuch() counts lists as often as they may hold", () => {
+Deno.test("complexityError() counts lists as often as they may hold", () => {
   assert.match(why("{ jobs(limit: 500) { nodes { logs { next } } } }") ?? "", /the cost/);
   assert.equal(why("{ jobs(limit: 100) { nodes { logs { next } } } }"), undefined);
   assert.match(
@@ -30,7 +30,7 @@ Deno.test("whyTooMuch() counts lists as often as they may hold", () => {
   );
 });
 
-Deno.test("whyTooMuch() refuses depth, aliases, many roots and many operations", () => {
+Deno.test("complexityError() refuses depth, aliases, many roots and many operations", () => {
   const deep = (depth: number) => `${"{ flow(id: 1) ".repeat(depth)}{ id }${" }".repeat(depth)}`;
   assert.equal(why(deep(9)), undefined);
   assert.match(why(deep(10)) ?? "", /levels of fields: 11, at most 10/);
@@ -43,7 +43,7 @@ Deno.test("whyTooMuch() refuses depth, aliases, many roots and many operations",
   assert.match(why(operations.join(" ")) ?? "", /operations: 11/);
 });
 
-Deno.test("whyTooMuch() counts fragments where they are spread, and reads each once", () => {
+Deno.test("complexityError() counts fragments where they are spread, and reads each once", () => {
   const doubling = Array.from(
     { length: 40 },
     (_, at) => `fragment f${at} on Job { ${at === 0 ? "id" : `...f${at - 1} ...f${at - 1}`} }`,
@@ -60,7 +60,7 @@ Deno.test("whyTooMuch() counts fragments where they are spread, and reads each o
   );
 });
 
-Deno.test("whyTooMuch() ends on rings and on fragments that are missing", () => {
+Deno.test("complexityError() ends on rings and on fragments that are missing", () => {
   assert.equal(
     why("{ ...f } fragment f on Query { ...g } fragment g on Query { ...f }"),
     undefined,

@@ -8,7 +8,7 @@ const echo = (location: string) => async (request: Request) =>
     headers: { location },
   });
 
-Deno.test("fromOutside() understands proxies that take its path away, and those that don't", async () => {
+Deno.test("behindPublicUrl() understands proxies that take its path away, and those that don't", async () => {
   const fetch = behindPublicUrl("https://example.com/ops/orrery", echo("/job/order-7%2Fcharge"));
   for (const path of ["/job", "/ops/orrery/job"]) {
     const request = new Request(`http://127.0.0.1:8080${path}?a=%2F`, {
@@ -21,7 +21,7 @@ Deno.test("fromOutside() understands proxies that take its path away, and those 
   }
 });
 
-Deno.test("fromOutside() leads from its path without a slash to the page below it", async () => {
+Deno.test("behindPublicUrl() leads from its path without a slash to the page below it", async () => {
   const fetch = behindPublicUrl("https://example.com/orrery", echo("/"));
   const ask = async (path: string) => {
     const { status, headers } = await fetch(new Request(`http://a${path}`));
@@ -32,7 +32,7 @@ Deno.test("fromOutside() leads from its path without a slash to the page below i
   assert.equal(await ask("/orreryx"), "202 /orrery/", "another path");
 });
 
-Deno.test("fromOutside() changes nothing of a page's own address", async () => {
+Deno.test("behindPublicUrl() changes nothing of a page's own address", async () => {
   const page = "/#/jobs/a%2Fb?c=%2F#d";
   const { headers } = await behindPublicUrl("https://example.com/orrery", echo(page))(
     new Request("http://a/"),
@@ -40,7 +40,7 @@ Deno.test("fromOutside() changes nothing of a page's own address", async () => {
   assert.equal(headers.get("location"), `/orrery${page}`);
 });
 
-Deno.test("fromOutside() leaves other places alone, and everything where nothing is said", async () => {
+Deno.test("behindPublicUrl() leaves other places alone, and everything where nothing is said", async () => {
   const away = "https://id.example.com/authorize";
   const far = await behindPublicUrl("https://example.com/orrery", echo(away))(
     new Request("http://a/"),

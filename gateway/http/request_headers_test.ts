@@ -65,14 +65,14 @@ Deno.test("lastEventId() splits at the last colon", () => {
   }
 });
 
-Deno.test("crossSite() refuses other sites' requests only", () => {
+Deno.test("crossSiteProblem() refuses other sites' requests only", () => {
   const of = (site: string) => crossSiteProblem(new Headers({ "sec-fetch-site": site }))?.kind;
   assert.equal(crossSiteProblem(new Headers()), null);
   assert.deepEqual([of("same-origin"), of("none")], [undefined, undefined]);
   assert.deepEqual([of("cross-site"), of("same-site")], ["cross-site", "cross-site"]);
 });
 
-Deno.test("crossSite() goes by Origin where Sec-Fetch-Site is missing", () => {
+Deno.test("crossSiteProblem() goes by Origin where Sec-Fetch-Site is missing", () => {
   const of = (headers: Record<string, string>) =>
     crossSiteProblem(new Headers({ host: "orrery.example:8080", ...headers }))?.kind;
   assert.equal(of({ origin: "https://orrery.example:8080" }), undefined);

@@ -25,7 +25,7 @@ Deno.test("honoPath() writes parameters as Hono does", () => {
   assert.equal(honoPath("/cluster/node/{id}/drain"), "/cluster/node/:id/drain");
 });
 
-Deno.test("noRoute() tells an unknown path from an unknown method", () => {
+Deno.test("noRouteProblem() tells an unknown path from an unknown method", () => {
   const hint = "see elsewhere";
   const unknown = noRouteProblem("/x", { methods: [], hint });
   assert.deepEqual([unknown.status, unknown.detail], [404, hint]);

@@ -22,7 +22,7 @@ function listen(feed: BufferedFeed, options: { after?: number; jobId?: string } 
 
 const sequences = (events: readonly StreamedEvent[]) => events.map((event) => event.sequence);
 
-Deno.test("changeOf() tells what changed, and which attempt it is about", () => {
+Deno.test("jobChangeOf() tells what changed, and which attempt it is about", () => {
   const spec = specOf({ name: "pay", queue: "mail" });
   const running = jobIn("running", {
     spec,
@@ -45,7 +45,7 @@ Deno.test("changeOf() tells what changed, and which attempt it is about", () => 
   assert.deepEqual([failed.attempt, failed.lagMs], [3, null]);
 });
 
-Deno.test("Feed numbers events from 1 and hands them on as they come (events.F1)", () => {
+Deno.test("BufferedFeed numbers events from 1 and hands them on as they come (events.F1)", () => {
   const feed = setup();
   const { heard, subscription } = listen(feed);
   assert.deepEqual([subscription.backlog, subscription.gap], [[], false]);
@@ -55,12 +55,12 @@ Deno.test("Feed numbers events from 1 and hands them on as they come (events.F1)
   assert.equal(heard[1]?.jobId, "job-2");
 });
 
-Deno.test("Feed.subscribe() without `after` gets nothing of the past", () => {
+Deno.test("BufferedFeed.subscribe() without `after` gets nothing of the past", () => {
   const { subscription } = listen(setup({ published: 3 }));
   assert.deepEqual([subscription.backlog, subscription.gap], [[], false]);
 });
 
-Deno.test("Feed.subscribe() goes on after the event that was seen last (events.F2)", () => {
+Deno.test("BufferedFeed.subscribe() goes on after the event that was seen last (events.F2)", () => {
   const feed = setup({ published: 3 });
   const { heard, subscription } = listen(feed, { after: 1 });
   feed.publish(change("job-1"));
@@ -68,7 +68,7 @@ Deno.test("Feed.subscribe() goes on after the event that was seen last (events.F
   assert.equal(subscription.gap, false);
 });
 
-Deno.test("Feed.subscribe() says so when events are gone, and gives those that are left (events.F3)", () => {
+Deno.test("BufferedFeed.subscribe() says so when events are gone, and gives those that are left (events.F3)", () => {
   const feed = setup({ published: 10 });
   const { backlog, gap } = listen(feed, { after: 5 }).subscription;
   assert.deepEqual([sequences(backlog), gap], [[7, 8, 9, 10], true]);
@@ -76,12 +76,12 @@ Deno.test("Feed.subscribe() says so when events are gone, and gives those that a
   assert.deepEqual([sequences(edge.backlog), edge.gap], [[7, 8, 9, 10], false]);
 });
 
-Deno.test("Feed.subscribe() takes a sequence it never gave out for a gap", () => {
+Deno.test("BufferedFeed.subscribe() takes a sequence it never gave out for a gap", () => {
   const { backlog, gap } = listen(setup({ published: 2 }), { after: 3 }).subscription;
   assert.deepEqual([backlog, gap], [[], true]);
 });
 
-Deno.test("Feed.subscribe() of one job hears and is given that job's events alone", () => {
+Deno.test("BufferedFeed.subscribe() of one job hears and is given that job's events alone", () => {
   const feed = setup({ published: 4 });
   const { heard, subscription } = listen(feed, { after: 0, jobId: "job-1" });
   feed.publish(change("job-0", 5));
@@ -90,7 +90,7 @@ Deno.test("Feed.subscribe() of one job hears and is given that job's events alon
   assert.deepEqual(sequences(heard), [6]);
 });
 
-Deno.test("Feed stops telling a subscriber that stopped, and only that one", () => {
+Deno.test("BufferedFeed stops telling a subscriber that stopped, and only that one", () => {
   const feed = setup();
   const push: StreamedEvent[] = [];
   const same = (event: StreamedEvent) => void push.push(event);
@@ -107,7 +107,7 @@ Deno.test("Feed stops telling a subscriber that stopped, and only that one", () 
   assert.deepEqual([push.length, all.heard.length], [1, 1]);
 });
 
-Deno.test("Feed lets a subscriber come back after the job's last one stopped", () => {
+Deno.test("BufferedFeed lets a subscriber come back after the job's last one stopped", () => {
   const feed = setup();
   const first = listen(feed, { jobId: "job-1" });
   first.subscription.stop();
@@ -117,7 +117,7 @@ Deno.test("Feed lets a subscriber come back after the job's last one stopped", (
   assert.deepEqual([first.heard.length, second.heard.length], [0, 1]);
 });
 
-Deno.test("Feed lets a subscriber stop while it is being told", () => {
+Deno.test("BufferedFeed lets a subscriber stop while it is being told", () => {
   const feed = setup();
   const heard: number[] = [];
   const subscription = feed.subscribe({}, (event) => {
@@ -129,14 +129,14 @@ Deno.test("Feed lets a subscriber stop while it is being told", () => {
   assert.deepEqual(heard, [1]);
 });
 
-Deno.test("Feed holds ten thousand events unless told otherwise", () => {
+Deno.test("BufferedFeed holds ten thousand events unless told otherwise", () => {
   const feed = new BufferedFeed({ boot: "boot-1" });
   for (let n = 0; n < EVENTS_BUFFERED_MAX + 1; n++) feed.publish(change("job-1"));
   const { backlog, gap } = listen(feed, { after: 0 }).subscription;
   assert.deepEqual([backlog.length, gap, EVENTS_BUFFERED_MAX], [10_000, true, 10_000]);
 });
 
-Deno.test("Feed tells a gap to all who listen, and to those who come back from before it (events.F4)", () => {
+Deno.test("BufferedFeed tells a gap to all who listen, and to those who come back from before it (events.F4)", () => {
   const feed = setup({ published: 2 });
   const missed: string[] = [];
   feed.subscribe({ missed: (why) => missed.push(`all: ${why}`) }, () => {});
@@ -150,7 +150,7 @@ Deno.test("Feed tells a gap to all who listen, and to those who come back from b
   assert.equal(listen(feed).subscription.latest, 4);
 });
 
-Deno.test("Feed.since() gives what is wanted in portions, none twice", () => {
+Deno.test("BufferedFeed.since() gives what is wanted in portions, none twice", () => {
   const feed = setup({ heldMax: 8, published: 8 });
   const wants = ({ jobId }: StreamedEvent) => jobId === "job-0";
   const first = feed.since(0, { wants, max: 3 });

@@ -15,7 +15,7 @@ function take(order: EventReorderBuffer, jobId: string, version: number, nowMs =
   return short(order.push(change(jobId, version), nowMs));
 }
 
-Deno.test("InOrder lets a job's events pass in the order of their versions (events.I2)", () => {
+Deno.test("EventReorderBuffer lets a job's events pass in the order of their versions (events.I2)", () => {
   const order = new EventReorderBuffer();
   assert.equal(take(order, "a", 3), "");
   assert.equal(take(order, "a", 2), "");
@@ -25,7 +25,7 @@ Deno.test("InOrder lets a job's events pass in the order of their versions (even
   assert.equal(order.size, 0);
 });
 
-Deno.test("InOrder lets pass what has waited long enough, with what comes before it (events.I1)", () => {
+Deno.test("EventReorderBuffer lets pass what has waited long enough, with what comes before it (events.I1)", () => {
   const order = new EventReorderBuffer();
   assert.equal(take(order, "a", 5, 0), "");
   assert.equal(take(order, "a", 4, 10), "");
@@ -38,7 +38,7 @@ Deno.test("InOrder lets pass what has waited long enough, with what comes before
   assert.equal(take(order, "a", 9, 100), "a:9");
 });
 
-Deno.test("InOrder lets a latecomer pass and goes on from the latest", () => {
+Deno.test("EventReorderBuffer lets a latecomer pass and goes on from the latest", () => {
   const order = new EventReorderBuffer();
   take(order, "a", 3);
   assert.equal(short(order.releaseOverdue(REORDER_WAIT_MS)), "a:3");
@@ -46,7 +46,7 @@ Deno.test("InOrder lets a latecomer pass and goes on from the latest", () => {
   assert.equal(take(order, "a", 4), "a:4");
 });
 
-Deno.test("InOrder holds a bounded number of events and jobs (events.I3)", () => {
+Deno.test("EventReorderBuffer holds a bounded number of events and jobs (events.I3)", () => {
   const order = new EventReorderBuffer();
   for (let n = 0; n < REORDER_BUFFERED_MAX; n++) assert.equal(take(order, `job-${n}`, 2), "");
   assert.equal(take(order, "one-more", 2), "one-more:2");

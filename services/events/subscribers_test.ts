@@ -35,7 +35,7 @@ function next(subscribers: Subscribers, after: number, nowMs = 0): unknown {
   return short(subscribers.poll(B, { request: { after }, nowMs }));
 }
 
-Deno.test("Audience gives a listener what it wants, from when it said so on (events.A1)", () => {
+Deno.test("Subscribers gives a listener what it wants, from when it said so on (events.A1)", () => {
   const { audience, publish } = setup();
   publish("job-1");
   const change = { ...ALL, all: false, add: ["job-1", "job-2"] };
@@ -49,7 +49,7 @@ Deno.test("Audience gives a listener what it wants, from when it said so on (eve
   assert.deepEqual(next(audience, 2), ["job-2:1", 4], "an answer that was lost is given again");
 });
 
-Deno.test("Audience tells what it holds of jobs that are added, and of no others", () => {
+Deno.test("Subscribers tells what it holds of jobs that are added, and of no others", () => {
   const { audience, publish } = setup();
   publish("job-1", 1);
   publish("job-2", 1);
@@ -64,7 +64,7 @@ Deno.test("Audience tells what it holds of jobs that are added, and of no others
   ]);
 });
 
-Deno.test("Audience takes a change of what it remembers only", () => {
+Deno.test("Subscribers takes a change of what it remembers only", () => {
   const { audience, publish } = setup();
   const change = { ...ALL, all: false, base: 4, revision: 5, add: ["job-1"] };
   assert.deepEqual(audience.update(B, { change, nowMs: 0 }), { kind: "unknown" });
@@ -76,7 +76,7 @@ Deno.test("Audience takes a change of what it remembers only", () => {
   assert.deepEqual(next(audience, 0), ["job-2:1", 2]);
 });
 
-Deno.test("Audience forgets who does not ask, and says so (events.A2)", () => {
+Deno.test("Subscribers forgets who does not ask, and says so (events.A2)", () => {
   const { audience } = setup();
   audience.update(B, { change: ALL, nowMs: 0 });
   audience.expire(SUBSCRIBER_LEASE_MS - 1);
@@ -87,7 +87,7 @@ Deno.test("Audience forgets who does not ask, and says so (events.A2)", () => {
   assert.deepEqual([audience.size, next(audience, 0)], [0, "unknown"]);
 });
 
-Deno.test("Audience says so when events are gone before they were asked for (events.A1)", () => {
+Deno.test("Subscribers says so when events are gone before they were asked for (events.A1)", () => {
   const { audience, publish } = setup({ heldMax: 3 });
   audience.update(B, { change: ALL, nowMs: 0 });
   for (let n = 1; n <= 5; n++) publish(`job-${n}`);
@@ -95,7 +95,7 @@ Deno.test("Audience says so when events are gone before they were asked for (eve
   assert.deepEqual(next(audience, 5), ["", 5]);
 });
 
-Deno.test("Audience gives a bounded number of events at a time (events.A3)", () => {
+Deno.test("Subscribers gives a bounded number of events at a time (events.A3)", () => {
   const { audience, publish } = setup();
   audience.update(B, { change: ALL, nowMs: 0 });
   for (let n = 0; n < POLL_EVENTS_MAX + 1; n++) publish("job-1", n);
@@ -108,7 +108,7 @@ Deno.test("Audience gives a bounded number of events at a time (events.A3)", () 
   assert.deepEqual([added.past.length, added.past[0]?.version], [POLL_EVENTS_MAX, 1], "the latest");
 });
 
-Deno.test("Audience of a young node tells all of its life to who has just found it; an old one a gap", () => {
+Deno.test("Subscribers of a young node tells all of its life to who has just found it; an old one a gap", () => {
   const { audience, publish } = setup();
   publish("job-1");
   const noted = (nowMs: number) => {

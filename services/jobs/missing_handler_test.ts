@@ -20,7 +20,7 @@ const STATUS: HandlersStatus = {
   loading: [],
 };
 
-Deno.test("missingHandlers() names the file that is to be mended, or the name that was meant", () => {
+Deno.test("missingHandlerExplainer() names the file that is to be mended, or the name that was meant", () => {
   const said = missingHandlerExplainer("a", () => STATUS);
   assert.equal(said("refund"), 'handler "refund" cannot be loaded on node a: pay.ts: syntax error');
   assert.match(
@@ -36,7 +36,7 @@ Deno.test("missingHandlers() names the file that is to be mended, or the name th
   assert.match(loading("report") ?? "", /still being loaded: slow\.ts/);
 });
 
-Deno.test("missingHandlers() looks once, and only when somebody asks", () => {
+Deno.test("missingHandlerExplainer() looks once, and only when somebody asks", () => {
   let looks = 0;
   const said = missingHandlerExplainer("a", () => (looks++, STATUS));
   assert.equal(looks, 0);

@@ -6,7 +6,7 @@ import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache
 
 const mail: QueueSettings = { ...defaultQueueSettings("mail"), paused: true, concurrency: 5 };
 
-Deno.test("QueueBook knows every queue: open and unlimited until someone says otherwise", () => {
+Deno.test("QueueSettingsCache knows every queue: open and unlimited until someone says otherwise", () => {
   const cache = new QueueSettingsCache([mail]);
   assert.deepEqual(cache.settings("new"), defaultQueueSettings("new"));
   assert.equal(cache.isPaused("new"), false);
@@ -14,7 +14,7 @@ Deno.test("QueueBook knows every queue: open and unlimited until someone says ot
   assert.equal(cache.isPaused("mail"), true);
 });
 
-Deno.test("QueueBook.apply() tells listeners of news, and of news only", () => {
+Deno.test("QueueSettingsCache.apply() tells listeners of news, and of news only", () => {
   const book = new QueueSettingsCache();
   const heard: QueueSettings[] = [];
   const stop = book.onChange((settings) => heard.push(settings));
@@ -28,7 +28,7 @@ Deno.test("QueueBook.apply() tells listeners of news, and of news only", () => {
   assert.equal(book.isPaused("mail"), false);
 });
 
-Deno.test("QueueBook.load() reads every queue that was ever set, page by page", async () => {
+Deno.test("QueueSettingsCache.load() reads every queue that was ever set, page by page", async () => {
   const system = new FakeSystem(0);
   system.pageMax = 2;
   for (let n = 0; n < 5; n++) system.insert(draftOfQueue({ ...mail, name: `queue-${n}` }, 0));
@@ -37,7 +37,7 @@ Deno.test("QueueBook.load() reads every queue that was ever set, page by page", 
   for (let n = 0; n < 5; n++) assert.equal(book.isPaused(`queue-${n}`), true);
 });
 
-Deno.test("QueueBook.apply() does not take older settings for news", () => {
+Deno.test("QueueSettingsCache.apply() does not take older settings for news", () => {
   const book = new QueueSettingsCache();
   const rate = { limit: 5, perMs: 1_000 };
   book.stored.apply({ settings: { ...mail, rate }, version: 3 });

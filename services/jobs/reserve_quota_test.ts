@@ -14,7 +14,7 @@ function bookOf(full: QuotaExceeded | null, holds = true) {
   };
 }
 
-Deno.test("takeRoom() counts before it decides, and nothing for who is held to nothing", async () => {
+Deno.test("reserveQuota() counts before it decides, and nothing for who is held to nothing", async () => {
   const free = bookOf(null, false);
   await reserveQuota(free, [specOf()]);
   await reserveQuota(undefined, [specOf()]);
@@ -24,7 +24,7 @@ Deno.test("takeRoom() counts before it decides, and nothing for who is held to n
   assert.deepEqual(held.done, ["count", "take"]);
 });
 
-Deno.test("takeRoom() refuses with the quota, and when to try again", async () => {
+Deno.test("reserveQuota() refuses with the quota, and when to try again", async () => {
   const cases = [
     ["waiting", "too-many-waiting", 1],
     ["storage", "storage-full", 60],

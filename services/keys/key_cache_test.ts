@@ -31,7 +31,7 @@ function bookOf(...names: readonly string[]) {
   return { book: cache, clock };
 }
 
-Deno.test("KeyBook takes the keys that the configuration has now, and says what became of them", () => {
+Deno.test("KeyCache takes the keys that the configuration has now, and says what became of them", () => {
   const { book } = bookOf("ci", "old", "eye");
   const ci = book.find("ci");
   const read = book.setFileKeys([entry("ci"), entry("eye", { scopes: ["read"] }), entry("new")]);
@@ -41,7 +41,7 @@ Deno.test("KeyBook takes the keys that the configuration has now, and says what 
   assert.deepEqual([...book.find("eye")?.scopes ?? []], ["read"]);
 });
 
-Deno.test("KeyBook heeds no news that is older than what it knows (settings.SE1)", () => {
+Deno.test("KeyCache heeds no news that is older than what it knows (settings.SE1)", () => {
   const { book } = bookOf();
   book.stored.apply(news("ci", { revoked: true, version: 3 }));
   book.stored.apply(news("ci", { version: 2 }));
@@ -62,7 +62,7 @@ Deno.test("a read of the keys forgets what the store has no more, and nothing th
   assert.deepEqual(book.list().map(({ entry: { name } }) => name), ["fresh", "there"]);
 });
 
-Deno.test("KeyBook goes by the configuration before the store (keys.B2)", () => {
+Deno.test("KeyCache goes by the configuration before the store (keys.B2)", () => {
   const { book } = bookOf("ci");
   book.stored.apply(news("ci", { entry: entry("ci", { sha256: hashOfKey("other") }) }));
   assert.equal(book.find("other"), undefined);
@@ -71,7 +71,7 @@ Deno.test("KeyBook goes by the configuration before the store (keys.B2)", () => 
   assert.equal(book.find("other")?.name, "ci");
 });
 
-Deno.test("KeyBook asks for keys from the first one on, until the node ends (keys.B4)", () => {
+Deno.test("KeyCache asks for keys from the first one on, until the node ends (keys.B4)", () => {
   const { book } = bookOf();
   assert.equal(book.asked, false);
   book.stored.apply(news("ci"));
@@ -79,7 +79,7 @@ Deno.test("KeyBook asks for keys from the first one on, until the node ends (key
   assert.deepEqual([book.asked, book.list()], [true, []]);
 });
 
-Deno.test("KeyBook knows when a key was last shown", () => {
+Deno.test("KeyCache knows when a key was last shown", () => {
   const { book, clock } = bookOf("ci", "eye");
   clock.advance(5);
   book.find("ci");

@@ -24,7 +24,7 @@ Deno.test("a clock that goes back adds nothing, then or later (rates.B2)", () =>
   assert.equal(bucket.tokens, 0);
 });
 
-Deno.test("lend() gives what there is, and what was lent stays on top of a full bucket", () => {
+Deno.test("takeUpTo() gives what there is, and what was lent stays on top of a full bucket", () => {
   const bucket = fullBucket({ rate: RATE, of: 2 }, 0);
   assert.equal(takeUpTo(bucket, 4), 4);
   assert.equal(takeUpTo(bucket, 100), 6);
@@ -55,7 +55,7 @@ Deno.test("over any span no more is taken than was there and dripped in (rates.B
   );
 });
 
-Deno.test("waitMs() tells how long what is missing takes", () => {
+Deno.test("refillTimeMs() tells how long what is missing takes", () => {
   assert.equal(refillTimeMs(1, RATE), 100);
   assert.equal(refillTimeMs(0.5, RATE), 50);
 });

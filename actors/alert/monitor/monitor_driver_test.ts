@@ -97,7 +97,7 @@ Deno.test("an actor that was set aside is told with its shard", () => {
   assert.deepEqual(told, ["shard.quarantined shard 3 firing"]);
 });
 
-Deno.test("NodesWatch tells who was lost since the last look, and everyone who comes", () => {
+Deno.test("NodeMonitor tells who was lost since the last look, and everyone who comes", () => {
   const nodes = new NodeMonitor();
   const seen = (...members: string[]) =>
     nodes.check(

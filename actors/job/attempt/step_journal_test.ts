@@ -32,7 +32,7 @@ Deno.test("a step's effects follow the fields that version 0.2.0 reads", () => {
   assert.deepEqual(decodeStep(line), ["out", "1.0", 1, effects]);
 });
 
-Deno.test("decodeStep() throws on a line that encodeStep() did not write", () => {
+Deno.test("decodeLine() throws on a line that encodeStep() did not write", () => {
   for (const line of ["", "{}", "[", "7"]) assert.throws(() => decodeStep(line), line);
 });
 
@@ -50,7 +50,7 @@ Deno.test("decodeLine() returns a result as it was written, with its keys in the
   }
 });
 
-Deno.test("decodeStep() keeps every digit", () => {
+Deno.test("decodeLine() keeps every digit", () => {
   const result = '{"id":1970670598291982290,"price":12.50}';
   assert.deepEqual(decodeStep(`["charge",${result}]`), ["charge", result]);
 });

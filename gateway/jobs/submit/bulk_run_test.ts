@@ -60,7 +60,7 @@ Deno.test("BulkRun reports every item once, with its index (submit.K2, submit.K3
   assert.deepEqual([run.accepted, run.rejected, run.count], [2, 2, 4]);
 });
 
-Deno.test("CollectedAnswer bounds its lists and keeps its counts", async () => {
+Deno.test("CollectedResponse bounds its lists and keeps its counts", async () => {
   const answer = new CollectedResponse({ jobs: 2, errors: 1 });
   const run = new BulkRun<string>({
     read: (value) => value === "bad" ? REFUSED : `id-${value}`,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { namespaceKey } from "./jobs.ts";
 
-Deno.test("apart() keeps keys of different queues from meeting, and leaves other names alone", () => {
+Deno.test("namespaceKey() keeps keys of different queues from meeting, and leaves other names alone", () => {
   const idempotent = { kind: "idempotent", key: "k" } as const;
   const gate = { mode: "debounce", key: "k", delayMs: 1, maxMs: null } as never;
   assert.notDeepEqual(namespaceKey(idempotent, ["a"]), namespaceKey(idempotent, ["b"]));

@@ -99,7 +99,7 @@ Deno.test("no team can take an id that is made of another's key", async () => {
   }
 });
 
-Deno.test("firstTaken() finds a job among many ids", async () => {
+Deno.test("firstTakenId() finds a job among many ids", async () => {
   const { system, plant } = setup();
   const ids = Array.from({ length: 1_500 }, (_, at) => `r/${at}`);
   assert.equal(await firstTakenId(system, ids), undefined);

@@ -33,7 +33,7 @@ function setup(system: SubmissionDeps["system"] = new FakeSystem(NOW_MS)) {
   return { deps, published };
 }
 
-Deno.test("keyId() is an id for every key, the same each time, and differs between keys", () => {
+Deno.test("idempotentJobId() is an id for every key, the same each time, and differs between keys", () => {
   for (const key of ["", "order-7", "🦉 / @", "x".repeat(10_000)]) {
     assert.ok(isActorId(idempotentJobId(key)));
   }
