@@ -54,6 +54,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "steps.md", part: "undo", signals: { confirmed: true } },
   { page: "steps.md", part: "limit(" },
   { page: "steps.md", part: "allSettled" },
+  { page: "steps.md", part: "throw failure" },
   { page: "strict.md", part: "invite", payload: users },
   { page: "traces.md", part: '"invoice"' },
   { page: "waits.md", part: '"sum"' },

@@ -323,8 +323,9 @@ testPage("steps.md", async (page) => {
   const importing = await other.client.submit("import", null);
   await other.pass("1m");
   assert.deepEqual(await importing.result(), ["checked", 5]);
-  // manual_failures_test.ts runs this one.
+  // manual_failures_test.ts runs these.
   page.block("limit(");
+  page.block("throw failure");
 });
 
 testPage("flows.md", async (page) => {

@@ -1,6 +1,6 @@
 """All the guessing of replays.
 
-The rules are under "Guesses" in docs/reference/worker-protocol-workflows.md.
+The rules are those of the TypeScript library, in handler/guesses/.
 
 It keeps programs working that aren't strict, some of which make the same calls and mean different
 things. No guess can serve them all, and each change breaks some of them. So the guesses are frozen:
