@@ -5,3 +5,4 @@
 export { BSON } from "mongodb";
 export { sql } from "drizzle-orm";
 export { drizzle } from "drizzle-orm/node-postgres";
+export { Pool } from "pg";

@@ -17,7 +17,7 @@ declare module "*.lua" { const text: string; export default text; }
 declare module "*.sql" { const text: string; export default text; }
 declare module "bullmq-5";
 declare module "oidc-provider";
-declare module "pg" { export const Client: any; }
+declare module "pg" { export const Client: any, Pool: any; }
 `;
 
 /** Checks the project of `tsconfig`; `beside` are texts by their paths relative to it. */

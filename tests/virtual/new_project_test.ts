@@ -1,0 +1,94 @@
+/** Each setting in the examples of docs/new-project.md prevents what the page says happens without it. */
+import assert from "node:assert/strict";
+import type { JobDefinition } from "../../mod.ts";
+import { createTestNode } from "../../testing.ts";
+import { ManualExamples } from "../support/manual_examples.ts";
+import { virtualNode } from "../support/virtual_node.ts";
+
+const page = new ManualExamples("new-project.md");
+const CONFIG = JSON.parse(page.block("pauseUndeclared"));
+
+async function setup(isOn: boolean, run: JobDefinition["run"]) {
+  const handler = isOn
+    ? (await page.import<{ default: JobDefinition }>("unwind", { scope: { run } })).default
+    : { name: "order", run };
+  const handlers: JobDefinition[] = [
+    { ...handler, retry: { attempts: 1, notOn: ["RangeError"] } },
+    { name: "tenant", run: (ctx) => ctx.concurrencyKey },
+  ];
+  return createTestNode({ handlers, config: isOn ? CONFIG : {} });
+}
+
+const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
+  async "perKey.inherit"(isOn) {
+    const { client } = await setup(isOn, (ctx) => ctx.call("tenant"));
+    const job = await client.submit("order", null, { concurrencyKey: "acme" });
+    assert.equal(await job.result(), isOn ? "acme" : null);
+  },
+
+  async pauseUndeclared(isOn) {
+    const { ask, pass, world: { clock } } = virtualNode("2027-01-10T12:00:00Z", isOn ? CONFIG : {});
+    const old = { id: "old", handlers: [{ name: "report", schedule: { cron: "0 2 * * *" } }] };
+    await ask("POST /work", { worker: old });
+    await pass("1s");
+    const worker = { id: "new", leaseMs: 3_600_000, handlers: [{ name: "report" }] };
+    await ask("POST /work", { worker });
+    // Unlike `pass`, this lets the node's timers fire.
+    const untilMs = clock.monotonicMs() + 180_000;
+    while (clock.monotonicMs() < untilMs) await clock.tick();
+    assert.equal((await ask("GET /schedule/report"))["state"], isOn ? "paused" : "active");
+  },
+
+  async strict(isOn) {
+    const users = ["ann", "bo"];
+    const { client } = await setup(isOn, async (ctx) => {
+      const results: Record<string, string> = {};
+      for (const user of users.reverse()) results[user] = await ctx.step("send", () => user);
+      await ctx.sleep("1h");
+      return results;
+    });
+    const { error, result } = await (await client.submit("order", null)).ended();
+    if (isOn) assert.equal(error?.name, "ReplayMismatchError");
+    else assert.deepEqual(result, { ann: "bo", bo: "ann" });
+  },
+
+  async unwind(isOn) {
+    let taken = 0;
+    const { client } = await setup(isOn, async (ctx) => {
+      taken++;
+      try {
+        await ctx.sleep("1h");
+      } finally {
+        taken--;
+      }
+    });
+    await (await client.submit("order", null)).result();
+    assert.equal(taken, isOn ? 0 : 1);
+  },
+
+  async timeout(isOn) {
+    const node = await setup(isOn, () => new Promise(() => {}));
+    const job = await node.client.submit("order", null);
+    await node.pass("11m");
+    assert.equal((await job.get()).state, isOn ? "failed" : "running");
+  },
+
+  async "retry.inherit"(isOn) {
+    let attempts = 0;
+    const node = await setup(isOn, () => Promise.reject(new RangeError(`attempt ${++attempts}`)));
+    if (isOn) await page.import("client.submit", { scope: { client: node.client, order: null } });
+    else await node.client.submit("order", null, { retry: { attempts: 5 } });
+    await node.pass("1m");
+    assert.equal(attempts, isOn ? 1 : 5);
+  },
+};
+
+Deno.test("the settings for a new project do what the manual says", async (test) => {
+  const names = page.table("setting").map(([cell = ""]) => cell.split("`")[1]);
+  assert.deepEqual(names, Object.keys(CHECKS));
+  for (const [name, check] of Object.entries(CHECKS)) {
+    await test.step(`with ${name}`, () => check(true));
+    await test.step(`without ${name}`, () => check(false));
+  }
+  page.assertAllUsed();
+});
