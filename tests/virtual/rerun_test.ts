@@ -574,3 +574,22 @@ Deno.test("a child that is rerun gives its waiting parent the new result, and a 
   await rerun(child, "tax");
   assert.deepEqual([await child.result(), await parent.result()], ["tax 3", "tax 2"]);
 });
+
+Deno.test("a refused rerun advises a retry that is accepted", async () => {
+  const { start, rerun } = rerunNode({}, ({ step }) => ({
+    async main(ctx, how: string) {
+      if (how === "no steps") return;
+      await step(ctx, "charge", UNDO);
+      if (how === "kept step") await step(ctx, "invoice");
+      await step(ctx, "tax", UNDO);
+      throw fatal("no parcel");
+    },
+  }));
+  for (const how of ["no steps", "kept step", "all undone"]) {
+    const job = await start(how);
+    const fromStart = how !== "all undone";
+    await assert.rejects(rerun(job, "tax"), fromStart ? /with fromStart: true/ : /without a step/);
+    if (fromStart) await assert.rejects(job.retry());
+    await job.retry({ fromStart });
+  }
+});

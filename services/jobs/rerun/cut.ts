@@ -10,12 +10,13 @@
  * Not here: what was called after what (entries.ts).
  * @module
  */
+import type { JobState } from "../../../actors/job/state.ts";
 import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import { BACKOFF, isBatch, isMarker } from "../../../actors/job/attempt/waits.ts";
 import type { RerunWish } from "../requests.ts";
 import { type Entry, follows, stepId, withInner, withOuter } from "./entries.ts";
-import { Obstacle } from "./obstacle.ts";
+import { Obstacle, otherRetry } from "./obstacle.ts";
 import { discardOwnerless, mayOwn } from "./ownerless.ts";
 
 /** The steps that a refusal names. */
@@ -36,12 +37,12 @@ export interface Cut {
 type Start = Pick<RerunWish, "step" | "turn" | "onlyItems">;
 
 /** Throws an {@link Obstacle}. */
-export function cutOf(entries: readonly Entry[], start: Start): Cut {
+export function cutOf(job: JobState, entries: readonly Entry[], start: Start): Cut {
   const steps = entries.filter(({ kind }) => kind === "step");
   const backoffNames = new Set(steps.map(({ name }) => name + BACKOFF));
   const isBackoff = ({ kind, name }: Entry) => kind === "sleep" && backoffNames.has(name);
   const own = entries.filter((one) => !isMarker(one.name) && !isBackoff(one));
-  const targets = targetsOf(own, start);
+  const targets = targetsOf(job, own, start);
   const outermost = own.filter(({ isInner }) => !isInner);
   const discarded = new Set(discardedAmong(outermost, { ...start, targets }));
   discardOwnerless(own.filter(({ kind }) => kind === "step"), { targets, discarded });
@@ -87,12 +88,12 @@ export function namedAmong<One extends Use>(uses: readonly One[], { step, turn }
   return named.filter((one) => (one.kind === "step") === isStep && one.turn >= turn);
 }
 
-function targetsOf(entries: readonly Entry[], { step, turn }: Start): Entry[] {
+function targetsOf(job: JobState, entries: readonly Entry[], { step, turn }: Start): Entry[] {
   const targets = namedAmong(entries, { step, turn });
   if (targets.length > 0) return targets;
   const names = [...new Set(entries.filter(canStart).map(({ name }) => `"${withoutKey(name)}"`))];
   const known = names.length === 0
-    ? "It has stored no steps: retry it without a step, or from the start if it has completed"
+    ? `It has stored no steps: ${otherRetry(job)}`
     : `Its steps are ${names.slice(0, NAMES_MAX).join(", ")}${
       names.length > NAMES_MAX ? " and others" : ""
     }`;

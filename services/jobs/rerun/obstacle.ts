@@ -2,7 +2,8 @@
  * Obstacle: why a job can't be rerun from a step.
  * @module
  */
-import type { JobStateName } from "../../../actors/job/state.ts";
+import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
+import type { JobState, JobStateName } from "../../../actors/job/state.ts";
 import type { Needless, Unmet } from "../requests.ts";
 
 export class Obstacle extends Error {
@@ -24,4 +25,11 @@ export class TemporaryObstacle extends Obstacle {
   override refusal(state: JobStateName): Unmet {
     return { kind: "refused", state, why: this.message, general: this.general, isTemporary: true };
   }
+}
+
+/** Advises a retry that the job would accept, in place of the rerun. */
+export function otherRetry(job: JobState): string {
+  if (refusalOfRetry(job, {}) === undefined) return "retry it without a step";
+  const when = refusalOfRetry(job, { fromStart: true }) === undefined ? "" : " when it has ended";
+  return `retry it with fromStart: true${when}, which runs all of it again`;
 }

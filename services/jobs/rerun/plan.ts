@@ -38,7 +38,7 @@ import { submittedIdsOf } from "./earlier_jobs.ts";
 import { type Entry, idOfLine, lineOfAfter, stepId } from "./entries.ts";
 import type { Outline } from "./journal.ts";
 import { withoutLateSignals } from "./late_signals.ts";
-import { Obstacle } from "./obstacle.ts";
+import { Obstacle, otherRetry } from "./obstacle.ts";
 
 /** The job's waits, which are in its head. */
 export const WAITS_BYTES_MAX = 1024 * 1024;
@@ -241,7 +241,7 @@ function readyUndosOf(history: CutHistory, numbers: ReadonlyMap<number, number>)
     throw new Obstacle(
       "an earlier step was undone, so a rerun would build on an undone step",
       `${titleOf(built)} was undone, so no later step can build on it: rerun the job from there ` +
-        "or earlier, or retry it without a step",
+        `or earlier, or ${otherRetry(history.job)}`,
     );
   }
   // Beyond the lines of the undos of all other calls.

@@ -149,7 +149,7 @@ export async function readRerun(
     checkPeriod(job, outline, wish);
     checkNotRunning(job);
     const entries = entriesOf(job, outline);
-    const cut = cutOf(entries, wish);
+    const cut = cutOf(job, entries, wish);
     checkUndos(job);
     if (job.finishedAtMs === null) await checkChildren(system, job.waits ?? NO_WAITS, cut);
     const lines = await withNeeded(journal, outline, cut);

@@ -49,9 +49,9 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
 }
 
 function repeatedOfOtherItems(history: CutHistory): Entry[] {
-  const { entries, cut, wish } = history;
+  const { job, entries, cut, wish } = history;
   if (cut.targets.every(({ key }) => key === undefined)) return [];
-  const { kept } = cutOf(entries, { ...wish, onlyItems: true });
+  const { kept } = cutOf(job, entries, { ...wish, onlyItems: true });
   return entries.filter((one) =>
     one.key !== undefined && kept.has(one.id) && !cut.kept.has(one.id) &&
     (one.kind === "step"
