@@ -34,6 +34,7 @@ export function nextRun(
     run,
     state: "pending",
     runAtMs: nowMs,
+    firstStartedAtMs: null,
     counted: 0,
     lost: 0,
     maxAttempts: job.spec.retry.attempts,

@@ -27,6 +27,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
 import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
 import { briefError, type ErrorReport } from "./attempt/error.ts";
+import { firstStartOf } from "./first_start.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
 import { afterAttempt } from "./attempt/step_starts.ts";
 import { submittedAfterRerun } from "./submitting/after_rerun.ts";
@@ -263,7 +264,7 @@ function completed(ending: Ending, outcome: End<"ok">): JobStep {
   const { job, nowMs } = ending;
   return submitting(ending, outcome, {
     running: null,
-    attempts: recorded(ending, "ok").attempts,
+    ...recorded(ending, "ok"),
     counted: job.counted + 1,
     state: "completed",
     finishedAtMs: nowMs,
@@ -538,7 +539,7 @@ function recorded(
   ending: Ending,
   outcome: AttemptEnd,
   error?: ErrorReport,
-): Pick<JobState, "attempts"> {
+): Pick<JobState, "attempts" | "firstStartedAtMs"> {
   const { job, running, nowMs } = ending;
   const record: Mutable<AttemptRecord> = {
     number: running.number,
@@ -556,5 +557,8 @@ function recorded(
   const earlier = wasSuspended ? job.attempts.slice(0, -1) : job.attempts;
   const attempts = earlier.slice(1 - ATTEMPTS_KEPT_MAX);
   attempts.push(record);
-  return { attempts };
+  // Most jobs succeed at once, and their only record tells their start.
+  if (outcome === "ok" && last === undefined && job.waits === undefined) return { attempts };
+  const firstStartedAtMs = firstStartOf(job);
+  return firstStartedAtMs === null ? { attempts } : { attempts, firstStartedAtMs };
 }

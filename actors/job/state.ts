@@ -92,6 +92,8 @@ export interface JobState {
   /** Attempts allowed in all; a manual retry raises it. */
   readonly maxAttempts: number;
   readonly startedAtMs: number | null;
+  /** Read it with `firstStartOf`. Null: it runs from scratch, and no attempt has ended since. */
+  readonly firstStartedAtMs?: number | null;
   readonly finishedAtMs: number | null;
   readonly running: RunningAttempt | null;
   /**

@@ -214,7 +214,10 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
   return key === undefined ? {} : { "idempotency-key": key };
 }
 
-function jobCard({ attempts, error, waitingFor, undos, ...fields }: Answer): string {
+function jobCard(job: Answer): string {
+  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...fields } = job;
+  fields["attempt"] = latestAttempt ?? fields["attempt"];
+  if (fields["firstStartedAt"] === fields["startedAt"]) delete fields["firstStartedAt"];
   const made = attemptTable((attempts ?? []) as Answer[]);
   const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error), undosTable(undos)];
   return parts.filter((part) => part !== "").join("\n\n");

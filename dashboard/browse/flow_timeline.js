@@ -47,8 +47,13 @@ export function timelineCells(job, flow) {
     return node;
   };
   /** @type {Bar[]} */
-  const attempts = [...job.attempts];
+  let attempts = [...job.attempts];
   if (job.state === "running") attempts.push({ outcome: "running", startedAt: job.startedAt });
+  // A workflow's attempts have only the times of their last replays.
+  if (job.hasWaited && job.firstStartedAt !== null) {
+    const outcome = job.finishedAt === null ? "running" : attempts.at(-1)?.outcome ?? "open";
+    attempts = [{ outcome, startedAt: job.firstStartedAt, finishedAt: job.finishedAt }];
+  }
   const open = { outcome: "open", startedAt: job.createdAt, finishedAt: job.finishedAt };
   const bars = [open, ...attempts].map(bar);
   const label = bars.map(({ title }) => title).join("; ");

@@ -5,7 +5,8 @@
 import { part } from "../api.js";
 import { ask } from "../parts/dialogs.js";
 import { el, link } from "../parts/dom.js";
-import { moment, span } from "../parts/format.js";
+import { moment } from "../parts/format.js";
+import { attemptOf, startOf, took } from "../parts/job_times.js";
 import { dueAt, stateBadge } from "../parts/job_waits.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -30,19 +31,13 @@ const COLUMNS = [
   { label: "Schedule", kind: "brief", of: (job) => linked("/schedules", job.scheduleId) },
   { label: "Flow", kind: "brief", of: (job) => linked("/flows", job.flowId) },
   { label: "Node", kind: "brief", of: (job) => job.node ?? job.attempts.at(-1)?.node },
-  { label: "Attempt", kind: "num minor", of: (job) => `${job.attempt} of ${job.maxAttempts}` },
+  { label: "Attempt", kind: "num minor", of: (job) => `${attemptOf(job)} of ${job.maxAttempts}` },
   { label: "Took", kind: "num minor", of: took },
   { label: "Due", kind: "minor", of: (job) => moment(dueAt(job)) },
   { label: "Created", kind: "full", of: (job) => moment(job.createdAt) },
-  { label: "Started", of: (job) => moment(job.startedAt) },
+  { label: "Started", of: (job) => moment(startOf(job)) },
   { label: "Finished", of: (job) => moment(job.finishedAt) },
 ];
-
-/** @param {api.Job} job */
-function took({ state, startedAt, finishedAt }) {
-  if (startedAt === null || (finishedAt === null && state !== "running")) return null;
-  return span((finishedAt === null ? Date.now() : Date.parse(finishedAt)) - Date.parse(startedAt));
-}
 
 /** Those to show. */
 export function chosenColumns() {

@@ -20,6 +20,7 @@ import {
   show,
 } from "../parts/dom.js";
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
+import { attemptOf } from "../parts/job_times.js";
 import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { searchInput } from "../parts/job_filter.js";
 import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
@@ -302,7 +303,7 @@ export function failurePage(page) {
         excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
         excerpt(errorText(job.error), { search }),
       ],
-      job.attempt,
+      attemptOf(job),
       moment(job.finishedAt ?? job.heldSince ?? job.attempts.at(-1)?.finishedAt ?? null),
       job.state === "failed" &&
       button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), { needs: "write" }),

@@ -25,6 +25,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
+import { startOf, took } from "../parts/job_times.js";
 import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
 import { pauseButton } from "../parts/pauses.js";
@@ -205,8 +206,8 @@ async function runsCard(page, filter) {
     startedAt === null ? [] : { ...job, startedAt }
   )
     .sort((a, b) => b.startedAt.localeCompare(a.startedAt)).slice(0, ROWS).map((job) => {
-      const took = job.finishedAt && span(Date.parse(job.finishedAt) - Date.parse(job.startedAt));
-      return rowOf(job, [errorText(job) || resultText(job), took ?? "–", moment(job.startedAt)]);
+      const time = job.finishedAt && took(job);
+      return rowOf(job, [errorText(job) || resultText(job), time ?? "–", moment(startOf(job))]);
     });
   const aside = el("span", { class: "links" }, [
     link(jobsPath({ ...filter, state: "failed" }), "Failed jobs"),

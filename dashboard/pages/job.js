@@ -17,6 +17,7 @@ import {
   show,
 } from "../parts/dom.js";
 import { fullMoment, span } from "../parts/format.js";
+import { attemptOf, startOf } from "../parts/job_times.js";
 import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
 import { heldNote, stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/job_waits.js";
@@ -44,6 +45,7 @@ const PLACED = [
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
+  ...["firstStartedAt", "latestAttempt", "hasWaited"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -57,8 +59,12 @@ export function jobPage(page) {
   const load = async () => {
     try {
       const job = at.job = await get(`/job/${part(id)}`, {}, page.signal);
-      keepingFocus(page.view, () => draw(page, { job, body, timeline, log, code, load }));
+      const redraw = () =>
+        keepingFocus(page.view, () => draw(page, { job, body, timeline, log, code, load }));
+      const { firstEntryAt } = timeline;
+      redraw();
       await Promise.all([timeline.load(job), log.more()]);
+      if (job === at.job && !job.firstStartedAt && timeline.firstEntryAt !== firstEntryAt) redraw();
     } catch (error) {
       if (page.signal.aborted) return;
       show(page.view, page.head(id), failure(error, load));
@@ -106,7 +112,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
     waitNotes(job),
     error === null ? null : card("Error", { aside: group }, errorOf(error)),
     status === null ? null : card("Status", {}, code(status, "Status")),
-    card("Details", { aside: downloadButton(job.id, job) }, details(job)),
+    card("Details", { aside: downloadButton(job.id, job) }, details(job, timeline)),
     timeline.node,
     el(
       "div",
@@ -120,8 +126,12 @@ function draw(page, { job, body, timeline, log, code, load }) {
   );
 }
 
-/** @param {api.Job} job */
-function details(job) {
+/**
+ * @param {api.Job} job
+ * @param {TimelineCard} timeline
+ */
+function details(job, timeline) {
+  const start = job.firstStartedAt ?? timeline.firstEntryAt ?? startOf(job);
   /** @param {string} path @param {string | null} id */
   const by = (path, id) => id === null ? null : link(`${path}/${part(id)}`, id);
   /** @param {string | null} iso */
@@ -137,7 +147,8 @@ function details(job) {
     ],
     ["Expires", when(job.expiresAt)],
     ["Created", when(job.createdAt)],
-    [job.waitingFor.length === 0 ? "Started" : "Last ran", when(job.startedAt)],
+    ["Started", when(start)],
+    ["Last ran", job.startedAt === start ? null : when(job.startedAt)],
     ["Finished", when(job.finishedAt)],
     ["Start by", when(startBy)],
     ["Finish by", when(finishBy)],
@@ -156,7 +167,7 @@ function details(job) {
       link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
     ],
     ["Run", job.run > 1 ? job.run : null],
-    ["Attempt", `${job.attempt} of ${job.maxAttempts}`],
+    ["Attempt", `${attemptOf(job)} of ${job.maxAttempts}`],
     ["Worker", job.worker && workerLink(job.worker)],
     ["Retries", `${backoff}, ${span(base)} to ${span(max)}`],
     ["Time-out", job.timeout && span(job.timeout)],

@@ -29,6 +29,7 @@ import {
   toast,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
+import { took } from "../parts/job_times.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { code } from "../browse/code.js";
 
@@ -359,14 +360,15 @@ function runsTable(jobs, { timezone }) {
     kind: "num",
   }];
   /** @param {api.Job} job */
-  const row = ({ id, runAt, state, startedAt, finishedAt, sla }) => {
+  const row = (job) => {
+    const { id, runAt, state, finishedAt, sla } = job;
     const href = `/jobs/${part(id)}`;
-    const took = startedAt && finishedAt && span(Date.parse(finishedAt) - Date.parse(startedAt));
+    const time = finishedAt && took(job);
     const late = sla.breached.length > 0 &&
       el("small", { class: "caution" }, " missed its deadline");
     return {
       href,
-      cells: [link(href, zonedClock(runAt, timezone)), [badge(state), late], took ?? "–"],
+      cells: [link(href, zonedClock(runAt, timezone)), [badge(state), late], time ?? "–"],
     };
   };
   return table("Last runs", columns, jobs.map(row));

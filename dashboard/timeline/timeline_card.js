@@ -37,6 +37,8 @@ export class TimelineCard {
     onchange: () => this.#place(),
   });
   node = card("Timeline", { aside: this.#scale }, this.#body);
+  /** Stands in for a first start that an older version didn't store. @type {string | undefined} */
+  firstEntryAt;
   /** @type {Item[]} */
   #items = [];
   /** Those that are shown, by the ids of their items. @type {Map<string, Row>} */
@@ -64,6 +66,7 @@ export class TimelineCard {
     const timeline = await get(`/job/${part(job.id)}/timeline`, {}, this.signal);
     if (reading !== this.#readings) return;
     const { entries, run, continuedAt, rerun } = timeline;
+    this.firstEntryAt = entries.flatMap((one) => one.startedAt ?? one.endedAt ?? []).sort()[0];
     this.#items = itemsOf(job, timeline, { signal: this.signal, reload: this.reload });
     this.#scale.hidden = entries.length === 0;
     // Otherwise the axis begins with the first row.

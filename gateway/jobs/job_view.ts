@@ -11,6 +11,7 @@
 import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
+import { firstStartOf } from "../../actors/job/first_start.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
@@ -155,9 +156,15 @@ export const jobResponseSchema = z.strictObject({
   expiresAt: moment.nullable().meta({
     description: "The job is cancelled if it has not started by this time.",
   }),
-  startedAt: moment.nullable(),
+  firstStartedAt: moment.nullable().meta({
+    description: "Its first start. Only a retry with `fromStart` and continuing as new reset it. " +
+      "It may be null for a job that began before 0.7.0: see its timeline.",
+  }),
+  startedAt: moment.nullable().meta({ description: "The start of its latest attempt or replay." }),
   finishedAt: moment.nullable(),
-  attempt: z.int(),
+  hasWaited: z.boolean().meta({ description: "Its handler has begun a sleep or another wait." }),
+  attempt: z.int().meta({ description: "The running attempt, or else how many it has used up." }),
+  latestAttempt: z.int().meta({ description: "The attempt that began last, even if it waits." }),
   maxAttempts: z.int(),
   attempts: z.array(attempt),
   sla: z.strictObject({
@@ -307,9 +314,12 @@ function remainder(record: JobRecord) {
     createdAt: iso(job.createdAtMs),
     runAt: iso(isUntimed(job) ? job.startedAtMs ?? job.createdAtMs : job.runAtMs),
     expiresAt: isoOrNull(expiresAtMs(spec)),
+    firstStartedAt: isoOrNull(firstStartOf(job)),
     startedAt: isoOrNull(job.startedAtMs),
     finishedAt: isoOrNull(job.finishedAtMs),
+    hasWaited: (job.waits?.begun ?? 0) > 0,
     attempt: job.running?.number ?? job.counted,
+    latestAttempt: latestAttempt(job),
     maxAttempts: job.maxAttempts,
     attempts,
     sla: slaView(job),
@@ -343,6 +353,11 @@ function remainder(record: JobRecord) {
 /** The state that users see (gateway.V3). */
 export function shownState(job: JobState, nowMs: number): JobStateName {
   return job.state === "scheduled" && job.runAtMs <= nowMs ? "pending" : job.state;
+}
+
+function latestAttempt({ running, attempts, counted }: JobState): number {
+  // After continuing as new, the last record is one of the run before.
+  return running?.number ?? Math.min(attempts.at(-1)?.number ?? counted, counted + 1);
 }
 
 function attemptView(attempt: AttemptRecord) {

@@ -4,6 +4,7 @@ import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboa
 import { looksRight } from "./dashboard/looks.ts";
 import { placeholdersFit } from "./dashboard/placeholders.ts";
 import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
+import { showsFirstStart } from "./dashboard/first_start.ts";
 import { INVOICE, rerunsFromStep } from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
 import { FAMILY, TENANT_STEPS } from "./dashboard/tenants.ts";
@@ -63,6 +64,7 @@ browserTest("a workflow is repaired from the dashboard", async (test, browser) =
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "a step's row says what a rerun does, or why there can be none": rerunsFromStep,
+    "a waiting workflow shows its first start and its attempt": showsFirstStart,
   });
 });
 

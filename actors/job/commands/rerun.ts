@@ -15,6 +15,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { stepStream } from "../attempt/step_journal.ts";
 import { withoutEarlierRun } from "../continuing.ts";
 import { undismissed } from "../failure/dismiss.ts";
+import { firstStartOf } from "../first_start.ts";
 import type { HistoryPage, JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, transitionTo, unchanged } from "../step.ts";
@@ -64,10 +65,12 @@ export function rerun(
   const { waits, lines, begun, atMs = 0 } = message;
   const run = runOf(job, message, { nextVersion });
   if (run === undefined) return outdated(job);
+  const firstStartedAtMs = firstStartOf(job);
   const step = transitionTo(unsuspected(undismissed(job)), {
     state: atMs > nowMs ? "scheduled" : "pending",
     runAtMs: Math.max(nowMs, atMs),
     ...newBudget(job),
+    ...(firstStartedAtMs !== null && { firstStartedAtMs }),
     status: undefined,
     statusBeforeError: undefined,
     result: "null",

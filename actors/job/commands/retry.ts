@@ -97,7 +97,7 @@ function freshRun(job: JobState): JobPatch {
     breached: [],
     ...(submitted !== undefined && { submitted: [] }),
     // A run that never began left nothing.
-    ...(startedAtMs !== null && { run: nextRunOf(job) }),
+    ...(startedAtMs !== null && { run: nextRunOf(job), firstStartedAtMs: null }),
     ...(startedAtMs !== null && waits !== undefined && { waits: NO_WAITS }),
   };
 }

@@ -54,7 +54,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
- * f status before an error.
+ * f status before an error · g first start.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidF_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -87,6 +87,7 @@ export function encodeHead(job: JobState): string {
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
   const workers = job.attempts.map(({ worker }) => worker);
+  const { firstStartedAtMs } = job;
   const watchedToMs = job.turn?.watchedToMs;
   return annotate(JSON.stringify(head), {
     e: encodeDetails(job.error),
@@ -103,6 +104,7 @@ export function encodeHead(job: JobState): string {
     b: job.begun,
     c: job.keyWarning,
     r: job.returns,
+    g: typeof firstStartedAtMs === "number" ? firstStartedAtMs - birthMs : firstStartedAtMs,
     u: job.submitted?.length ? job.submittedTraits : undefined,
     o: watchedToMs === undefined ? undefined : watchedToMs - birthMs,
   });
@@ -170,6 +172,11 @@ export function decodeHead(
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;
   if (status !== null) job.status = status;
   if (statusBeforeError !== null) job.statusBeforeError = statusBeforeError;
+  if (annotations.raw("g") !== undefined) {
+    job.firstStartedAtMs = annotations.raw("g") === null
+      ? null
+      : createdAtMs + annotations.number("g", 0);
+  }
   if (returns !== null) job.returns = returns;
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);

@@ -2078,9 +2078,17 @@ export interface components {
             readonly runAt: string;
             /** @description The job is cancelled if it has not started by this time. */
             readonly expiresAt: string | null;
+            /** @description Its first start. Only a retry with `fromStart` and continuing as new reset it. It may be null for a job that began before 0.7.0: see its timeline. */
+            readonly firstStartedAt: string | null;
+            /** @description The start of its latest attempt or replay. */
             readonly startedAt: string | null;
             readonly finishedAt: string | null;
+            /** @description Its handler has begun a sleep or another wait. */
+            readonly hasWaited: boolean;
+            /** @description The running attempt, or else how many it has used up. */
             readonly attempt: number;
+            /** @description The attempt that began last, even if it waits. */
+            readonly latestAttempt: number;
             readonly maxAttempts: number;
             readonly attempts: readonly components["schemas"]["Attempt"][];
             readonly sla: {
