@@ -21,7 +21,7 @@ import {
 import { pageResult } from "../routes/page.ts";
 import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
 import { simpleName } from "../schemas/fields.ts";
-import { flowWarnings } from "../schemas/request_warnings.ts";
+import { flowWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
 import { flowSummaryView, flowView } from "./flow_view.ts";
@@ -80,7 +80,7 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       409: { description: "A flow with this id already exists" },
       422: { description: "A dependency cycle, an unknown or duplicate key, or too many jobs" },
     },
-    handle: async ({ headers, body, memory }, caller) => {
+    handle: async ({ headers, body, memory, raw }, caller) => {
       const { flows, principal } = caller;
       const { bytes } = memory.body;
       if (bytes > 0 && !await memory.roomForValues(FLOW_COPIES * bytes)) return NO_MEMORY;
@@ -90,7 +90,7 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       if (asked instanceof Problem) return asked;
       return creationResult(
         await flows.create(asked.plan, asked.naming),
-        flowWarnings(body, caller),
+        flowWarnings(body, senderOf(caller, raw)),
       );
     },
   });

@@ -28,6 +28,7 @@ import { failureProblem, type Unexpected } from "./refusals.ts";
 import { JsonText, responseOf } from "./reply.ts";
 import { RequestMemory } from "./request_memory.ts";
 import { type BodyOptions, callHandler, misplacedFieldsOf, type Route } from "./route.ts";
+import { RouteHints } from "./route_hints.ts";
 import {
   FixedPathRouter,
   honoPath,
@@ -72,18 +73,25 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
   }
 
   const index = new RouteIndex(routes);
+  const hints = new RouteHints(routes);
   app.notFound(async (context) => {
     const { path, method, raw } = context.req;
     const methods = index.methods(path);
     const asked = methods.length > 0 ? undefined : pathBeforeProxy(context.req, index);
     if (asked !== undefined) {
       const url = new URL(asked + new URL(raw.url).search, raw.url);
-      return app.fetch(new Request(url, raw), context.env);
+      const response = await app.fetch(new Request(url, raw), context.env);
+      // `/job/7/status` has been taken for the job `7/status`.
+      const meant = response.status === 404 && response.body && hints.meant(context.req);
+      if (!meant) return response;
+      const problem = await response.json();
+      return Response.json({ ...problem, detail: `${problem.detail}; ${meant}` }, response);
     }
     const caller = await guard.authorize(raw.headers, "known");
     if (caller instanceof DeniedCaller) return refuse(context, caller.problem);
     if (method !== "OPTIONS" || methods.length === 0) {
-      return refuse(context, noRouteProblem(path, { methods, hint }));
+      const meant = hints.meant(context.req) ?? hints.related(context.req);
+      return refuse(context, noRouteProblem(path, { methods, hint: meant ?? hint }));
     }
     const allow = [...methods, "OPTIONS"].join(", ");
     return new Response(null, { status: 204, headers: { allow } });

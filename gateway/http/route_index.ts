@@ -81,12 +81,12 @@ function pathPattern(path: string): RegExp {
   return new RegExp(`^${source}$`);
 }
 
-/** The answer to an unknown path, with what to do then, or to a method that a known path does not offer. */
+/** The answer to an unknown path, or to a method that a known path does not offer, with what to do then. */
 export function noRouteProblem(
   path: string,
   { methods, hint }: { readonly methods: readonly string[]; readonly hint: string },
 ): Problem {
   if (methods.length === 0) return new Problem("no-such-route", hint);
   const allow = [...methods, "OPTIONS"];
-  return new Problem("wrong-method", `${path} allows ${allow.join(", ")}`, { allow });
+  return new Problem("wrong-method", `${path} allows ${allow.join(", ")}; ${hint}`, { allow });
 }

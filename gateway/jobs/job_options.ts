@@ -50,7 +50,7 @@ const NAMED_TEXTS_BYTES_MAX = 8_192;
 export const namedTexts = z.record(
   z.string(),
   z.string("must be a string"),
-  "must be an object of strings",
+  'must be an object of strings, such as {"requestId":"r-17"}',
 )
   .refine(
     (texts) => !exceedsBytes(JSON.stringify(texts), NAMED_TEXTS_BYTES_MAX),

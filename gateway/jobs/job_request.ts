@@ -122,6 +122,9 @@ let compiled: typeof jobRequestSchema | undefined;
 
 /** Checks a job's request, by code that is generated from its schema at the first call. */
 export function checkJobRequest(value: unknown): Checked<JobRequest> {
+  if (Array.isArray(value)) {
+    return refused("", "must be of type object; POST /jobs takes an array of jobs");
+  }
   return check(compiled ??= z.compile(jobRequestSchema), value);
 }
 

@@ -17,7 +17,7 @@ import { jobBodyBytesMax, LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
 import { jobId } from "../schemas/fields.ts";
-import { changeWarnings } from "../schemas/request_warnings.ts";
+import { changeWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { payloadText, retryRequestSchema } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
 import { logQuery, stepsQuery } from "./job_filter.ts";
@@ -215,13 +215,13 @@ function updateRoute(clock: Clock, valueBytesMax: number): Route {
         description: "The job is running or finished, or would expire before its new start time",
       },
     },
-    handle: async ({ params: { id }, body, sent }, caller) => {
+    handle: async ({ params: { id }, body, sent, raw }, caller) => {
       const nowMs = clock.wallMs();
       const changes = jobChangesOf(body, { nowMs, valueBytesMax });
       if ("errors" in changes) return invalid(changes.errors, "too-large");
       const outcome = await caller.jobs.update(id, changes);
       const warnings = "record" in outcome
-        ? changeWarnings(sent, outcome.record.job.spec, caller)
+        ? changeWarnings(sent, outcome.record.job.spec, senderOf(caller, raw))
         : [];
       return commandResult(outcome, { id, nowMs, warnings });
     },

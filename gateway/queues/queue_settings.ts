@@ -54,8 +54,8 @@ const keys = z.preprocess(
     return given;
   },
   z.record(tagText, z.strictObject({ concurrency, rate }).nullable(), {
-    error:
-      "must map concurrency keys to limits; keys use the characters A-Z a-z 0-9 . _ : @ / ~ + = -",
+    error: 'must map concurrency keys to limits, such as {"acme":{"concurrency":1}}; ' +
+      "keys use the characters A-Z a-z 0-9 . _ : @ / ~ + = -",
   }),
 );
 

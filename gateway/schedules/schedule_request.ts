@@ -60,7 +60,11 @@ const jobTemplateSchema = z.strictObject({
   throttle: ofNoFire,
 }).meta({ id: "JobTemplateRequest" });
 
-const flow = z.record(z.string(), z.unknown(), "must be an object").optional().meta({
+const flow = z.record(
+  z.string(),
+  z.unknown(),
+  'must be an object, such as {"jobs":[{"job":{"name":"send-invoice"}}]}',
+).optional().meta({
   description:
     "The flow to start on each run instead of a job, as for `POST /flow` but without `id`.",
 });

@@ -20,7 +20,7 @@ import {
   idempotencyKeyProblem,
   replacementResult,
 } from "./schedule_results.ts";
-import { scheduleWarnings } from "../schemas/request_warnings.ts";
+import { scheduleWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "./schedule_responses.ts";
 import { pauseSchema, scheduleId, scheduleRequestSchema } from "./schedule_request.ts";
 import { scheduleText } from "./schedule_view.ts";
@@ -67,7 +67,7 @@ function createRoute(reader: ScheduleParser): Route {
       if (asked instanceof Problem) return asked;
       return creationResult(
         await schedules.create(asked.spec, asked.id),
-        scheduleWarnings(sent, caller),
+        scheduleWarnings(sent, senderOf(caller, raw)),
       );
     },
   });
@@ -110,14 +110,14 @@ function putRoute(reader: ScheduleParser): Route {
       201: { description: "Created, and durable", schema: scheduleResponseSchema },
       409: { description: "A handler declares the schedule, or it would never fire again" },
     },
-    handle: async ({ params: { id }, body, sent }, caller) => {
+    handle: async ({ params: { id }, body, sent, raw }, caller) => {
       const { schedules, principal } = caller;
       const asked = reader.parseReplacement(id, body, principal);
       if (asked instanceof Problem) return asked;
       return replacementResult(
         await schedules.replace(id, asked.spec),
         id,
-        scheduleWarnings(sent, caller),
+        scheduleWarnings(sent, senderOf(caller, raw)),
       );
     },
   });

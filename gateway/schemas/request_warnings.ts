@@ -8,6 +8,7 @@
 import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import {
+  type MeantUnit,
   RETENTION_UNIT,
   retryMaxWarnings,
   TIMEOUT_UNIT,
@@ -31,6 +32,7 @@ interface Asked {
   readonly unique?: Fields;
   readonly debounce?: Fields;
   readonly throttle?: Fields;
+  readonly schedule?: Fields;
   readonly timeout?: unknown;
   readonly retention?: { readonly completed?: unknown; readonly failed?: unknown } | null;
 }
@@ -41,39 +43,79 @@ export interface KnownHandlers {
   declaredRetry(name: string): RetryRules | undefined;
 }
 
-const NO_HANDLERS: KnownHandlers = { declaredRetry: () => undefined };
+/** Who has sent a request. */
+export interface Sender extends KnownHandlers {
+  /** Its numbers are made from typed durations, so a round one is no mistake. */
+  readonly hasTypedDurations?: boolean;
+}
+
+/** Go's library sends a `time.Duration` as a number; Python's sends text. */
+export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
+  if (!headers.get("user-agent")?.startsWith("orrery-go/")) return caller;
+  return { declaredRetry: (name) => caller.declaredRetry(name), hasTypedDurations: true };
+}
+
+const ANY_SENDER: Sender = { declaredRetry: () => undefined };
 
 /** A part that whoever resolves an address on its way takes for a step through folders. */
 const STEP = /(^|\/)\.\.?(\/|$)/;
 
+/** 2 to 30 minutes, as people write them in seconds. */
+const USUAL_MINUTES_S = [120, 180, 300, 600, 900, 1_200, 1_800];
+const HOUR_S = 3_600;
+const WEEK_S = 604_800;
+const ANY_SECONDS: MeantUnit = { leastMs: Infinity, unit: "second" };
+
+/** For spans that usually last minutes or more: it also warns of a number that is round only as seconds. */
+function spanWarnings(path: string, value: unknown, unit = TIMEOUT_UNIT): readonly string[] {
+  const isSeconds = typeof value === "number" && value % 1_000 !== 0 &&
+    (USUAL_MINUTES_S.includes(value) || value % HOUR_S === 0 && value <= WEEK_S);
+  return unitWarnings(path, value, isSeconds ? ANY_SECONDS : unit);
+}
+
 /** About `job`, whose fields are at `at` in the request. */
-export function jobWarnings(job: unknown, handlers = NO_HANDLERS, at = ""): readonly string[] {
-  const { id, name, retry, timeout, retention, delay, expires, sla, unique, debounce, throttle } =
-    (job ?? NONE) as Asked;
+export function jobWarnings(job: unknown, sender = ANY_SENDER, at = ""): readonly string[] {
+  const {
+    id,
+    name,
+    retry,
+    timeout,
+    retention,
+    delay,
+    expires,
+    sla,
+    unique,
+    debounce,
+    throttle,
+    schedule,
+  } = (job ?? NONE) as Asked;
   const steps = typeof id === "string" && STEP.test(id);
   const any = timeout ?? retention ?? retry ?? delay ?? expires ?? sla ?? unique ?? debounce ??
-    throttle;
+    throttle ?? schedule;
   if (any === undefined && !steps) return NONE;
+  const ofSpan = sender.hasTypedDurations ? unitWarnings : spanWarnings;
+  const long = (path: string, value: unknown) => ofSpan(at + path, value, TIMEOUT_UNIT);
   const short = (path: string, value: unknown) => unitWarnings(at + path, value, TIMEOUT_UNIT);
   return [
     ...(steps
       ? [`${at}id: ${id} contains a . or .. path segment, which proxies may remove from URLs`]
       : []),
-    ...short("timeout", timeout),
-    ...short("delay", delay),
-    ...short("expires", expires),
-    ...short("sla.startWithin", sla?.startWithin),
-    ...short("sla.finishWithin", sla?.finishWithin),
-    ...short("sla.succeedWithin", sla?.succeedWithin),
-    ...short("unique.window", unique?.window),
+    ...long("timeout", timeout),
+    ...long("delay", delay),
+    ...long("expires", expires),
+    ...long("sla.startWithin", sla?.startWithin),
+    ...long("sla.finishWithin", sla?.finishWithin),
+    ...long("sla.succeedWithin", sla?.succeedWithin),
+    ...long("unique.window", unique?.window),
+    ...long("schedule.every", schedule?.every),
     ...short("debounce.wait", debounce?.wait),
     ...short("debounce.maxWait", debounce?.maxWait),
     ...short("throttle.every", throttle?.every),
     ...short("retry.base", retry?.base),
     ...retryMaxWarnings(`${at}retry.max`, retry?.max),
-    ...unitWarnings(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
-    ...unitWarnings(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
-    ...(typeof name === "string" ? retryWarnings(retry, { name }, handlers) : NONE).map((text) =>
+    ...ofSpan(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
+    ...ofSpan(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
+    ...(typeof name === "string" ? retryWarnings(retry, { name }, sender) : NONE).map((text) =>
       at + text
     ),
   ];
@@ -83,11 +125,11 @@ export function jobWarnings(job: unknown, handlers = NO_HANDLERS, at = ""): read
 export function changeWarnings(
   change: unknown,
   spec: JobSpec,
-  handlers: KnownHandlers,
+  sender: Sender,
 ): readonly string[] {
   return [
-    ...jobWarnings(change, handlers),
-    ...retryWarnings((change as Asked).retry, spec, handlers),
+    ...jobWarnings(change, sender),
+    ...retryWarnings((change as Asked).retry, spec, sender),
   ];
 }
 
@@ -95,9 +137,9 @@ export function changeWarnings(
 function retryWarnings(
   given: unknown,
   { name, retry }: Pick<JobSpec, "name"> & Partial<JobSpec>,
-  handlers: KnownHandlers,
+  sender: Sender,
 ): readonly string[] {
-  const declared = given === undefined ? undefined : handlers.declaredRetry(name);
+  const declared = given === undefined ? undefined : sender.declaredRetry(name);
   const rules = declared && jobShape.retry.safeParse(given).data;
   const dropped = declared && rules ? droppedRules(declared, rules, retry) : NONE;
   if (dropped.length === 0) return NONE;
@@ -108,21 +150,22 @@ function retryWarnings(
 }
 
 /** About what the fires of a schedule make; a preview may not say it. */
-export function scheduleWarnings(schedule: unknown, handlers: KnownHandlers): readonly string[] {
-  const { job, flow } = schedule as { readonly job?: unknown; readonly flow?: unknown };
-  return flow === undefined
-    ? jobWarnings(job, handlers, "job.")
-    : flowWarnings(flow, handlers, "flow.");
+export function scheduleWarnings(schedule: unknown, sender: Sender): readonly string[] {
+  const { job, flow, every } = schedule as NonNullable<Fields>;
+  const ofJobs = flow === undefined
+    ? jobWarnings(job, sender, "job.")
+    : flowWarnings(flow, sender, "flow.");
+  return sender.hasTypedDurations ? ofJobs : [...spanWarnings("every", every), ...ofJobs];
 }
 
 /** About the jobs of a flow; the first {@link FIELD_ERRORS_MAX}. */
-export function flowWarnings(flow: unknown, handlers: KnownHandlers, at = ""): readonly string[] {
+export function flowWarnings(flow: unknown, sender: Sender, at = ""): readonly string[] {
   const { jobs, callback } = flow as {
     readonly jobs: readonly { readonly job: unknown }[];
     readonly callback?: unknown;
   };
   const told = jobs.flatMap(({ job }, index) =>
-    jobWarnings(job, handlers, `${at}jobs[${index}].job.`)
+    jobWarnings(job, sender, `${at}jobs[${index}].job.`)
   );
-  return [...told, ...jobWarnings(callback, handlers, `${at}callback.`)].slice(0, FIELD_ERRORS_MAX);
+  return [...told, ...jobWarnings(callback, sender, `${at}callback.`)].slice(0, FIELD_ERRORS_MAX);
 }

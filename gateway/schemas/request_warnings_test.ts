@@ -93,3 +93,39 @@ Deno.test("delays in seconds, and a number of attempts in retry.max, are told to
   assert.match(max!, /^retry\.max: 5 is 5 milliseconds.*their number is retry\.attempts$/);
   assert.deepEqual(jobWarnings({ delay: 0, retry: { max: "5ms", attempts: 5 } }), []);
 });
+
+Deno.test("a number that is round only as seconds gets a warning, and usual milliseconds don't", async () => {
+  const jobOf = (span: unknown) => ({
+    ...{ delay: span, timeout: span, expires: span, sla: { startWithin: span } },
+    ...{ unique: { window: span }, schedule: { every: span } },
+  });
+  for (const span of [120, 300, 1_800, 3_600, 7_200, 86_400, 604_800]) {
+    assert.equal(jobWarnings(jobOf(span)).length, 6, String(span));
+  }
+  for (const span of [0, 100, 250, 500, 1_500, 3_000, 4_260, 60_000, 180_000, 3_600_000, "300ms"]) {
+    assert.deepEqual(jobWarnings(jobOf(span)), []);
+  }
+  assert.deepEqual(jobWarnings({ debounce: { wait: 300 }, retry: { base: 300 } }), []);
+  assert.match(jobWarnings({ retention: { failed: 86_400 } }).join(), /"86400s"/);
+  const { json } = await setup().ask("POST /schedule", { body: { every: 3_600, job: PLAIN } });
+  assert.deepEqual(json["warnings"], ['every: 3600 is 3600 milliseconds; "3600s" is 3600 seconds']);
+});
+
+Deno.test("round milliseconds from Go's typed durations get no warning", async () => {
+  const { ask } = setup();
+  const job = { name: "mail", timeout: 300 };
+  for (
+    const [request, body] of Object.entries({
+      "POST /job": job,
+      "POST /jobs": [job],
+      "POST /jobs/batch": { submissions: [{ job }] },
+      "POST /flow": { jobs: [{ job }] },
+      "PUT /schedule/a": { every: 3_600, job },
+    })
+  ) {
+    for (const agent of ["curl/8", "orrery-go/0.6.0"]) {
+      const { text } = await ask(request, { body, headers: { "user-agent": agent } });
+      assert.equal(text.includes("milliseconds"), agent === "curl/8", text);
+    }
+  }
+});

@@ -17,3 +17,21 @@ Deno.test("a guessed field is refused with the one that was meant", async () => 
     "type: unknown field; did you mean name?",
   ]);
 });
+
+Deno.test("another system's option is refused with the place that it has here", async () => {
+  const { ask } = setup();
+  for (
+    const [request, body, hint] of [
+      ["POST /job", { concurrency: 3 }, "PUT /queue/{name}"],
+      ["POST /job", { removeOnComplete: true }, "mean retention.completed?"],
+      ["POST /job", { retry: { limit: 3 } }, "mean attempts?"],
+      ["POST /job", { schedule: { limit: 3 } }, "mean count?"],
+      ["POST /job", [{ name: "a" }], "POST /jobs"],
+      ["POST /schedule", { name: "a" }, "mean job.name?"],
+      ["PUT /queue/a", { rate: { max: 3 } }, "mean limit?"],
+    ] as const
+  ) {
+    const { status, text } = await ask(request, { body });
+    assert.ok(status === 400 && text.includes(hint), text);
+  }
+});

@@ -4,6 +4,7 @@
  */
 import type { z } from "../../deps.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
+import { expectedForm } from "./expected_forms.ts";
 import { unknownField } from "./unknown_fields.ts";
 
 /** What is wrong with one field. `path` is like `retry.attempts` or `tags[2]`; empty for the whole. */
@@ -18,21 +19,23 @@ export type Checked<Value> =
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 /** What is said where the schema has no words of its own. */
-const MESSAGES: z.core.ParseContext<z.core.$ZodIssue> = {
-  error: (issue) => {
+function messages(): z.core.$ZodErrorMap {
+  // Only the problems that are told get an example.
+  let examplesLeft = FIELD_ERRORS_MAX;
+  return (issue) => {
     // A finished issue has lost its schema, so its message carries the known fields to `fieldErrors`.
     if (issue.code === "unrecognized_keys") {
       return Object.keys((issue.inst as z.ZodObject | undefined)?.shape ?? {}).join();
     }
     if (issue.code !== "invalid_type") return undefined;
-    return issue.input === undefined ? "is required" : `must be of type ${issue.expected}`;
-  },
-};
+    if (issue.input === undefined) return "is required";
+    const form = examplesLeft-- > 0 ? expectedForm(issue.inst, issue.input) : "";
+    return `must be of type ${issue.expected}${form}`;
+  };
+}
 
 /** With more values than this, a check ends at the first one of a wrong type: each problem takes about a kilobyte. */
 const FULLY_CHECKED_VALUES_MAX = 10_000;
-/** Zod's types don't name `abortEarly`. */
-const UNTIL_FIRST = { ...MESSAGES, abortEarly: true };
 
 /** Checks `value`, whose nesting must be bounded; at most `FIELD_ERRORS_MAX` problems are told. */
 export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<Value> {
@@ -42,7 +45,9 @@ export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<
   }
   let result: z.ZodSafeParseResult<Value>;
   try {
-    result = schema.safeParse(value, values > FULLY_CHECKED_VALUES_MAX ? UNTIL_FIRST : MESSAGES);
+    // Zod's types don't name `abortEarly`.
+    const options = { error: messages(), abortEarly: values > FULLY_CHECKED_VALUES_MAX };
+    result = schema.safeParse(value, options);
   } catch (error) {
     // Zod passes all problems as the arguments of one call, which overflows the stack.
     if (!(error instanceof RangeError) || values <= FULLY_CHECKED_VALUES_MAX) throw error;

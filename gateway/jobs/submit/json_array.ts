@@ -19,7 +19,10 @@ import {
 } from "../../limits.ts";
 import type { BulkItem } from "./bulk_run.ts";
 
-const NO_ARRAY = invalid([{ path: "", message: "must be an array of jobs" }]);
+const NO_ARRAY = invalid([{
+  path: "",
+  message: "must be an array of jobs; POST /job takes a single one",
+}]);
 const TOO_MANY = invalid([{
   path: "",
   message: `must be at most ${BULK_ITEMS_MAX} jobs: stream them as application/x-ndjson`,

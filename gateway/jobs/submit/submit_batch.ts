@@ -23,7 +23,7 @@ import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
-import { jobWarnings } from "../../schemas/request_warnings.ts";
+import { jobWarnings, senderOf } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { batchResponseSchema } from "../job_responses.ts";
@@ -225,7 +225,7 @@ class Batch {
   #add(item: Item, submission: Submission | Problem): void {
     if (submission instanceof Problem) return void this.#outcomes.push(this.#refused(submission));
     const at = this.#outcomes.push(undefined) - 1;
-    const warnings = jobWarnings(item.job, this.asked.caller);
+    const warnings = jobWarnings(item.job, senderOf(this.asked.caller, this.asked.request.raw));
     const entry = { at, submission, warnings, follower: undefined };
     this.#unanswered++;
     const { naming } = submission;

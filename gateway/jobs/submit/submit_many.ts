@@ -8,6 +8,7 @@
  * Not here: pace and bounds (bulk_run.ts, line_reader.ts), the forms of the answer (bulk_response.ts).
  * @module
  */
+import { senderOf } from "../../schemas/request_warnings.ts";
 import { type BulkReport, BulkRun } from "./bulk_run.ts";
 import { AuditedReport } from "./audited_report.ts";
 import { CollectedResponse, StreamedResponse } from "./bulk_response.ts";
@@ -204,7 +205,7 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
     },
     submit: (list, tell) => submitter.submit(list, tell),
     report: audited ?? answer,
-    handlers: caller,
+    handlers: senderOf(caller, raw),
     inFlightMax: BULK_IN_FLIGHT_MAX,
     claim,
   });

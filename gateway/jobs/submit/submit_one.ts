@@ -23,7 +23,7 @@ import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
 import { submitResponseSchema } from "../job_responses.ts";
 import { checkJobRequest, type JobRequest, jobRequestSchema } from "../job_request.ts";
-import { jobWarnings } from "../../schemas/request_warnings.ts";
+import { jobWarnings, senderOf } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
@@ -124,7 +124,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: outcomeWarnings(outcome, jobWarnings(sent, caller)),
+        warnings: outcomeWarnings(outcome, jobWarnings(sent, senderOf(caller, raw))),
       });
     },
   });
