@@ -215,9 +215,12 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
 }
 
 function jobCard(job: Answer): string {
-  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...fields } = job;
-  fields["attempt"] = latestAttempt ?? fields["attempt"];
-  if (fields["firstStartedAt"] === fields["startedAt"]) delete fields["firstStartedAt"];
+  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...rest } = job;
+  const fields = {
+    ...rest,
+    attempt: latestAttempt ?? job["attempt"],
+    firstStartedAt: job["firstStartedAt"] === job["startedAt"] ? null : job["firstStartedAt"],
+  };
   const made = attemptTable((attempts ?? []) as Answer[]);
   const parts = [card(fields), waitsTable(waitingFor), made, errorBlock(error), undosTable(undos)];
   return parts.filter((part) => part !== "").join("\n\n");
