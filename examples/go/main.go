@@ -45,7 +45,7 @@ var (
 		Timeout: 30 * time.Second,
 		Retry:   &orrery.Retry{Attempts: 5},
 	}
-	mailReceipt = orrery.JobType[Receipt, any]{Name: "mail-receipt", Queue: "mail"}
+	mailReceipt = orrery.JobType[Receipt, orrery.NoResult]{Name: "mail-receipt", Queue: "mail"}
 )
 
 func charge(ctx context.Context, invoice Invoice) (Receipt, error) {
@@ -61,9 +61,9 @@ func charge(ctx context.Context, invoice Invoice) (Receipt, error) {
 	return receipt, err
 }
 
-func mail(_ context.Context, receipt Receipt) (any, error) {
+func mail(_ context.Context, receipt Receipt) error {
 	fmt.Println("mailed the receipt of", receipt.Charge)
-	return nil, nil
+	return nil
 }
 
 func main() {
@@ -84,7 +84,7 @@ func run() (err error) {
 		return err
 	}
 	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
-		Handlers:    []orrery.Handler{chargeInvoice.Handle(charge), mailReceipt.Handle(mail)},
+		Handlers:    []orrery.Handler{chargeInvoice.Handle(charge), mailReceipt.HandleNoResult(mail)},
 		Concurrency: 50,
 	})
 	if err != nil {

@@ -20,6 +20,8 @@
 // A job can also wait without holding a slot: see [Sleep], [WaitFor], [JobType.Call] and
 // [JobType.CallEach]. [StepWith] gives a step a key, retries or an undo job, [CurrentStep] has its cursor,
 // [Patched] lets code change while jobs wait, and [ContinueAsNew] lets a loop go on for ever.
+//
+// The package [orrery/orrerytest] tests handlers, and code that submits jobs, without a node.
 package orrery
 
 // Version is the version of this library.

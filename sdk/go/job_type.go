@@ -20,6 +20,10 @@ type JobType[P, R any] struct {
 	// Defaults are further options for jobs without their own: Priority, Expires, SLA, AtMostOnce, Tags,
 	// Retention, ConcurrencyKey and Metadata. Workers declare them, so they apply whoever submits the job.
 	Defaults *SubmitOptions
+	// SendDefaults also sends Defaults with each job, so that they apply before any worker has declared them.
+	// They then count as the job's own options: they override the worker's, and a submission that repeats an
+	// IdempotencyKey must have the same ones.
+	SendDefaults bool
 
 	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,
 	// and a replay must reach its stored steps and waits before it does new work.
@@ -27,6 +31,9 @@ type JobType[P, R any] struct {
 	// NotStrict exempts the handler from [WorkerOptions].Strict.
 	NotStrict bool
 }
+
+// NoResult is the R of a [JobType] whose jobs have no result. See [JobType.HandleNoResult].
+type NoResult = struct{}
 
 // Handler runs the jobs of one name. Make one with [JobType.Handle].
 type Handler struct {
@@ -82,6 +89,13 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 	}
 }
 
+// HandleNoResult is [JobType.Handle] for a function that returns only an error. The job's result is null.
+func (t JobType[P, R]) HandleNoResult(run func(ctx context.Context, payload P) error) Handler {
+	return JobType[P, any](t).Handle(func(ctx context.Context, payload P) (any, error) {
+		return nil, run(ctx, payload)
+	})
+}
+
 func readPayload[P any](text string) (P, error) {
 	type validator interface{ Validate() error }
 	payload, err := decode[P]([]byte(text))
@@ -100,13 +114,16 @@ func readPayload[P any](text string) (P, error) {
 	return payload, nil
 }
 
-// Request describes a job for [Client.SubmitMany] or [Client.SubmitFlow]. options may be nil.
+// Request describes a job for [Client.SubmitMany], [Client.SubmitFlow] or [SubmitPgx]. options may be nil.
 func (t JobType[P, R]) Request(payload P, options *SubmitOptions) JobRequest {
 	job := JobRequest{Name: t.Name, Payload: payload}
 	if options != nil {
 		job.Options = *options
 	}
 	job.Options.Queue = cmp.Or(job.Options.Queue, t.Queue)
+	if t.SendDefaults && t.Defaults != nil {
+		job.Options = job.Options.withDefaults(*t.Defaults)
+	}
 	return job
 }
 

@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"maps"
 	"time"
 )
@@ -45,7 +46,7 @@ type SubmitOptions struct {
 // Retry says how often and when a failed job runs again. A zero value means the default.
 type Retry struct {
 	Attempts int           // including the first
-	Backoff  string        // "exponential" or "fixed"
+	Backoff  string        // BackoffExponential (default) or BackoffFixed
 	Base     time.Duration // the first wait
 	Factor   float64       // by which each wait grows
 	Max      time.Duration // the longest wait
@@ -75,7 +76,7 @@ const NotKept time.Duration = -1
 type Unique struct {
 	Key        string
 	Window     time.Duration // keeps the key for this long instead of until the job finishes
-	OnConflict string        // "reject" (default), "keep", "replace" or "queue-one"
+	OnConflict string        // OnConflictReject (default), or another OnConflict constant
 }
 
 // Debounce runs the last submission of a key once none has come for Wait.
@@ -98,7 +99,7 @@ type Schedule struct {
 	Every    time.Duration
 	RRule    string
 	Timezone string         // default: UTC
-	Overlap  string         // "skip" (default), "skip-unstarted", "queue-one", "queue-all", "allow" or "cancel-previous"
+	Overlap  string         // OverlapSkip (default), or another Overlap constant
 	Payload  any            // the payload of its jobs
 	Paused   bool           // switches the schedule of a JobType off, until it is declared without this again
 	Options  *SubmitOptions // of the jobs of a JobType's schedule: those of JobType.Defaults, except Queue
@@ -162,6 +163,35 @@ func (o SubmitOptions) fields() object {
 	return fields
 }
 
+// withDefaults fills in what o lacks, as a node does with the options that a worker has declared.
+func (o SubmitOptions) withDefaults(defaults SubmitOptions) SubmitOptions {
+	// These reach a job when it starts. As its own, they would override its handler's rules.
+	extra := defaults.fields()
+	delete(extra, "retry")
+	delete(extra, "timeout")
+	delete(extra, "delivery")
+	if o.NoConcurrencyKey {
+		delete(extra, "concurrencyKey")
+	}
+	maps.Copy(extra, o.Extra)
+	o.Extra = extra // which the other fields override
+	if own, other := o.SLA, defaults.SLA; own != nil && other != nil {
+		o.SLA = &SLA{
+			StartWithin:   cmp.Or(own.StartWithin, other.StartWithin),
+			FinishWithin:  cmp.Or(own.FinishWithin, other.FinishWithin),
+			SucceedWithin: cmp.Or(own.SucceedWithin, other.SucceedWithin),
+		}
+	}
+	if own, other := o.Retention, defaults.Retention; own != nil && other != nil {
+		o.Retention = &Retention{Completed: cmp.Or(own.Completed, other.Completed), Failed: cmp.Or(own.Failed, other.Failed)}
+	}
+	if own := o.Metadata; len(own) > 0 && len(defaults.Metadata) > 0 {
+		o.Metadata = maps.Clone(defaults.Metadata)
+		maps.Copy(o.Metadata, own)
+	}
+	return o
+}
+
 // sharesKey tells whether the job is deduplicated by a key.
 func (o SubmitOptions) sharesKey() bool {
 	return o.Unique != nil || o.Debounce != nil || o.Throttle != nil
@@ -171,7 +201,7 @@ func (o SubmitOptions) sharesKey() bool {
 func (o SubmitOptions) isRepeatable() bool {
 	if o.Unique != nil {
 		conflict := o.Unique.OnConflict
-		return conflict == "" || conflict == "reject" || conflict == "keep"
+		return conflict == "" || conflict == OnConflictReject || conflict == OnConflictKeep
 	}
 	return !o.sharesKey()
 }

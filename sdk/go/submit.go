@@ -144,7 +144,7 @@ type FlowJob struct {
 type Flow struct {
 	ID        string      `json:"id,omitempty"`
 	Jobs      []FlowJob   `json:"jobs"`
-	OnFailure string      `json:"onFailure,omitempty"` // "fail" (default), "ignore" or "compensate"
+	OnFailure string      `json:"onFailure,omitempty"` // OnFailureFail (default), or another OnFailure constant
 	Callback  *JobRequest `json:"callback,omitempty"`  // runs when all others have finished
 
 	// IdempotencyKey is as in SubmitOptions. It excludes ID.

@@ -9,36 +9,70 @@ import (
 )
 
 // Querier is a connection to the PostgreSQL database of Orrery's store: usually a [*sql.Tx].
+// For pgx, see [SubmitPgx].
 type Querier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+// PgxQuerier is a pgx.Tx, a *pgx.Conn or a *pgxpool.Pool. Go infers R as pgx.Row, so this module doesn't
+// depend on pgx.
+type PgxQuerier[R Row] interface {
+	QueryRow(ctx context.Context, query string, args ...any) R
+}
+
+// Row is the result of a query for one row.
+type Row interface {
+	Scan(dest ...any) error
 }
 
 // SubmitIn submits a job in tx and returns its id. The job exists if and only if tx commits. It
 // needs PostgreSQL as the store, in the schema "orrery"; for another one, see [JobRequest.SubmitIn].
 //
 // If another job has its Unique key, no job is created, and that job's log says so. To have it run
-// after that job, set OnConflict to "queue-one".
+// after that job, set OnConflict to [OnConflictQueueOne].
 func (t JobType[P, R]) SubmitIn(ctx context.Context, tx Querier, payload P, options *SubmitOptions) (string, error) {
 	return t.Request(payload, options).SubmitIn(ctx, tx, "")
 }
 
 // SubmitIn submits the job in tx and returns its id. schema is the store's; "" means "orrery".
 func (j JobRequest) SubmitIn(ctx context.Context, tx Querier, schema string) (string, error) {
+	return submitBySQL(ctx, tx.QueryRowContext, j, schema)
+}
+
+// SubmitPgx is [JobType.SubmitIn] for pgx. With a pool in place of a transaction, the job is committed at once.
+// For a pgx.Batch, or another schema than "orrery", see [JobRequest.SQL].
+//
+//	id, err := orrery.SubmitPgx(ctx, tx, sendInvoice.Request(invoice, nil))
+func SubmitPgx[R Row](ctx context.Context, tx PgxQuerier[R], job JobRequest) (string, error) {
+	return submitBySQL(ctx, tx.QueryRow, job, "")
+}
+
+// SQL returns the statement that submits the job, and its arguments, for any driver of PostgreSQL. The statement
+// returns one row with the job's id. schema is the store's; "" means "orrery".
+func (j JobRequest) SQL(schema string) (query string, args []any, err error) {
 	payload, err := encodeValue(j.Payload)
 	if err != nil {
-		return "", fmt.Errorf("orrery: the job %q can't be sent as JSON: %w", j.Name, err)
+		return "", nil, fmt.Errorf("orrery: the job %q can't be sent as JSON: %w", j.Name, err)
 	}
 	options, err := encodeValue(j.Options.fields())
 	if err != nil {
-		return "", fmt.Errorf("orrery: the options of %q can't be sent as JSON: %w", j.Name, err)
+		return "", nil, fmt.Errorf("orrery: the options of %q can't be sent as JSON: %w", j.Name, err)
 	}
 	quoted := `"` + strings.ReplaceAll(cmp.Or(schema, "orrery"), `"`, `""`) + `"`
-	query := "select " + quoted +
+	// All arguments are text, so a driver can send them without preparing the statement.
+	query = "select " + quoted +
 		".submit($1::text, $2::text, idempotency_key => nullif($3::text, ''), options => $4::text::jsonb)"
+	return query, []any{j.Name, string(payload), j.Options.IdempotencyKey, string(options)}, nil
+}
+
+func submitBySQL[R Row](ctx context.Context, queryRow func(context.Context, string, ...any) R, job JobRequest, schema string) (string, error) {
+	query, args, err := job.SQL(schema)
+	if err != nil {
+		return "", err
+	}
 	var id string
-	row := tx.QueryRowContext(ctx, query, j.Name, string(payload), j.Options.IdempotencyKey, string(options))
-	if err := row.Scan(&id); err != nil {
-		return "", fmt.Errorf("orrery: submitting %q: %w", j.Name, err)
+	if err := queryRow(ctx, query, args...).Scan(&id); err != nil {
+		return "", fmt.Errorf("orrery: submitting %q: %w", job.Name, err)
 	}
 	return id, nil
 }

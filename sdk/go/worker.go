@@ -289,6 +289,9 @@ func withUpgradeAdvice(err error) error {
 // ends first, it cancels their contexts with [ErrShutdown], and the jobs run again elsewhere without
 // using up an attempt. That takes up to 10 s more. Listeners that are still running then get 5 s.
 //
+// Don't pass a context that has already ended, such as that of [os/signal.NotifyContext] after the signal:
+// all running jobs would run again, even those whose handlers then finish. Stop logs a warning if so.
+//
 // The error says if no node could be told how some jobs ended. They run again after their lease.
 func (w *Worker) Stop(ctx context.Context) error {
 	w.stopOnce.Do(func() { w.stopErr = w.shutDown(ctx) })
@@ -300,9 +303,14 @@ func (w *Worker) shutDown(ctx context.Context) error {
 	wasRunning := w.state == workerRunning
 	w.state = workerStopping
 	w.polls.giveUpWaiting()
+	running := w.running
 	w.mu.Unlock()
 	if !wasRunning {
 		return nil
+	}
+	if running > 0 && ctx.Err() != nil {
+		w.log.Warn("orrery: the context of Stop has already ended, so the running jobs are interrupted and their work may be repeated; "+
+			"to let them finish, give Stop a new context with a timeout", "jobs", running)
 	}
 	defer w.awaitListeners()
 	w.heartbeatDue.notify()

@@ -332,6 +332,25 @@ func TestStopWaitsForJobsAndThenInterruptsThem(t *testing.T) {
 	}
 }
 
+func TestStopWarnsOfAContextThatHasAlreadyEnded(t *testing.T) {
+	node, started, lines := newFakeNode(t), make(chan struct{}), make(logLines, 10)
+	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null"}
+	worker := node.start(WorkerOptions{
+		Logger: slog.New(slog.NewTextHandler(lines, nil)),
+		Handlers: []Handler{testJob.HandleNoResult(func(ctx context.Context, _ any) error {
+			close(started)
+			<-ctx.Done()
+			return nil
+		})},
+	})
+	receive(t, started)
+	ended, end := context.WithCancel(t.Context())
+	end()
+	equal(t, worker.Stop(ended), nil)
+	node.expect("interrupted")
+	contains(t, receive(t, lines), `give Stop a new context with a timeout" jobs=1`)
+}
+
 func TestReportsAreRepeatedWithTheirNumberAndBeforeLaterOnes(t *testing.T) {
 	node, logged := newFakeNode(t), make(chan struct{})
 	var requests, verdicts atomic.Int32
