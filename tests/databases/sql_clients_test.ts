@@ -1,12 +1,15 @@
 /**
  * The three clients submit in the application's own transaction: with pg, Drizzle, psycopg, asyncpg,
- * SQLAlchemy and database/sql.
+ * SQLAlchemy, database/sql and pgx.
  */
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { createClient, type SqlTransaction } from "../../sdk/typescript/client.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { pip, PYTHON, run } from "../sdk/conformance/languages.ts";
+import { GO, pip, PYTHON, run } from "../sdk/conformance/languages.ts";
+import { ManualExamples } from "../support/manual_examples.ts";
+import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application, PAYLOAD_HANDLER } from "./application.ts";
@@ -99,6 +102,28 @@ Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (t
       const program = workspace.path("go-app");
       await run(["go", "build", "-o", program, "."], { cwd: `${CLIENTS}go` });
       await assertJobs((await run([program, server.url])).trim().split("\n"));
+    },
+  });
+
+  await test.step({
+    name: "pgx, and the examples for those who come from River",
+    ignore: !isInstalled("go"),
+    async fn() {
+      await using bouncer = await PgBouncerProcess.start(server);
+      const cwd = workspace.path("go");
+      cpSync(`${CLIENTS}go`, cwd, { recursive: true });
+      const [go, river] = [new ManualExamples("go.md"), new ManualExamples("migrating-river.md")];
+      const file = `${cwd}/manual_test.go`;
+      await Deno.writeTextFile(
+        file,
+        (await Deno.readTextFile(file))
+          .replace(/\/\/ go\.md: (.*)/g, (_, part) => go.block(part))
+          .replace(/\/\/ migrating-river\.md: (.*)/g, (_, part) => river.block(part)),
+      );
+      river.assertAllUsed();
+      await run(["go", "mod", "edit", `-replace=orrery=${GO}`], { cwd });
+      const env = { NODE_URL: node.url, DATABASE_URL: server.url, BOUNCER_URL: bouncer.url };
+      await run(["go", "test", "-count=1", "-parallel=16"], { cwd, env });
     },
   });
 });

@@ -22,7 +22,7 @@ Deno.test("in the workflows of the Go manual, a failing step repeats no other", 
     file,
     template.replace(/\/\/ manual: (.*)/g, (_, part) => counted(part)),
   );
-  manual.block("fulfilment.Submit"); // guides_test.ts runs it
+  manual.block("fulfilment.Submit"); // go_guide_test.ts runs it
   manual.assertAllUsed();
 
   await run(["go", "mod", "edit", `-replace=orrery=${GO}`], { cwd });

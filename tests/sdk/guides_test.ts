@@ -1,9 +1,9 @@
-/** The first examples of the guides for Python, Go and the worker protocol, against a real node. */
+/** The first examples of the guides for Python and the worker protocol, against a real node. */
 import assert from "node:assert/strict";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { Workspace } from "../support/workspace.ts";
-import { GO, LANGUAGES, PYTHON, run } from "./conformance/languages.ts";
+import { LANGUAGES, PYTHON, run } from "./conformance/languages.ts";
 
 function needs(language: string): { ignore: boolean } {
   return { ignore: !LANGUAGES.some(({ name }) => name === language) };
@@ -31,21 +31,6 @@ Deno.test("the examples of the Python guides work", needs("python"), async () =>
     python(new ManualExamples("python-values.md").block("def remind")),
     /user_id must be int, not str/,
   );
-});
-
-Deno.test("the examples of the Go guides work", needs("go"), async () => {
-  await using workspace = await Workspace.create();
-  const { url } = await workspace.start();
-  const workflows = new ManualExamples("go-workflows.md");
-  const program = new ManualExamples("go.md", url).block("package main")
-    .replace("sendInvoice.Handle(send)", "$&, fulfilment.Handle(fulfil)")
-    .replace("fmt.Println(result)", `$&\n${workflows.block("fulfilment.Submit")}`);
-  await Deno.writeTextFile(workspace.path("main.go"), program + workflows.block("func fulfil"));
-
-  const go = (...args: string[]) => run(["go", ...args], { cwd: workspace.dir });
-  await go("mod", "init", "example");
-  await go("mod", "edit", "-require=orrery@v0.0.0", `-replace=orrery=${GO}`);
-  assert.match(await go("run", "."), /^billed c-17\ncharged order 7, approved by ann <nil>\n/);
 });
 
 Deno.test("the minimal worker of docs/worker-protocol.md works", needs("node"), async () => {
