@@ -7,7 +7,7 @@ import (
 )
 
 // This file guesses whether a checkpoint has skipped rounds of a loop whose steps and waits have no keys,
-// by the rules in docs/reference/worker-protocol-workflows.md. The callers of its functions hold a.mu.
+// by the rules of handler/guesses/checkpoint_loops.ts. The callers of its functions hold a.mu.
 //
 // If skipped code has used a name which comes again, the next use gets the result of a skipped one. But
 // a step before the loop gets its own result in just the same way. So each checkpoint is stored, with a
