@@ -124,7 +124,7 @@ function plansOf(example: string, options: readonly OptionName[]): RequestPlan[]
 }
 
 Deno.test("the command line has every operation, parameter and field of the API", async () => {
-  const api = (await setup().ask("GET /openapi.json")).json as unknown as OpenApi;
+  const api = (await setup().ask("GET /openapi.json?exact=true")).json as unknown as OpenApi;
   const all = new Set(declared(api));
   const covered = new Set(
     Object.values(COMMANDS).filter((command) => "request" in command)

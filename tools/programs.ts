@@ -143,6 +143,8 @@ export const SDK_PROGRAMS: readonly Program[] = [
   { name: "git", package: "git", tests: "packing and installing" },
   { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
+  { name: "javac", package: "default-jdk-headless", tests: "generated clients" },
+  { name: "mvn", package: "maven", tests: "generated clients" },
   ...RUNTIMES.map((runtime) => ({
     name: programOf(runtime),
     tests: `the installed packages on ${runtime.title} ${runtime.version}`,

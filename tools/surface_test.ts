@@ -16,8 +16,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     /^POST \/job › 201 .* › (job: may now be nothing|jobId: may now be null)$/,
     // Rules that mean an interval follow real time; stored ones keep the earlier reading.
     / › dst › (gap|overlap) › =: is gone$/,
-    // Only the description changed: these were never the defaults of an update, or of every API key.
-    /(^PATCH .* › priority| › queue) › =: is gone$/,
+    // Only the description changed: these were never the defaults of an update, or of every handler and API key.
+    / › (priority|queue) › =: is gone$/,
     // Only the description changed: the same text is sent as before.
     / › \(query \w+\): was (string|"true"|"false").*, is (integer|boolean)/,
     /^GET \/openapi.json › 200 › application\/json: (was string, is|may now be) object$/,

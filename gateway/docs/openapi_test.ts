@@ -1,5 +1,5 @@
 /**
- * Checks that the OpenAPI document describes what the API does, as a generated client relies on it.
+ * Checks that the exact OpenAPI document describes what the API does.
  * @module
  */
 import assert from "node:assert/strict";
@@ -8,9 +8,8 @@ import { ANONYMOUS_FULL_ACCESS } from "../../services/access/permissions.ts";
 import { hashOfKey, KeyRing } from "../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
 import { setup } from "../testing/setup.ts";
-import { type JsonSchema, nameOf } from "./json_schema.ts";
+import { type JsonSchema as Schema, nameOf } from "./json_schema.ts";
 
-type Schema = JsonSchema & { readonly default?: unknown; readonly pattern?: string };
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 interface Operation {
   readonly operationId: string;
@@ -19,10 +18,11 @@ interface Operation {
   readonly responses: Readonly<Record<string, { readonly content?: Content }>>;
 }
 
-const { paths, components } = (await setup().ask("GET /openapi.json")).json as unknown as {
-  paths: Record<string, Record<string, Operation>>;
-  components: { schemas: Record<string, Schema> };
-};
+const { paths, components } = (await setup().ask("GET /openapi.json?exact=true"))
+  .json as unknown as {
+    paths: Record<string, Record<string, Operation>>;
+    components: { schemas: Record<string, Schema> };
+  };
 const OPERATIONS = Object.entries(paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({
     ...operation,

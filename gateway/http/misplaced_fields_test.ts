@@ -19,7 +19,7 @@ const JOB = { name: "mail" };
 
 Deno.test("no writing route of the OpenAPI document silently ignores dryRun or a field of its body in the query", async () => {
   const { ask } = setup();
-  const { paths, components } = (await ask("GET /openapi.json")).json as {
+  const { paths, components } = (await ask("GET /openapi.json?exact=true")).json as {
     paths: Record<string, Record<string, Operation>>;
     components: { schemas: Record<string, Schema> };
   };

@@ -62,12 +62,15 @@ export const priority = whole(0, 9).optional().meta({ description: "Priority; 9 
 
 /** The options of a job. */
 export const jobOptionsShape = {
-  // No `default`: generated clients would send it, and so override the queue of their API key.
+  // No `default`: generated clients would send it, and so override what a handler or an API key declares.
   queue: userDefinedName.optional().meta({
     description:
       `Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or \`${QUEUE_DEFAULT}\`.`,
   }),
-  priority: priority.meta({ default: 0 }),
+  priority: priority.meta({
+    description:
+      "Priority; 9 runs first. Defaults to the priority that its handler declares, or 0.",
+  }),
   retry: retrySchema.optional(),
   timeout: duration({
     minMs: 1,

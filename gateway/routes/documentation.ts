@@ -6,6 +6,7 @@ import { z } from "../../deps.ts";
 import type { openApiDocument } from "../docs/openapi.ts";
 import { jsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
+import { booleanText } from "../schemas/fields.ts";
 
 /** Loaded when somebody first asks for the page. */
 const reference = () => import("../docs/reference.ts");
@@ -18,8 +19,13 @@ export function documentationRoutes(
   let written: ReturnType<typeof write> | undefined;
   const write = async () => {
     const { openApiDocument } = await import("../docs/openapi.ts");
+    const { portableDocument } = await import("../docs/portable.ts");
     const document = openApiDocument([...routes, ...own], about);
-    return { document, text: JSON.stringify(document) };
+    return {
+      document,
+      exact: JSON.stringify(document),
+      portable: JSON.stringify(portableDocument(document)),
+    };
   };
   const own = [
     route({
@@ -29,8 +35,17 @@ export function documentationRoutes(
       id: "openApi",
       tag: "operations",
       summary: "Get the OpenAPI document",
+      query: z.object({
+        exact: booleanText.optional().meta({
+          description:
+            "Adds this release's defaults, enums and closed objects, which suit validators but break generated clients.",
+        }),
+      }),
       responses: { 200: { description: "The OpenAPI document", schema: z.looseObject({}) } },
-      handle: async () => jsonText((await (written ??= write())).text),
+      handle: async ({ query }) => {
+        const { exact, portable } = await (written ??= write());
+        return jsonText(query.exact ? exact : portable);
+      },
     }),
     route({
       method: "GET",

@@ -25,7 +25,7 @@ type Content = Readonly<Record<string, { readonly schema: Json }>>;
 
 /** Every route in the OpenAPI document. */
 export async function readRoutes(): Promise<Shape> {
-  const { json } = await setup().ask("GET /openapi.json");
+  const { json } = await setup().ask("GET /openapi.json?exact=true");
   const { paths, components } = json as unknown as {
     readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
     readonly components: { readonly schemas: Readonly<Record<string, Json>> };

@@ -15,7 +15,8 @@ const HEADER = `/**
 
 /** The text of the client's `api_types.ts`, from the document that a gateway serves. */
 export async function apiTypesText(): Promise<string> {
-  const json = (await setup().ask("GET /openapi.json")).json as unknown as OpenApiDocument;
+  const json = (await setup().ask("GET /openapi.json?exact=true"))
+    .json as unknown as OpenApiDocument;
   const types = await openapiTS(JSON.stringify(json, simplified(json)), {
     immutable: true,
     // Requests may leave out a field that has a default.

@@ -18,6 +18,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
     "../../examples/python",
     "../../examples/django",
     "../../tests/surface",
+    "../../tests/sdk/generated",
     "../../tests/sdk/reference",
   ];
   const tools = [["ruff", "format", "--check", ...sources], ["ruff", "check", ...sources]];
