@@ -9,7 +9,8 @@
 import { type JsonSchema, type NamedSchemas, nameOf, typesOf } from "./json_schema.ts";
 import type { Json, OpenApiDocument } from "./openapi.ts";
 
-type Rule = (schema: JsonSchema) => JsonSchema;
+/** `place` says where the schema stands, such as `JobRequestTags`. */
+type Rule = (schema: JsonSchema, place: string) => JsonSchema;
 
 /** Durations share this schema, or each field would get a class of its own. */
 const NUMBER_OR_STRING = { anyOf: [{ type: "number", format: "double" }, { type: "string" }] };
@@ -20,28 +21,30 @@ export function portableDocument(exact: OpenApiDocument): OpenApiDocument {
   const operations = Object.values(exact.paths).flatMap((item) => Object.values(item));
   const sent = referredTo(operations.map((one) => [one.parameters, one.requestBody]), named);
   // An answer gets an open copy of a schema that requests use too.
-  const unshared: Rule = (schema) => {
+  const unshared: Rule = (schema, place) => {
     const shared = sent.get(nameOf(schema) ?? "");
-    return shared === undefined ? schema : { ...answer(shared), ...without(schema, "$ref") };
+    return shared === undefined ? schema : { ...answer(shared, place), ...without(schema, "$ref") };
   };
+  const added: Record<string, Json> = { NumberOrString: NUMBER_OR_STRING };
   const common = [noDefault, enumOfWords, plainCollection, sizedNumber, plainPattern, plainUnion];
-  const request = everywhere([...common, namedUnion, unsetCollections]);
+  const request = everywhere([...common, namedUnion, namedCollections(added)]);
   const answer: Rule = everywhere([...common, openToAdditions, unshared]);
 
   const operation = ({ responses, ...rest }: Json): Json => ({
-    ...withSchemas(rest, request),
-    responses: withSchemas(responses, answer),
+    ...withSchemas(rest, (one) => request(one, capitalized(String(rest.operationId)))),
+    responses: withSchemas(responses, (one) => answer(one, "")),
     // Java then sets optional parameters by name, and not by their position among up to 21.
     "x-group-parameters": true,
   });
   const schemas = mapValues(
     named,
-    (one, name) => ({ ...(sent.has(name) ? request : answer)(one) }),
+    (one, name) => ({ ...(sent.has(name) ? request : answer)(one, name) }),
   );
+  const paths = mapValues(exact.paths, (item) => mapValues(item, operation));
   return {
     ...exact,
-    paths: mapValues(exact.paths, (item) => mapValues(item, operation)),
-    components: { ...exact.components, schemas: { ...schemas, NumberOrString: NUMBER_OR_STRING } },
+    paths,
+    components: { ...exact.components, schemas: { ...schemas, ...added } },
   };
 }
 
@@ -113,16 +116,26 @@ function namedUnion(schema: JsonSchema): JsonSchema {
   return { ...without(schema, "type", "format"), $ref: "#/components/schemas/NumberOrString" };
 }
 
-/** Java sends an unset list or map as an empty one, unless it stands in `allOf`. `[]` overrides a handler's tags. */
-function unsetCollections(schema: JsonSchema): JsonSchema {
-  if (schema.properties === undefined) return schema;
-  const properties = mapValues(schema.properties, (field, name) => {
-    const { description, ...rest } = field;
-    const isCollection = field.type === "array" || (field.type === "object" && !field.properties);
-    if (!isCollection || schema.required?.includes(name)) return field;
-    return { ...(description !== undefined && { description }), allOf: [rest] };
-  });
-  return { ...schema, properties };
+/**
+ * Java sends an unset list or map as an empty one, which overrides a handler's tags, unless it stands in `allOf`. There,
+ * openapi-python-client understands only a reference. So each optional one moves into `added`.
+ */
+function namedCollections(added: Record<string, Json>): Rule {
+  return (schema, place) => {
+    if (schema.properties === undefined) return schema;
+    const properties = mapValues(schema.properties, (field, key) => {
+      const isMap = field.type === "object" && field.properties === undefined;
+      if ((!isMap && field.type !== "array") || schema.required?.includes(key)) return field;
+      const { description, ...collection } = field;
+      const name = place + capitalized(key) + (isMap ? "Map" : "List");
+      added[name] = collection;
+      return {
+        ...(description && { description }),
+        allOf: [{ $ref: `#/components/schemas/${name}` }],
+      };
+    });
+    return { ...schema, properties };
+  };
 }
 
 /** Clients validate answers, and would refuse a new field, a new value or a raised limit. */
@@ -136,21 +149,23 @@ function openToAdditions(schema: JsonSchema): JsonSchema {
 
 /** Applies the rules in turn to a schema and all schemas in it, the inner ones first. */
 function everywhere(rules: readonly Rule[]): Rule {
-  return function rewrite(schema): JsonSchema {
+  return function rewrite(schema, place): JsonSchema {
+    const inner = (one: JsonSchema, key: string | number) =>
+      rewrite(one, place + capitalized(`${key}`));
     const { properties, additionalProperties: others, items, anyOf, oneOf } = schema;
-    return rules.reduce<JsonSchema>((one, rule) => rule(one), {
+    return rules.reduce<JsonSchema>((one, rule) => rule(one, place), {
       ...schema,
-      ...(properties && { properties: mapValues(properties, rewrite) }),
-      ...(typeof others === "object" && { additionalProperties: rewrite(others) }),
-      ...(items && { items: rewrite(items) }),
-      ...(anyOf && { anyOf: anyOf.map(rewrite) }),
-      ...(oneOf && { oneOf: oneOf.map(rewrite) }),
+      ...(properties && { properties: mapValues(properties, inner) }),
+      ...(typeof others === "object" && { additionalProperties: inner(others, "value") }),
+      ...(items && { items: inner(items, "item") }),
+      ...(anyOf && { anyOf: anyOf.map(inner) }),
+      ...(oneOf && { oneOf: oneOf.map(inner) }),
     });
   };
 }
 
 /** A part of an operation, with the schemas of its parameters and bodies rewritten. */
-function withSchemas(part: unknown, rewrite: Rule): Json {
+function withSchemas(part: unknown, rewrite: (schema: JsonSchema) => JsonSchema): Json {
   return JSON.parse(
     JSON.stringify(part),
     (key, value) => key === "schema" ? rewrite(value) : value,
@@ -168,6 +183,10 @@ function referredTo(part: unknown, named: NamedSchemas, found = new Map<string, 
 function noted(schema: JsonSchema, sentence: string): JsonSchema {
   const before = schema.description?.replace(/\.?$/, ". ") ?? "";
   return { ...schema, description: before + sentence };
+}
+
+function capitalized(word: string): string {
+  return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
 function listed(values: readonly unknown[]): string {

@@ -66,6 +66,10 @@ const REFUSED: Readonly<Record<string, [typeof ALL, (schema: JsonSchema) => bool
         return !required.includes(name) && (one.type === "array" || isMap);
       }),
   ],
+  "inline allOf, which openapi-python-client takes for an object": [
+    ALL,
+    ({ allOf = [] }) => allOf.some((one) => one.$ref === undefined),
+  ],
   "answer that refuses new fields": [
     ANSWERS,
     (one) => is(one, "object") && !one.additionalProperties,

@@ -11,11 +11,11 @@ class Main {
     client.setBearerToken(System.getenv("ORRERY_KEY"));
     var jobs = new JobsApi(client);
 
-    var retry = new RetryRequest().attempts(2).base(new NumberOrString(3e9));
+    var retry = new RetryRequest().attempts(2).base(new NumberOrString(3e9)).addNotOnItem("Fatal");
     var request = new JobRequest().name("declared").delay(new NumberOrString("1h"))
         .retry(retry.max(new NumberOrString("50d")).inherit(new RetryRequestInherit(true)))
         .sla(new JobRequestSla()).retention(new JobRequestRetention())
-        .unique(new JobRequestUnique().key("one"));
+        .unique(new JobRequestUnique().key("one")).putMetadataItem("from", "test");
     var job = jobs.getJob(jobs.submitJob(request).execute().getJob().getId()).execute();
     print("delayed", job.getState(), job.getRetry().getAttempts(), job.getRetry().getBase());
     print("inherited", job.getPriority(), job.getTags(), job.getRetry().getOn());

@@ -25,6 +25,8 @@ func main() {
 	request.Retry.SetBase(api.NumberOrString{Float64: api.PtrFloat64(3e9)})
 	request.Retry.SetMax(api.NumberOrString{String: api.PtrString("50d")})
 	request.Retry.SetInherit(api.RetryRequestInherit{Bool: api.PtrBool(true)})
+	request.Retry.NotOn = []string{"Fatal"}
+	request.SetMetadata(map[string]string{"from": "test"})
 	request.Sla = api.NewJobRequestSla()
 	request.Retention = api.NewJobRequestRetention()
 	request.Unique = api.NewJobRequestUnique("one")
@@ -76,6 +78,7 @@ func main() {
 	show("schedule", schedule.Id, schedule.Job.Priority)
 }
 
+// The client fills in only the first alternative that fits, in alphabetical order.
 func idOf(submit api.ApiSubmitJobRequest) string {
 	return must(submit.Execute()).AcceptedJob.Id
 }

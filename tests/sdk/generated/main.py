@@ -29,7 +29,10 @@ def settled(payload: object) -> api.Job:
 request = api.JobRequest(
     name="declared",
     delay=api.NumberOrString("1h"),
-    retry=api.RetryRequest.from_dict({"attempts": 2, "base": 3e9, "max": "50d", "inherit": True}),
+    retry=api.RetryRequest.from_dict(
+        {"attempts": 2, "base": 3e9, "max": "50d", "notOn": ["Fatal"], "inherit": True}
+    ),
+    metadata={"from": "test"},
     sla=api.JobRequestSla(),
     retention=api.JobRequestRetention(),
     unique=api.JobRequestUnique(key="one"),

@@ -80,7 +80,8 @@ export async function checkLaterRelease(command: readonly string[]): Promise<voi
   assert.deepEqual(sent[0], {
     name: "declared",
     delay: "1h",
-    retry: { attempts: 2, base: 3e9, max: "50d", inherit: true },
+    retry: { attempts: 2, base: 3e9, max: "50d", notOn: ["Fatal"], inherit: true },
+    metadata: { from: "test" },
     sla: {},
     retention: {},
     unique: { key: "one" },
