@@ -104,6 +104,7 @@ const LONG_ONES: readonly string[] = [
   "tests/sdk/reference/reference_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
   "tests/databases/postgres_guarantees_test.ts",
+  "tests/sdk/generated/generated_test.ts",
   "tests/sdk/git_install_test.ts",
   "tests/sdk/package_test.ts",
   "tests/sdk/wheel_test.ts",

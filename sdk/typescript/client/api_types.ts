@@ -2456,10 +2456,7 @@ export interface components {
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
-            /**
-             * @description Priority; 9 runs first.
-             * @default 0
-             */
+            /** @description Priority; 9 runs first. Defaults to the priority that its handler declares, or 0. */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
@@ -3473,10 +3470,7 @@ export interface components {
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
-            /**
-             * @description Priority; 9 runs first.
-             * @default 0
-             */
+            /** @description Priority; 9 runs first. Defaults to the priority that its handler declares, or 0. */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
@@ -3825,10 +3819,7 @@ export interface components {
             readonly payload?: unknown;
             /** @description Queue to run the job in. Defaults to the queue that its handler declares, the API key's queue, or `default`. */
             readonly queue?: string;
-            /**
-             * @description Priority; 9 runs first.
-             * @default 0
-             */
+            /** @description Priority; 9 runs first. Defaults to the priority that its handler declares, or 0. */
             readonly priority?: number;
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
@@ -10371,7 +10362,9 @@ export interface operations {
     };
     readonly openApi: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly exact?: boolean;
+            };
             readonly header?: never;
             readonly path?: never;
             readonly cookie?: never;
