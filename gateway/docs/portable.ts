@@ -6,7 +6,7 @@
  * description.
  * @module
  */
-import { type JsonSchema, type NamedSchemas, nameOf, typesOf } from "./json_schema.ts";
+import { type JsonSchema, type NamedSchemas, nameOf, resolved, typesOf } from "./json_schema.ts";
 import type { Json, OpenApiDocument } from "./openapi.ts";
 
 /** `place` says where the schema stands, such as `JobRequestTags`. */
@@ -28,7 +28,7 @@ export function portableDocument(exact: OpenApiDocument): OpenApiDocument {
   const added: Record<string, Json> = { NumberOrString: NUMBER_OR_STRING };
   const common = [noDefault, enumOfWords, plainCollection, sizedNumber, plainPattern, plainUnion];
   const request = everywhere([...common, namedUnion, namedCollections(added)]);
-  const answer: Rule = everywhere([...common, openToAdditions, unshared]);
+  const answer: Rule = everywhere([...common, openToAdditions, commonPart(named), unshared]);
 
   const operation = ({ responses, ...rest }: Json): Json => ({
     ...withSchemas(rest, (one) => request(one, capitalized(String(rest.operationId)))),
@@ -145,6 +145,20 @@ function openToAdditions(schema: JsonSchema): JsonSchema {
   if (schema.enum !== undefined) return noted(open, `Known values: ${listed(schema.enum)}.`);
   const isClosed = schema.type === "object" && !schema.additionalProperties;
   return isClosed ? { ...open, additionalProperties: true } : open;
+}
+
+/**
+ * A union of open objects equals the one whose fields all others have too, such as a job's id. Ruby would read the union
+ * as nil once a field is added.
+ */
+function commonPart(named: NamedSchemas): Rule {
+  const fieldsOf = (one: JsonSchema) => new Set(resolved(one, named).required);
+  return (schema) => {
+    const common = schema.anyOf?.find((one, _, all) =>
+      fieldsOf(one).size > 0 && all.every((other) => fieldsOf(one).isSubsetOf(fieldsOf(other)))
+    );
+    return common === undefined ? schema : { ...without(schema, "anyOf"), ...common };
+  };
 }
 
 /** Applies the rules in turn to a schema and all schemas in it, the inner ones first. */

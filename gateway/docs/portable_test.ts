@@ -74,6 +74,10 @@ const REFUSED: Readonly<Record<string, [typeof ALL, (schema: JsonSchema) => bool
     ANSWERS,
     (one) => is(one, "object") && !one.additionalProperties,
   ],
+  "answer with a union of objects, where Ruby refuses new fields": [
+    ANSWERS,
+    ({ anyOf = [] }) => anyOf.filter((one) => one.$ref ?? one.properties).length > 1,
+  ],
   "answer that refuses new values": [
     ANSWERS,
     has("enum", "oneOf", "pattern", "maximum", "maxLength", "maxItems"),

@@ -20,7 +20,7 @@ export const submitResponseSchema = z.union([
   jobResponseSchema,
   z.strictObject({ id: jobId, warnings }).meta({
     id: "AcceptedJob",
-    description: "With `Prefer: return=minimal`.",
+    description: "With `Prefer: return=minimal`, the answer has only these fields of the job.",
   }),
 ]);
 

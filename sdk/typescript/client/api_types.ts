@@ -2252,7 +2252,7 @@ export interface components {
             /** @description Its job; null while it is ready. */
             readonly jobId: string | null;
         };
-        /** @description With `Prefer: return=minimal`. */
+        /** @description With `Prefer: return=minimal`, the answer has only these fields of the job. */
         readonly AcceptedJob: {
             readonly id: components["schemas"]["JobId"];
             /** @description Warnings about settings that may not behave as you expect. */

@@ -16,7 +16,7 @@ class Main {
         .retry(retry.max(new NumberOrString("50d")).inherit(new RetryRequestInherit(true)))
         .sla(new JobRequestSla()).retention(new JobRequestRetention())
         .unique(new JobRequestUnique().key("one")).putMetadataItem("from", "test");
-    var job = jobs.getJob(jobs.submitJob(request).execute().getJob().getId()).execute();
+    var job = jobs.getJob(jobs.submitJob(request).execute().getId()).execute();
     print("delayed", job.getState(), job.getRetry().getAttempts(), job.getRetry().getBase());
     print("inherited", job.getPriority(), job.getTags(), job.getRetry().getOn());
     try {
@@ -30,8 +30,8 @@ class Main {
     request = new JobRequest().name("declared")
         .runAt(OffsetDateTime.parse("2100-01-01T01:00:00.123+01:00"));
     var submit = jobs.submitJob(request).idempotencyKey("once");
-    job = submit.execute().getJob();
-    print("repeated", job.getId().equals(submit.execute().getJob().getId()));
+    job = jobs.getJob(submit.execute().getId()).execute();
+    print("repeated", job.getId().equals(submit.execute().getId()));
     print("due", job.getRunAt().toInstant().toEpochMilli());
     print("declared", job.getQueue(), job.getMaxAttempts(), job.getRetention().getCompleted());
 
@@ -48,12 +48,12 @@ class Main {
     var leapDay = new ScheduleRequest().cron("0 2 29 2 *")
         .job(new JobTemplateRequest().name("declared"));
     var schedule = new SchedulesApi(client).putSchedule("leap", leapDay).execute();
-    print("schedule", schedule.getId(), schedule.getJob().getPriority());
+    print("schedule", schedule.getId(), schedule.getPriority());
   }
 
   /** Submits a job, and returns it when it has ended or waits for a signal. */
   static Job settled(JobsApi jobs, JobRequest request) throws Exception {
-    var job = jobs.submitJob(request).execute().getJob();
+    var job = jobs.getJob(jobs.submitJob(request).execute().getId()).execute();
     while (job.getFinishedAt() == null && job.getWaitingFor().isEmpty()) {
       Thread.sleep(20);
       job = jobs.getJob(job.getId()).execute();

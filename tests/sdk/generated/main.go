@@ -78,9 +78,8 @@ func main() {
 	show("schedule", schedule.Id, schedule.Job.Priority)
 }
 
-// The client fills in only the first alternative that fits, in alphabetical order.
 func idOf(submit api.ApiSubmitJobRequest) string {
-	return must(submit.Execute()).AcceptedJob.Id
+	return must(submit.Execute()).Id
 }
 
 func must[T any](value T, _ *http.Response, err error) T {

@@ -19,7 +19,7 @@ def show(*values: object) -> None:
 
 def settled(payload: object) -> api.Job:
     """Submits a job, and returns it when it has ended or waits for a signal."""
-    job = jobs.submit_job(api.JobRequest(name="declared", payload=payload)).actual_instance
+    job = jobs.get_job(jobs.submit_job(api.JobRequest(name="declared", payload=payload)).id)
     while job.finished_at is None and not job.waiting_for:
         time.sleep(0.02)
         job = jobs.get_job(job.id)
@@ -37,7 +37,7 @@ request = api.JobRequest(
     retention=api.JobRequestRetention(),
     unique=api.JobRequestUnique(key="one"),
 )
-job = jobs.get_job(jobs.submit_job(request).actual_instance.id)
+job = jobs.get_job(jobs.submit_job(request).id)
 show("delayed", job.state, job.retry.attempts, job.retry.base)
 show("inherited", job.priority, job.tags, job.retry.on)
 try:
@@ -48,8 +48,8 @@ show("cancelled", jobs.cancel_job(job.id).state)
 
 due = datetime.fromisoformat("2100-01-01T01:00:00.123+01:00")
 request = api.JobRequest(name="declared", run_at=due)
-job = jobs.submit_job(request, idempotency_key="once").actual_instance
-show("repeated", job.id == jobs.submit_job(request, idempotency_key="once").actual_instance.id)
+job = jobs.get_job(jobs.submit_job(request, idempotency_key="once").id)
+show("repeated", job.id == jobs.submit_job(request, idempotency_key="once").id)
 show("due", round(job.run_at.timestamp() * 1000))
 show("declared", job.queue, job.max_attempts, job.retention.completed)
 
