@@ -48,7 +48,7 @@ class Main {
     var leapDay = new ScheduleRequest().cron("0 2 29 2 *")
         .job(new JobTemplateRequest().name("declared"));
     var schedule = new SchedulesApi(client).putSchedule("leap", leapDay).execute();
-    print("schedule", schedule.getId(), schedule.getPriority());
+    print("schedule", schedule.getId(), schedule.getJob().getPriority());
   }
 
   /** Submits a job, and returns it when it has ended or waits for a signal. */
