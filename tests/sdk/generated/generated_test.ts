@@ -50,14 +50,18 @@ Deno.test("a generated Java client", { ignore: !HAS_JAVA }, async (test) => {
     ["mvn", "-B", "-q", "compile", "dependency:build-classpath", "-Dmdep.outputFile=jars"],
     { cwd, env },
   );
-  const java = ["java", "-cp", `${cwd}/target/classes:${await Deno.readTextFile(`${cwd}/jars`)}`];
+  const classes = `${cwd}/target/classes`;
+  const classPath = ["-cp", `${classes}:${await Deno.readTextFile(`${cwd}/jars`)}`];
+  const java = ["java", ...classPath];
+  const lint = ["-Xlint:all", "-Werror"];
+  await run(["javac", ...lint, ...classPath, "-d", classes, `${HERE}/Main.java`], { env });
 
   await test.step("runs the manual's example", async () => {
     assert.match(await run([...java, `${cwd}/Example.java`], { env }), /^scheduled$/m);
     const jobs = (await client.list()).map(({ state, payload }) => ({ state, payload }));
     assert.deepEqual(jobs, [{ state: "cancelled", payload: { order: 7 } }]);
   });
-  await check(test, [...java, `${HERE}/Main.java`]);
+  await check(test, [...java, "Main"]);
 });
 
 Deno.test(
