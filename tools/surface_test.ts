@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { readAllKept } from "../tests/surface/kept.ts";
-import { lost, type Shape } from "../tests/surface/shape.ts";
+import { lost, newlyRequired, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
 
 /** Accepted changes, with the reason why no program of an earlier release breaks. */
@@ -60,6 +60,13 @@ for (const [kind, read] of Object.entries(SURFACE)) {
     for (const one of changed) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
   });
 }
+
+Deno.test("new fields of answers are optional, because a node of the last release may answer", async () => {
+  const [latest] = await readAllKept("routes");
+  assert.deepEqual(newlyRequired(latest!, await SURFACE["routes"]!()), []);
+  const job = { id: "string", run: "integer", note: "string | nothing" };
+  assert.deepEqual(newlyRequired({ job: { id: "string" } }, { job }), ["job › run"]);
+});
 
 const THEN = {
   "POST /job": {

@@ -50,7 +50,7 @@ export function timelineCells(job, flow) {
   let attempts = [...job.attempts];
   if (job.state === "running") attempts.push({ outcome: "running", startedAt: job.startedAt });
   // A workflow's attempts have only the times of their last replays.
-  if (job.hasWaited && job.firstStartedAt !== null) {
+  if (job.hasWaited && job.firstStartedAt) {
     const outcome = job.finishedAt === null ? "running" : attempts.at(-1)?.outcome ?? "open";
     attempts = [{ outcome, startedAt: job.firstStartedAt, finishedAt: job.finishedAt }];
   }

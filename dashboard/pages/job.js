@@ -131,7 +131,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
  * @param {TimelineCard} timeline
  */
 function details(job, timeline) {
-  const start = job.firstStartedAt ?? timeline.firstEntryAt ?? startOf(job);
+  const start = startOf(job, timeline.firstEntryAt);
   /** @param {string} path @param {string | null} id */
   const by = (path, id) => id === null ? null : link(`${path}/${part(id)}`, id);
   /** @param {string | null} iso */

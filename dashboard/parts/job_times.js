@@ -9,9 +9,12 @@ import { span } from "./format.js";
 /**
  * Null: it hasn't started, or only its timeline can tell.
  * @param {api.Job} job
+ * @param {string} [firstEntryAt] The first time in its timeline.
  */
-export function startOf({ firstStartedAt, hasWaited, startedAt }) {
-  return firstStartedAt ?? (hasWaited ? null : startedAt);
+export function startOf({ firstStartedAt, hasWaited, startedAt }, firstEntryAt) {
+  if (firstStartedAt) return firstStartedAt;
+  if (firstEntryAt && startedAt) return firstEntryAt < startedAt ? firstEntryAt : startedAt;
+  return firstEntryAt ?? (hasWaited ? null : startedAt);
 }
 
 /**
@@ -20,7 +23,7 @@ export function startOf({ firstStartedAt, hasWaited, startedAt }) {
  */
 export function took({ state, hasWaited, firstStartedAt, startedAt, finishedAt }) {
   const from = hasWaited ? firstStartedAt : startedAt;
-  if (from === null || (finishedAt === null && state !== "running" && !hasWaited)) return null;
+  if (!from || (finishedAt === null && state !== "running" && !hasWaited)) return null;
   return span((finishedAt === null ? Date.now() : Date.parse(finishedAt)) - Date.parse(from));
 }
 

@@ -125,7 +125,7 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
   };
 }
 
-/** A job. */
+/** A job. Fields that were added after 0.6.0 are optional, because an older node may answer. */
 export const jobResponseSchema = z.strictObject({
   id: jobId,
   name: z.string(),
@@ -156,15 +156,19 @@ export const jobResponseSchema = z.strictObject({
   expiresAt: moment.nullable().meta({
     description: "The job is cancelled if it has not started by this time.",
   }),
-  firstStartedAt: moment.nullable().meta({
+  firstStartedAt: moment.nullable().optional().meta({
     description: "Its first start. Only a retry with `fromStart` and continuing as new reset it. " +
       "It may be null for a job that began before 0.7.0: see its timeline.",
   }),
   startedAt: moment.nullable().meta({ description: "The start of its latest attempt or replay." }),
   finishedAt: moment.nullable(),
-  hasWaited: z.boolean().meta({ description: "Its handler has begun a sleep or another wait." }),
+  hasWaited: z.boolean().optional().meta({
+    description: "Its handler has begun a sleep or another wait.",
+  }),
   attempt: z.int().meta({ description: "The running attempt, or else how many it has used up." }),
-  latestAttempt: z.int().meta({ description: "The attempt that began last, even if it waits." }),
+  latestAttempt: z.int().optional().meta({
+    description: "The attempt that began last, even if it waits.",
+  }),
   maxAttempts: z.int(),
   attempts: z.array(attempt),
   sla: z.strictObject({
@@ -183,7 +187,7 @@ export const jobResponseSchema = z.strictObject({
     flows: z.array(z.string()),
     waiting: z.boolean().meta({ description: "It waits for its parents." }),
     early: z.boolean().meta({ description: "A parent with an `early` dependency has failed." }),
-  }).nullable().meta({ description: "Only for a job of upfront flows." }),
+  }).nullable().optional().meta({ description: "Only for a job of upfront flows." }),
   submittedBy: z.string().nullable().meta({
     description: "The job whose handler submitted this one.",
   }),

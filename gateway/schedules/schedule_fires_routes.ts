@@ -25,7 +25,7 @@ import {
   previewResponseSchema,
   triggerResponseSchema,
 } from "./schedule_responses.ts";
-import { scheduleWarnings } from "../schemas/request_warnings.ts";
+import { scheduleWarnings, senderOf } from "../schemas/request_warnings.ts";
 import {
   backfillSchema,
   nextQuery,
@@ -95,7 +95,7 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
     responses: {
       200: { description: "The times, soonest first", schema: previewResponseSchema },
     },
-    handle: async ({ query, body, sent }, caller) => {
+    handle: async ({ query, body, sent, raw }, caller) => {
       const { schedules, principal } = caller;
       const asked = reader.parsePreview(body, principal);
       if (asked instanceof Problem) return asked;
@@ -113,7 +113,7 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       const warnings = [
         ...warningsOf(timing),
         ...preview.warnings ?? [],
-        ...scheduleWarnings(sent, caller),
+        ...scheduleWarnings(sent, senderOf(caller, raw)),
       ];
       return {
         next: preview.occurrences.map(occurrenceView),

@@ -115,13 +115,15 @@ Deno.test("round milliseconds from Go's typed durations get no warning", async (
   const { ask } = setup();
   const job = { name: "mail", timeout: 300 };
   for (
-    const [request, body] of Object.entries({
-      "POST /job": job,
-      "POST /jobs": [job],
-      "POST /jobs/batch": { submissions: [{ job }] },
-      "POST /flow": { jobs: [{ job }] },
-      "PUT /schedule/a": { every: 3_600, job },
-    })
+    const [request, body] of [
+      ["POST /job", job],
+      ["POST /job", { ...job, schedule: { every: 3_600 } }],
+      ["POST /jobs", [job]],
+      ["POST /jobs/batch", { submissions: [{ job }] }],
+      ["POST /flow", { jobs: [{ job }] }],
+      ["PUT /schedule/a", { every: 3_600, job }],
+      ["POST /schedule/preview", { every: 3_600, job }],
+    ] as const
   ) {
     for (const agent of ["curl/8", "orrery-go/0.6.0"]) {
       const { text } = await ask(request, { body, headers: { "user-agent": agent } });

@@ -100,6 +100,17 @@ function wordsLost(then: readonly string[], now: readonly string[], given: boole
   return [...gone.map(was), ...come.map((word) => `may now be ${word}`)];
 }
 
+/** The places of the fields that `now` has added to an object of `then`, and that are not optional. */
+export function newlyRequired(then: Shape, now: Shape, place = ""): string[] {
+  const before = partsOf(then);
+  return Object.entries(partsOf(now)).flatMap(([name, part]) => {
+    const under = place === "" ? name : `${place} › ${name}`;
+    if (name in before) return newlyRequired(before[name]!, part, under);
+    const isField = name !== "=" && wordsOf(then).some((word) => kindOf(word) === "object");
+    return isField && !wordsOf(part).includes(NOTHING) ? [under] : [];
+  });
+}
+
 /** The parts of `then` that `now` lacks, a line each, with its place. */
 export function lost(then: Shape, now: Shape, place = "", given = false): string[] {
   const lines = wordsLost(wordsOf(then), wordsOf(now), given).map((what) => `${place}: ${what}`);

@@ -110,9 +110,10 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       misplaced?.compare(sent);
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
+      const warnings = jobWarnings(sent, senderOf(caller, raw));
       if (asked.value.schedule !== undefined) {
         return idempotencyKeyProblem(raw.headers) ??
-          await createSchedule(asked.value, { caller, sent, reader: deps.schedules });
+          await createSchedule(asked.value, { caller, warnings, reader: deps.schedules });
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
@@ -124,7 +125,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: outcomeWarnings(outcome, jobWarnings(sent, senderOf(caller, raw))),
+        warnings: outcomeWarnings(outcome, warnings),
       });
     },
   });
@@ -133,18 +134,15 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
 /** The job becomes the one of a new schedule, under its id. */
 async function createSchedule(
   request: JobRequest,
-  { caller, sent, reader }: {
+  { caller, warnings, reader }: {
     readonly caller: Caller;
-    readonly sent: unknown;
+    readonly warnings: readonly string[];
     readonly reader: ScheduleParser;
   },
 ) {
   const asked = reader.parseFromJob(request, caller.principal);
   if (asked instanceof Problem) return asked;
-  return creationResult(
-    await caller.schedules.create(asked.spec, asked.id),
-    jobWarnings(sent, caller),
-  );
+  return creationResult(await caller.schedules.create(asked.spec, asked.id), warnings);
 }
 
 /** How the job is shown: whole as at `nowMs`, or by its id alone. */

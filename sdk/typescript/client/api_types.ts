@@ -2079,16 +2079,16 @@ export interface components {
             /** @description The job is cancelled if it has not started by this time. */
             readonly expiresAt: string | null;
             /** @description Its first start. Only a retry with `fromStart` and continuing as new reset it. It may be null for a job that began before 0.7.0: see its timeline. */
-            readonly firstStartedAt: string | null;
+            readonly firstStartedAt?: string | null;
             /** @description The start of its latest attempt or replay. */
             readonly startedAt: string | null;
             readonly finishedAt: string | null;
             /** @description Its handler has begun a sleep or another wait. */
-            readonly hasWaited: boolean;
+            readonly hasWaited?: boolean;
             /** @description The running attempt, or else how many it has used up. */
             readonly attempt: number;
             /** @description The attempt that began last, even if it waits. */
-            readonly latestAttempt: number;
+            readonly latestAttempt?: number;
             readonly maxAttempts: number;
             readonly attempts: readonly components["schemas"]["Attempt"][];
             readonly sla: {
@@ -2103,7 +2103,7 @@ export interface components {
             readonly scheduleId: string | null;
             readonly flowId: string | null;
             /** @description Only for a job of upfront flows. */
-            readonly upfront: {
+            readonly upfront?: {
                 readonly flows: readonly string[];
                 /** @description It waits for its parents. */
                 readonly waiting: boolean;
