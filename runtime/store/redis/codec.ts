@@ -111,7 +111,7 @@ class WriteList {
           shard,
           epoch,
           stream,
-          asUtf8(lines),
+          lines,
           JOURNAL_LINES_MAX,
           0,
           0,
@@ -145,14 +145,9 @@ class WriteList {
     const { body, inserts = [], lines, droppedJournals = [] } = carries;
     const list = new WriteList(this.shapes);
     for (const draft of inserts) list.#insert({ draft }, serial);
-    const journal = [lines?.stream ?? false, asUtf8(lines?.texts ?? []), JOURNAL_LINES_MAX];
+    const journal = [lines?.stream ?? false, lines?.texts ?? [], JOURNAL_LINES_MAX];
     return [body ?? false, list.ids, list.fields, ...journal, droppedJournals];
   }
-}
-
-/** The packer would write a lone surrogate as three invalid bytes; other stores keep one replacement character. */
-function asUtf8(lines: readonly string[]): string[] {
-  return lines.map((line) => line.toWellFormed());
 }
 
 const APPLIED: WriteOutcome = { kind: "applied" };
