@@ -118,6 +118,13 @@ Deno.test("whatever a mail server answers, no recipient is missed, mailed twice,
   }
 });
 
+Deno.test("a mail reaches an address that is in quotes or has a name behind it", async () => {
+  await using smtp = SmtpServer.start();
+  const to = ['"ops@example.com"', "<boss@example.com> Boss"];
+  await telling(mailbox(smtp.port, { to })).attempt();
+  assert.deepEqual(smtp.mails.flatMap(({ to }) => to), ["ops@example.com", "boss@example.com"]);
+});
+
 Deno.test("a mail server may take ten minutes to accept a mail (RFC 5321 §4.5.3.2.6)", () => {
   assert.ok(SILENCE_MS_MAX >= 600_000 && DELIVERY_TIMEOUT_MS > SILENCE_MS_MAX);
 });

@@ -183,6 +183,7 @@ Deno.test("legacyCronTimes() reads texts stored without a reading as before", ()
     ...["2027-01-02", "2027-01-03", "2027-01-04", "2027-01-05", "2027-01-06", "2027-01-07"],
     "2027-01-10",
   ]);
+  assert.deepEqual(first("0 0 * * sun-sun", 3), ["2027-01-02", "2027-01-03", "2027-01-04"]);
   assert.throws(() => legacyCronTimes("0 0 L-3 * *"), InvalidRuleError);
 });
 

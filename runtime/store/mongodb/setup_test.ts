@@ -73,3 +73,8 @@ Deno.test("what needs a package that we lack is not offered to the server, or is
     assert.throws(() => optionsOf(query), { code: "mismatch", message });
   }
 });
+
+Deno.test("clientFor() accepts a URL with the options that older drivers needed", () => {
+  const url = "mongodb://127.0.0.1/jobs?useNewUrlParser=true&useUnifiedTopology=true";
+  assert.equal(clientFor(url, {}).options.dbName, "jobs");
+});
