@@ -46,6 +46,8 @@ const CONNECTION = {
   connectTimeout: REDIS_CALL_MS,
   commandTimeout: REDIS_CALL_MS,
   socketTimeout: REDIS_CALL_MS, // (redis.RS6)
+  // Otherwise a server could make the client lengthen these limits and switch its connection.
+  maintNotifications: "disabled",
 } as const;
 
 const OPTIONS = {
