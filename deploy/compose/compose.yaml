@@ -36,12 +36,12 @@ services:
   node2: { <<: *node, hostname: node2, ports: ["127.0.0.1:8081:8080"] }
   node3: { <<: *node, hostname: node3, ports: ["127.0.0.1:8082:8080"] }
   redis:
-    image: docker.io/library/redis:7.4
+    image: docker.io/library/redis:8.10
     command: [redis-server, --appendonly, "yes"]
     volumes: ["redis:/data"]
     restart: unless-stopped
   jaeger:
-    image: cr.jaegertracing.io/jaegertracing/jaeger:2.13.0
+    image: cr.jaegertracing.io/jaegertracing/jaeger:2.20.0
     ports: ["127.0.0.1:16686:16686"]
 
 volumes:

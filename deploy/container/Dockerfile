@@ -5,7 +5,7 @@
 # Not Alpine: npm has no Deno for it.
 ARG BASE=docker.io/library/debian:bookworm-slim
 # Only installs the package: the image has neither Node.js nor npm.
-ARG BUILDER=docker.io/library/node:22-bookworm-slim
+ARG BUILDER=docker.io/library/node:26-bookworm-slim
 
 FROM ${BUILDER} AS install
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends tini
