@@ -8,9 +8,9 @@ import { ManualExamples } from "../../support/manual_examples.ts";
 
 const PACKAGES = {
   "@nestjs/bullmq": "11.0.5",
-  "@nestjs/common": "11.2.14",
-  "@nestjs/core": "11.2.14",
-  "@types/node": "24.19.5",
+  "@nestjs/common": "11.2.16",
+  "@nestjs/core": "11.2.16",
+  "@types/node": "26.6.12",
   "reflect-metadata": "0.2.2",
   "rxjs": "7.8.2",
   "typescript": "5.9.3",
