@@ -21,11 +21,12 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
     AsyncFifoQueue BuiltInStrategies AddNodeOpts AddChildrenOpts JobScheduler
     defaultRepeatStrategy LockManagerOptions LockManager Repeat getNextMillis
     LockManagerWorkerContext MoveToDelayedOpts RetryJobOpts Parent ParentKeyOpts
-    RepeatBaseOptions RepeatableOptions RepeatStrategy FlowJobEntry`,
+    RepeatBaseOptions RepeatableOptions RepeatStrategy FlowJobEntry JobQueue
+    JobSchedulerRepeatOptions`,
   "for authors of telemetry packages": `
     TelemetryAttributes MetricNames Meter MetricOptions Counter Histogram Gauge ContextManager
     Tracer SpanOptions Span Attributes AttributeValue Exception ExceptionType Time trace
-    withDetachedContext`,
+    withDetachedContext JobsAddedMetricAttributes`,
   "its own utilities": `
     tryCatch lengthInUtf8Bytes isEmpty array2obj objectToFlatArray forwardConnectionError
     increaseMaxListeners invertObject decreaseMaxListeners isNotConnectionError
