@@ -52,7 +52,9 @@ export class RedisCalls {
     for (const event of ["ready", "+node"]) redis.on(event, () => this.connections++);
     for (const client of committing === null ? [redis] : [redis, committing]) {
       // The server's reason for refusing the connection; a failed command only says that there is none.
-      client.on("error", (error) => this.refusal = error.lastNodeError ?? error);
+      client.on("error", (error: Error & { lastNodeError?: Error }) => {
+        this.refusal = error.lastNodeError ?? error;
+      });
       client.on("ready", () => this.refusal = undefined);
     }
     this.#replicated = committing &&

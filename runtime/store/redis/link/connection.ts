@@ -87,7 +87,7 @@ export function clientFor(address: RedisAddress, fromFiles: CredentialOptions = 
       Object.assign(redis.options, fromFiles);
       // The client may have taken authorities from the URL.
       const { tls } = redis.options;
-      if (tls && !fromFiles.tls) redis.options.tls = { ...tls, ...secure().tls };
+      if (tls && !fromFiles.tls) redis.options.tls = { ...tls as object, ...secure().tls };
       return redis;
     }
     case "sentinel": {
