@@ -22,7 +22,7 @@ type JobType[P, R any] struct {
 	Defaults *SubmitOptions
 	// SendDefaults also sends Defaults with each job, so that they apply before any worker has declared them.
 	// They then count as the job's own options: they override the worker's, and a submission that repeats an
-	// IdempotencyKey must have the same ones.
+	// IdempotencyKey must have the same ones. AtMostOnce isn't sent: it comes from the worker that runs the job.
 	SendDefaults bool
 
 	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,

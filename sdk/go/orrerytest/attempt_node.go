@@ -74,7 +74,10 @@ func newAttemptNode(payload any, options Options) (*attemptNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	checkpoint, err := json.Marshal(options.Checkpoint)
+	var checkpoint []byte
+	if options.Checkpoint != nil {
+		checkpoint, err = json.Marshal(options.Checkpoint)
+	}
 	return &attemptNode{
 		options: options, payload: string(job.Payload), checkpoint: string(checkpoint),
 		ended: make(chan error, 1), ids: map[string]string{},

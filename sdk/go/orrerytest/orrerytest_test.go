@@ -83,6 +83,16 @@ func TestRunPassesItsOptionsOn(t *testing.T) {
 	equal(t, got, Outcome{Result: []byte("null"), Checkpoint: []byte("9"), Logs: []string{"[post 4 5 acme [t] map[a:1 b:2] wrapped]"}})
 }
 
+func TestRunHasACheckpointOnlyIfItIsGivenOne(t *testing.T) {
+	for checkpoint, want := range map[any]bool{nil: false, 0: true} {
+		equal(t, Run(t, handlerOf(func(ctx context.Context) error {
+			_, ok, err := orrery.LastCheckpoint[int](ctx)
+			equal(t, ok, want)
+			return err
+		}), 1, &Options{Checkpoint: checkpoint}).Err, nil)
+	}
+}
+
 func TestRunReturnsTheHandlersErrorAndNoSubmissions(t *testing.T) {
 	for _, want := range []Outcome{
 		{Err: io.EOF},
