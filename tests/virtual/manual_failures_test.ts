@@ -51,6 +51,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "handlers.md", part: 'name: "charge"' },
   { page: "migrating-bullmq.md", part: "job.ctx.step", payload: { order, coolingOff: "1d" } },
   { page: "nextjs.md", part: '"reserve"', payload: {}, signals: { packed: {} } },
+  { page: "recipes.md", part: '"crawl"', payload: ["/"] },
   { page: "steps.md", part: "undo", signals: { confirmed: true } },
   { page: "steps.md", part: "limit(" },
   { page: "steps.md", part: "allSettled" },
@@ -95,7 +96,13 @@ async function callsOf(run: Run, { payload, signals = {} }: Example, failing?: s
       }, options as never) as never;
     return run(Object.create(ctx, { step: { value: step } }), payload as never);
   };
-  const children = { pack() {}, mail() {}, refund() {}, "cancel-booking"() {} };
+  const children = {
+    pack() {},
+    mail() {},
+    refund() {},
+    "cancel-booking"() {},
+    visit: () => ["/a"],
+  };
   const { job, node } = await start({ main, ...children }, { strict: true });
   for (const [name, body] of Object.entries(signals)) await job.signal(name, body);
   await node.pass("15d");
