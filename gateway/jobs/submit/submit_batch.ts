@@ -23,7 +23,7 @@ import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
-import { jobWarnings, senderOf } from "../../schemas/request_warnings.ts";
+import { jobWarnings, type Sender, senderOf } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
 import { batchResponseSchema } from "../job_responses.ts";
@@ -174,6 +174,7 @@ class Batch {
   /** Those that follow no other. */
   readonly #leading: Entry[] = [];
   readonly #latestOfKey = new Map<string, Entry>();
+  readonly #sender: Sender;
   #unanswered = 0;
 
   constructor(
@@ -185,7 +186,9 @@ class Batch {
       readonly ageOf: RetryAges;
       readonly token: string | undefined;
     },
-  ) {}
+  ) {
+    this.#sender = senderOf(asked.caller, asked.request.raw);
+  }
 
   /** Takes the next item; `refusal`: why it may not be submitted. */
   add(item: Item, refusal: Problem | null): void {
@@ -225,7 +228,7 @@ class Batch {
   #add(item: Item, submission: Submission | Problem): void {
     if (submission instanceof Problem) return void this.#outcomes.push(this.#refused(submission));
     const at = this.#outcomes.push(undefined) - 1;
-    const warnings = jobWarnings(item.job, senderOf(this.asked.caller, this.asked.request.raw));
+    const warnings = jobWarnings(item.job, this.#sender);
     const entry = { at, submission, warnings, follower: undefined };
     this.#unanswered++;
     const { naming } = submission;
