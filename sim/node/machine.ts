@@ -40,6 +40,8 @@ export interface MachineOptions {
   /** The cluster; null: this machine is alone. */
   readonly cluster: Omit<ClusterNodeOptions, "random" | "address"> | null;
   readonly hasRemoteWorkers?: boolean;
+  /** See `SimProcessOptions`. Absent: true. */
+  readonly hasProtections?: boolean | undefined;
 }
 
 /** Outlives its processes. */
@@ -114,6 +116,7 @@ export class Machine {
       observe: (event) => this.#pass(event),
       mutation,
       hasRemoteWorkers: this.#options.hasRemoteWorkers === true,
+      hasProtections: this.#options.hasProtections ?? true,
       limits: this.#limits,
       sharedLimits: plan.limits,
       knows: (handler) =>

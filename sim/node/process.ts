@@ -90,6 +90,8 @@ export interface SimProcessOptions {
   readonly sharedLimits: readonly PlannedLimits[];
   readonly knows: (name: string) => boolean;
   readonly hasRemoteWorkers: boolean;
+  /** False: as with `node.excludeWhenSlow` and `workers.probation` turned off. */
+  readonly hasProtections: boolean;
   readonly healed: () => boolean;
   /** The number of the boundary at which it dies. */
   readonly dieAt: number;
@@ -150,6 +152,7 @@ export class SimProcess {
       nodes: new Nodes(boot, cluster),
       remoteNodes: cluster,
       window: options.window,
+      staysWhenSlow: !options.hasProtections,
       log,
       intercept: (kind) => this.#intercept(kind as never) as never,
       entriesAwakeMax: ENTRIES_AWAKE_MAX,
@@ -162,6 +165,7 @@ export class SimProcess {
       chance,
       slots: this.slots,
       permitGatesMax: options.permitGatesMax,
+      usesProbation: options.hasProtections,
       report: () => [],
       isOrdered: (queue) => queue === ORDERED_QUEUE,
       interceptSignals: (signal) => {

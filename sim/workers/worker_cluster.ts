@@ -31,7 +31,7 @@ import { WallClock } from "../world/wall_clock.ts";
 /** The name of jobs that are given none: no node has its handler. */
 export const HANDLER = "newcomer";
 
-export interface WorkerClusterOptions {
+export interface WorkerClusterOptions extends Pick<MachineOptions, "hasProtections"> {
   readonly nodes: number;
   /** The share of requests, and of answers, that are lost. */
   readonly loss: number;
@@ -70,10 +70,8 @@ export class WorkerCluster {
   readonly #delays = new Set<(message: MessageInFlight) => number>();
   readonly #loss: number;
 
-  constructor(
-    seed: number,
-    { nodes, loss, limits, slots, observe, shards = 12, bounds, around }: WorkerClusterOptions,
-  ) {
+  constructor(seed: number, options: WorkerClusterOptions) {
+    const { nodes, loss, limits, slots, observe, shards = 12, bounds, around } = options;
     const { time } = this;
     const random = this.random = new Random(seed).fork("workers");
     const names = Array.from({ length: nodes }, (_, at) => "abcdefg"[at] ?? `n${at}`);
@@ -106,6 +104,7 @@ export class WorkerCluster {
       time,
       mutation: null,
       hasRemoteWorkers: true,
+      hasProtections: options.hasProtections,
       storeFaults: this.storeFaults,
       recorder: new Recorder({
         inner: around ? wrapStore(this.store, around) : this.store,
