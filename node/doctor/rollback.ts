@@ -19,7 +19,15 @@ import { everyActor } from "./every_actor.ts";
 import { error, type Findings, ok } from "../../runtime/finding.ts";
 
 /** The versions that one can go back to, the previous one first. */
-export const EARLIER_VERSIONS = ["0.6.0", "0.5.0", "0.4.0", "0.3.0", "0.2.0", "0.1.0"] as const;
+export const EARLIER_VERSIONS = [
+  "0.7.0",
+  "0.6.0",
+  "0.5.0",
+  "0.4.0",
+  "0.3.0",
+  "0.2.0",
+  "0.1.0",
+] as const;
 
 const IDS_SHOWN = 5;
 

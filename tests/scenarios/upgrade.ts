@@ -60,6 +60,7 @@ const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.4.0": BURST,
   "0.5.0": null,
   "0.6.0": null,
+  "0.7.0": null,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 
 /** The commit of each released version, the latest first. */
 export const COMMITS = {
+  "0.7.0": "a8e027d4",
   "0.6.0": "8a22b1af",
   "0.5.0": "10e00131",
   "0.4.0": "462a343b",
