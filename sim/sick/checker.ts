@@ -4,8 +4,8 @@
  * Invariants: sim.SN1. Of the jobs of each stream that are due once the cluster has had time to settle, at least
  * `SHARE_MIN` as many have started, and as many have completed, when the fault ends. sim.SN2. Most are not much later.
  * sim.SN3. No job from before is left unfinished. sim.SN4. No more fail. Those that a node's own handlers
- * began before it settled don't count: a kill fails them too, but not the same ones. sim.SN5. No at-most-once job starts
- * twice.
+ * began before it settled don't count: a kill fails them too, but not the same ones; harm.ts counts them.
+ * sim.SN5. No at-most-once job starts twice.
  * @module
  */
 import type { Failure } from "../run.ts";
@@ -23,6 +23,7 @@ export interface JobFate {
   readonly isAtMostOnce: boolean;
   readonly dueMs: number;
   readonly startsMs: readonly number[];
+  readonly completedMs?: number | undefined;
   readonly state: string;
 }
 

@@ -5,9 +5,11 @@
 import { REDIS_CALL_MS } from "../../runtime/limits.ts";
 import type { FaultPlan } from "../../runtime/store/faulty_store.ts";
 import { addressOf } from "../node/cluster_node.ts";
+import type { Machine } from "../node/machine.ts";
 import type { WorkerCluster } from "../workers/worker_cluster.ts";
 import type { Link, SickPlan } from "./plan.ts";
 import type { WorkerNetwork } from "./worker_network.ts";
+import { streamOf } from "./workload.ts";
 
 /** Returns the cure. */
 export function sicken(plan: SickPlan, cluster: WorkerCluster, network: WorkerNetwork): () => void {
@@ -26,7 +28,9 @@ export function sicken(plan: SickPlan, cluster: WorkerCluster, network: WorkerNe
   let { processor } = plan;
   const pause = () => {
     if (processor === null) return;
-    sick.pause(processor.stillMs);
+    for (const machine of plan.isCausedByJob ? machines.filter(runsHeavyJob) : [sick]) {
+      machine.pause(processor.stillMs);
+    }
     time.after(processor.stillMs + processor.runMs, pause);
   };
   pause();
@@ -36,6 +40,10 @@ export function sicken(plan: SickPlan, cluster: WorkerCluster, network: WorkerNe
     mendPeers();
     processor = null;
   };
+}
+
+function runsHeavyJob({ process }: Machine): boolean {
+  return process?.executor.begun().some(({ key }) => streamOf(key.jobId) === "heavy") === true;
 }
 
 function storeLinkOf(link: Link): FaultPlan | undefined {

@@ -24,6 +24,12 @@ export interface SickPlan {
   readonly checkEveryMs: number;
   /** When the fault begins, ms. */
   readonly atMs: number;
+  /** The fault is a short spike, which ends after this time, ms. Absent: it lasts to the end of the window. */
+  readonly spikeMs?: number;
+  /** One long job causes the processor's pauses, on whichever node runs it. It begins on the sick one. */
+  readonly isCausedByJob?: boolean;
+  /** The sick node has a handler, a worker and a client that no other node has. */
+  readonly hasOwnWork?: boolean;
 }
 
 /** From this long after the fault's beginning, and for so long, the two runs are compared, ms. */
@@ -45,6 +51,28 @@ const PROCESSORS = [
 ] as const;
 
 export function sickPlanOf(seed: number): SickPlan {
+  const random = new Random(seed).fork("course");
+  const plan = withCourse(lastingFaultOf(seed), random);
+  return { ...plan, hasOwnWork: isOnlySlow(plan) && random.chance(0.5) };
+}
+
+/** Tells whether all links of the sick node work, however slowly. */
+export function isOnlySlow({ store, peers, workers }: SickPlan): boolean {
+  return [store, workers, ...peers].every((link) => typeof link === "number");
+}
+
+/** Turns some of the faults into spikes of latency, and some into the work of a job. */
+function withCourse(plan: SickPlan, random: Random): SickPlan {
+  const healthy = { ...plan, store: 0, peers: plan.peers.map(() => 0), workers: 0 };
+  if (random.chance(0.1)) {
+    const processor = random.pick(PROCESSORS.filter(({ stillMs }) => stillMs <= 2_000));
+    return { ...healthy, processor, isCausedByJob: true };
+  }
+  if (!random.chance(0.1)) return plan;
+  return { ...healthy, store: random.int(100, 1_000), spikeMs: random.int(3_000, 9_000) };
+}
+
+function lastingFaultOf(seed: number): SickPlan {
   const random = new Random(seed).fork("sick");
   const slow = () => Math.round(SLOW_MS.min * (SLOW_MS.max / SLOW_MS.min) ** random.next());
   const link = (faultShare: number): Link =>
@@ -66,6 +94,11 @@ export function sickPlanOf(seed: number): SickPlan {
 export function textOfPlan(plan: SickPlan): string {
   const { nodes, sick, store, peers, workers, processor, routing } = plan;
   const pauses = processor ? `, still for ${processor.stillMs} ms after ${processor.runMs}` : "";
+  const course = [
+    plan.spikeMs && `, for ${plan.spikeMs} ms`,
+    plan.isCausedByJob && ", caused by a job",
+    plan.hasOwnWork && ", with work of its own",
+  ].filter(Boolean).join("");
   return `node ${sick + 1} of ${nodes}: store ${store}, peers ${peers.join(" ")}, ` +
-    `workers ${workers} by ${routing}${pauses}`;
+    `workers ${workers} by ${routing}${pauses}${course}`;
 }

@@ -1,5 +1,6 @@
 /**
- * Sick run: the same work twice on 2 to 5 nodes, with one of them sick and with it killed. checker.ts compares the two.
+ * Sick run: the same work three times on 2 to 5 nodes. The run with a sick node is compared with one in which that node
+ * is killed (checker.ts), and with one in which it is as sick but the protections are off (harm.ts).
  *
  * Invariants: sim.SN6. No node is excluded twice for one fault, and a healthy one only for its link to the sick one.
  * sim.SN7. After the cure, all nodes take part again, and
@@ -14,10 +15,11 @@ import { WorkerCluster } from "../workers/worker_cluster.ts";
 import { hashText } from "../world/random.ts";
 import { compare, hasEnded, type JobFate } from "./checker.ts";
 import { sicken } from "./faults.ts";
+import { harmOf } from "./harm.ts";
 import { SETTLE_MS, type SickPlan, sickPlanOf, textOfPlan, WINDOW_MS } from "./plan.ts";
 import { WorkerConnection } from "./worker_connection.ts";
 import { WorkerNetwork } from "./worker_network.ts";
-import { LIMITS, Workload } from "./workload.ts";
+import { LIMITS, needsSickNode, Workload } from "./workload.ts";
 
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 4_000;
@@ -31,12 +33,17 @@ export async function runSick(
   plan: SickPlan = sickPlanOf(seed),
 ): Promise<Verdict> {
   const [killed, sick] = [new World(seed, plan), new World(seed, plan)];
+  const unprotected = new World(seed, plan, { hasProtections: false });
   const window = { fromMs: plan.atMs + SETTLE_MS, untilMs: plan.atMs + SETTLE_MS + WINDOW_MS };
-  const reference = await killed.live("killed");
+  const reference = (await killed.live("killed")).filter((job) => !needsSickNode(job));
   const worse = compare(await sick.live("sick"), reference, window);
   await sick.recover();
   const afterwards = worse.length > 0 ? [] : compare(sick.fates(), reference, window);
-  const failures = [...worse, ...afterwards, ...sick.failures, ...killed.failures];
+  await unprotected.live("sick");
+  await unprotected.recover();
+  const isPlanned = ({ dueMs }: JobFate) => dueMs < window.untilMs;
+  const harm = harmOf(sick.fates().filter(isPlanned), unprotected.fates().filter(isPlanned));
+  const failures = [...harm, ...worse, ...afterwards, ...sick.failures, ...killed.failures];
   const message = failures.map((one) => one.message).join("\n  ");
   const { trace, cluster: { time, ledger } } = sick;
   const commits = ledger.jobs.values().reduce((sum, job) => sum + job.commits.length, 0);
@@ -47,7 +54,7 @@ export async function runSick(
     scenario: "sick",
     failure: failures[0] ? { ...failures[0], message } : null,
     hash: hashText(`${trace} ${commits}`).toString(16),
-    stats: { virtualMs: time.nowMs + window.untilMs, commits },
+    stats: { virtualMs: time.nowMs + unprotected.cluster.time.nowMs + window.untilMs, commits },
     lines: trace.slice(Math.max(0, trace.length - lines)),
   };
 }
@@ -64,13 +71,14 @@ class World {
   #states = "";
   #cure = () => {};
 
-  constructor(seed: number, plan: SickPlan) {
+  constructor(seed: number, plan: SickPlan, { hasProtections = true } = {}) {
     this.#plan = plan;
     this.cluster = new WorkerCluster(seed, {
       nodes: plan.nodes,
       loss: 0,
       limits: LIMITS,
       slots: 8,
+      hasProtections,
       observe: (event) => event.kind === "begun" && this.#workload.began(event.key.jobId),
     });
     this.#workload = new Workload(this.cluster);
@@ -83,10 +91,15 @@ class World {
     const network = new WorkerNetwork(cluster);
     await this.#passUntil(BEGIN_MS);
     network.checkEvery(plan.checkEveryMs);
-    this.#workload.begin(untilMs, () => new WorkerConnection(plan.routing, cluster, network));
+    this.#workload.begin(
+      plan,
+      untilMs,
+      (only) => new WorkerConnection(only ?? plan.routing, cluster, network),
+    );
     await this.#passUntil(plan.atMs);
     if (how === "sick") this.#cure = sicken(plan, cluster, network);
     else cluster.machines[plan.sick]!.crash(untilMs);
+    if (plan.spikeMs !== undefined) cluster.time.after(plan.spikeMs, this.#cure);
     network.reset();
     await this.#passUntil(untilMs);
     return this.fates();

@@ -29,8 +29,9 @@ export class WorkerConnection {
   readonly #slow = { beats: 0, requests: 0 };
   #slowRequest: WorkRequest["slowRequest"];
 
+  /** A machine as `routing` is the worker's only address. */
   constructor(
-    private readonly routing: SickPlan["routing"],
+    private readonly routing: SickPlan["routing"] | Machine,
     private readonly cluster: WorkerCluster,
     private readonly network: WorkerNetwork,
   ) {
@@ -57,7 +58,9 @@ export class WorkerConnection {
   ): Promise<WorkAnswer | undefined> {
     const { routing, cluster: { machines, backends, random, time } } = this;
     const [turn, sentMs] = [this.#turn, time.nowMs];
-    const machine = routing === "list"
+    const machine = typeof routing === "object"
+      ? routing
+      : routing === "list"
       ? machines[turn % machines.length]!
       : this.#idle[thread].pop() ?? random.pick(backends);
     return new Promise((resolve) => {

@@ -1,12 +1,14 @@
 /**
- * Workload: the jobs of a run, and what became of them. They are the same in both runs of a seed.
+ * Workload: the jobs of a run, and what became of them. They are the same in all runs of a seed.
  * @module
  */
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { SCHEDULE_DEFAULTS } from "../../actors/schedule/spec.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { WORKER_HANDLERS } from "../fleet/plan.ts";
+import type { Machine } from "../node/machine.ts";
 import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
 import type { WorkerCluster } from "../workers/worker_cluster.ts";
 import { Producers } from "../world/producers.ts";
@@ -14,9 +16,10 @@ import { ScheduleClients } from "../world/schedule_clients.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
 import type { JobFate } from "./checker.ts";
 import { type Handler, LibraryWorker } from "./library_worker.ts";
+import type { SickPlan } from "./plan.ts";
 import type { WorkerConnection } from "./worker_connection.ts";
 
-const [SHORT, MIXED] = WORKER_HANDLERS as [string, string];
+const [SHORT, MIXED, PINNED] = WORKER_HANDLERS as [string, string, string];
 const WORKERS = [[SHORT, 2], [MIXED, 12], [MIXED, 12]] as const;
 const OK = { kind: "ok", result: "null" } as const;
 const SLEEP_MS = 2_000;
@@ -33,6 +36,8 @@ interface Stream {
   /** Absent: the nodes' own handlers run its jobs. */
   readonly runMs?: number;
   readonly spec: Partial<JobSpec>;
+  /** Only the sick node has its handler, its worker or its client. */
+  readonly needsSickNode?: true;
 }
 
 /** A job's id begins with the name of its stream. */
@@ -49,7 +54,26 @@ const STREAMS: Readonly<Record<string, Stream>> = {
   narrow: { everyMs: 1_000, runMs: 500, spec: { name: MIXED, queue: "narrow" } },
   paced: { everyMs: 1_200, spec: { name: "quick", queue: "paced" } },
   folder: { everyMs: 1_150, spec: { name: "work", delivery: "at-most-once" } },
+  ownHandler: { everyMs: 2_100, spec: { name: "newcomer" }, needsSickNode: true },
+  ownWorker: { everyMs: 2_300, runMs: 300, spec: { name: PINNED }, needsSickNode: true },
+  ownClient: {
+    everyMs: 3_100,
+    runMs: 100,
+    spec: { name: MIXED, queue: ORDERED_QUEUE },
+    needsSickNode: true,
+  },
 };
+
+/** Single jobs of 30 s that the sick node begins just before the fault, so they outlast the moment of its exclusion. */
+const LONG_JOBS: Readonly<Record<string, Partial<JobSpec>>> = {
+  heavy: { name: "lasting", timeoutMs: null },
+  longOnce: { name: "lasting", timeoutMs: null, delivery: "at-most-once" },
+};
+
+/** Tells whether a job needs the sick node to finish, so that a run without that node says nothing about it. */
+export function needsSickNode({ stream }: JobFate): boolean {
+  return stream in LONG_JOBS || STREAMS[stream]?.needsSickNode === true;
+}
 
 export class Workload {
   readonly #cluster: WorkerCluster;
@@ -60,13 +84,20 @@ export class Workload {
     this.#cluster = cluster;
   }
 
-  begin(untilMs: number, connect: () => WorkerConnection): void {
+  begin(plan: SickPlan, untilMs: number, connect: (only?: Machine) => WorkerConnection): void {
     const cluster = this.#cluster;
     const { time, random, machines } = cluster;
     WORKERS.forEach(([name, concurrency], at) => {
       const parts = { time, handler: this.#handler, connection: connect() };
       new LibraryWorker({ id: `w${at}`, name, concurrency, ...parts });
     });
+    const sick = machines[plan.sick]!;
+    if (plan.hasOwnWork) {
+      const parts = { time, handler: this.#handler, connection: connect(sick) };
+      new LibraryWorker({ id: "pinned", name: PINNED, concurrency: 12, ...parts });
+      sick.learn();
+    }
+    time.after(plan.atMs - 500 - time.nowMs, () => this.#submitLongJobs(sick));
     const next = () => random.pick(cluster.backends.length > 0 ? cluster.backends : machines);
     const schedules = new ScheduleClients({ next, time, observe() {} });
     for (const id of SCHEDULES) {
@@ -79,8 +110,13 @@ export class Workload {
         name: "quick",
       });
     }
-    const producers = new Producers({ next, time, untilMs: Infinity });
-    for (const [stream, { everyMs, spec }] of Object.entries(STREAMS)) {
+    for (const [stream, { everyMs, spec, needsSickNode }] of Object.entries(STREAMS)) {
+      if (needsSickNode && !plan.hasOwnWork) continue;
+      const producers = new Producers({
+        next: needsSickNode ? () => sick : next,
+        time,
+        untilMs: Infinity,
+      });
       for (let at = 1; time.nowMs + at * everyMs < untilMs; at++) {
         const id = `${stream}-${at}`;
         this.#dueMs.set(id, time.nowMs + at * everyMs);
@@ -90,11 +126,21 @@ export class Workload {
             ...SPEC_DEFAULTS,
             name: MIXED,
             ...spec,
-            concurrencyKey: `k${at % ORDERED_KEYS}`,
+            concurrencyKey: `${stream}${at % ORDERED_KEYS}`,
           };
           producers.produce([[{ id, delayMs: 0, spec: keyed }]]);
         });
       }
+    }
+  }
+
+  /** A job runs on the node that owns its id. */
+  #submitLongJobs({ process }: Machine): void {
+    for (const [stream, spec] of Object.entries(LONG_JOBS)) {
+      const id = Array.from({ length: 200 }, (_, at) => actorId(`${stream}-${at}`))
+        .find((one) => process!.system.ownsShardOf(one))!;
+      this.#dueMs.set(id, this.#cluster.time.nowMs);
+      void this.#cluster.submit(id, spec);
     }
   }
 
@@ -116,6 +162,8 @@ export class Workload {
         isAtMostOnce: job?.spec.delivery === "at-most-once",
         dueMs: this.#dueMs.get(id) ?? job!.spec.runAtMs - RUN_BEGAN_MS,
         startsMs: this.#startsMs.get(id) ?? [],
+        completedMs: ledger.jobs.get(id)?.commits.find((one) => one.job.state === "completed")
+          ?.atMs,
         state: job?.state ?? "missing",
       };
     });
@@ -134,6 +182,6 @@ export class Workload {
   };
 }
 
-function streamOf(id: string): string {
+export function streamOf(id: string): string {
   return id.slice(0, id.indexOf("-"));
 }
