@@ -297,8 +297,11 @@ async function becomeReady(
   { system, clock, declarations }: Parts,
   { url, options }: { url: string; options: NodeOptions },
 ): Promise<void> {
-  while (!system.readiness().ready) await delay(LOOK_EVERY_MS, { clock });
+  const isReady = () => system.readiness().ready;
+  // A slow node isn't ready, but it runs the handlers that only it has.
+  while (!isReady() && !system.participation.isSlow) await delay(LOOK_EVERY_MS, { clock });
   void declarations.start();
+  while (!isReady()) await delay(LOOK_EVERY_MS, { clock });
   options.log("info", "node is ready", {
     event: "node.ready",
     http: url,

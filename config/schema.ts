@@ -67,7 +67,8 @@ const node = z.strictObject({
     description: "The node's share of the shards relative to other nodes with the role `worker`.",
   }),
   excludeWhenSlow: field(z.boolean().default(true), {
-    description: "The node hands its work over while it is far slower than the other nodes.",
+    description:
+      "While the node is far slower than the others, it leaves them its shards and new work, and finishes its attempts.",
     relation:
       "Turn it off for a node that is 100 ms or more from the store or the others on purpose.",
   }),

@@ -17,6 +17,7 @@
 import { delay } from "../runtime/async.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
 import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
+import type { Peer } from "../runtime/cluster/peer.ts";
 import { Fault } from "../runtime/fault.ts";
 import type { ActorId } from "../runtime/ids.ts";
 import { PEER_FULL_MS } from "../runtime/limits.ts";
@@ -167,7 +168,7 @@ export class PeerRunner implements Runner {
     const refusal = this.#guests.has(id) ? "pass" : isHere && slots.check(baseLane(lane));
     if (refusal) return refusal;
     if (handler === undefined) {
-      const place = this.#selector.pick(this.#options.nodes.working());
+      const place = this.#pick(this.#options.nodes.working());
       return place === undefined ? "no-slot" : this.#reservation(lane, place);
     }
     const offered = this.#offersIn.get(lane) ?? 0;
@@ -177,7 +178,7 @@ export class PeerRunner implements Runner {
     const nodes = this.handlers.nodesWith(handler);
     const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];
     if (!any || this.#offers.size >= OFFERS_MAX.all) return "no-slot";
-    const free = this.#selector.pick(nodes);
+    const free = this.#pick(nodes);
     if (free === undefined && isHere) return "no-slot";
     this.#offers.add(id);
     this.#offersIn.set(lane, offered + 1);
@@ -190,6 +191,13 @@ export class PeerRunner implements Runner {
       run: (effect) => (reservation.run(effect), release()),
       release,
     };
+  }
+
+  /** A slow node gets a job only if no other has room for it (roster.P4). */
+  #pick(peers: readonly Peer[]): ExecutorPlace | undefined {
+    const sound = peers.filter(({ boot }) => !this.#options.nodes.isSlow(boot));
+    return this.#selector.pick(sound) ??
+      (sound.length < peers.length ? this.#selector.pick(peers) : undefined);
   }
 
   /**

@@ -82,9 +82,10 @@ export class Standby implements Workload {
     options.participation.join(this);
   }
 
-  /** Why workers must go to another node; undefined: they needn't. */
+  /** Why all workers must go to another node; undefined: they needn't. */
   get whyNoWorkers(): string | undefined {
-    return this.#options.participation.whyExcluded;
+    const { isSlow, whyExcluded } = this.#options.participation;
+    return isSlow ? undefined : whyExcluded;
   }
 
   /** A worker has sent this node a heartbeat, or reports that it can't pass on (dispatch.SB2). */

@@ -128,6 +128,8 @@ export const HANDOVER_SHARDS_MAX = 16;
 export const HANDOVER_FLUSH_MS = 1_000;
 /** How long a release waits for writes under way, ms: longer than any driver waits for its store. */
 export const HANDOVER_QUIET_MS = 5_000;
+/** How long the shards of a slow node wait for its last writes, ms. */
+export const SLOW_STOP_MS = 500;
 /** How long a released shard is reserved for its next owner, ms: two renewals, in case the notice was lost, and some. */
 export const RESERVATION_MS = 2_000;
 /** Points of one node on the ring: a weight above 64 counts as 64. */

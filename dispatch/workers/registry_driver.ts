@@ -80,6 +80,8 @@ interface Entry {
   requests: number;
   /** When a request of it last began or ended at this node (monotonic, ms). */
   seenHereMs: number;
+  /** When another node that isn't slow last told of it (monotonic, ms). */
+  seenElsewhereMs: number;
 }
 
 /** One per node. */
@@ -176,6 +178,12 @@ export class WorkerRegistry {
     return false;
   }
 
+  /** Tells whether the worker has lately sent requests to another node that isn't slow. */
+  usesOtherNode(id: string): boolean {
+    const { seenElsewhereMs = -Infinity } = this.#entries.get(id) ?? {};
+    return this.clock.monotonicMs() - seenElsewhereMs < REMIND_EVERY_MS_MAX;
+  }
+
   /** The worker's latest heartbeat. */
   heartbeatOf(id: string): Heartbeat {
     return this.#entries.get(id)?.heartbeat ?? NO_HEARTBEAT;
@@ -249,6 +257,7 @@ export class WorkerRegistry {
   #heard(sighting: Sighting, from: InstanceId): void {
     const { entry, changed } = this.#update(sighting);
     entry.untilMs.set(from, this.clock.monotonicMs() + sighting.validForMs);
+    if (!this.nodes.isSlow(from)) entry.seenElsewhereMs = this.clock.monotonicMs();
     if (changed) this.#changed(entry);
   }
 
@@ -283,6 +292,7 @@ export class WorkerRegistry {
       untilMs: new Map(),
       requests: 0,
       seenHereMs: -Infinity,
+      seenElsewhereMs: -Infinity,
     };
     this.#entries.set(worker.id, entry);
     this.#count(entry, 1);

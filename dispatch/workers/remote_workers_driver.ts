@@ -29,6 +29,7 @@ import {
 } from "./leases_driver.ts";
 import { type LostAttempt, Neighbours } from "./neighbours_driver.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { Detours } from "./detours_driver.ts";
 import { Heartbeats } from "./heartbeats_driver.ts";
 import { NO_MEMORY } from "./lease_driver.ts";
 import { LinkReports } from "./link_reports_driver.ts";
@@ -96,6 +97,7 @@ export class RemoteWorkers implements Runner {
   readonly leases: Leases;
   readonly orphans: Orphans;
   readonly standby: Standby;
+  readonly detours: Detours;
   readonly links: LinkReports;
   /** Calls to the leases of any node. */
   readonly reports: Channel<{ sender: Sender; reports: readonly Report[] }, LocalVerdict[]>;
@@ -118,6 +120,7 @@ export class RemoteWorkers implements Runner {
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
     this.standby = this.#standby();
+    this.detours = new Detours({ clock, registry, participation: system.participation });
     this.links = new LinkReports(clock, nodes, system.participation.view.workerLinks);
     const silences = nodes.channel(
       "workers/silent",

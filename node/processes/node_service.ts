@@ -71,7 +71,12 @@ function viewOf(
     roles: meta?.roles ?? listed?.notes?.roles ?? [],
     http: meta?.http ? `${scheme}//${meta.http}` : null,
     peer: meta?.peer ?? (listed?.peer || null),
-    load: { running: excluded ? 0 : load?.running ?? 0, slots: meta?.slots ?? 0 },
+    load: {
+      running: excluded && (excluded.reason !== "slow" || listed?.isStandby)
+        ? 0
+        : load?.running ?? 0,
+      slots: meta?.slots ?? 0,
+    },
     shards: fences.filter(({ owner }) => owner?.boot === boot).length,
     version: meta?.version ?? versionOfInstance(boot) ?? "",
   };

@@ -109,7 +109,8 @@ export class Cluster implements RemoteNodes {
       clock,
       shards,
       self: identity.boot,
-      members: () => this.members().filter(({ boot }) => !this.#isOnStandby(boot)),
+      members: () =>
+        this.members().filter(({ boot }) => !this.#isOnStandby(boot) && !this.isSlow(boot)),
       isOnlyNode: () => this.isOnlyNode,
       owners: this.#owners,
       want: (wanted, nextOwnerOf) => this.#system?.setWantedShards(wanted, nextOwnerOf),
@@ -290,6 +291,11 @@ export class Cluster implements RemoteNodes {
 
   isAlive(boot: InstanceId): boolean {
     return this.#owners.isAlive(boot);
+  }
+
+  /** Tells whether that node gets no shards, and only the work that no other can take (roster.P4). */
+  isSlow(boot: InstanceId): boolean {
+    return this.#system?.participation.view.isSlow(boot) ?? false;
   }
 
   get #others(): readonly ListedNode[] {

@@ -16,6 +16,8 @@ export interface Members {
   peers(): readonly Peer[];
   /** True while that node has a session. */
   isAlive(boot: InstanceId): boolean;
+  /** True while that node is excluded for being slow. Absent: none is. */
+  isSlow?(boot: InstanceId): boolean;
   /** The other nodes that have a session or take part in gossip; undefined: not known yet. */
   versions(): readonly { readonly node: NodeName }[] | undefined;
 }
@@ -56,6 +58,11 @@ export class Nodes {
   /** Those of them that have a session and don't drain. */
   working(): Peer[] {
     return this.others().filter(({ boot, meta }) => !meta.draining && this.cluster?.isAlive(boot));
+  }
+
+  /** Tells whether that node should get only the work that no other can take (roster.P4). */
+  isSlow(boot: InstanceId): boolean {
+    return this.cluster?.isSlow?.(boot) ?? false;
   }
 
   /** Tells whether `others` has every node that may be at work, also those that only the store knows of. */

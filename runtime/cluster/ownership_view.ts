@@ -7,14 +7,19 @@
  * Invariants: cluster.OW1. An observation that is older than the last one, shard by shard, changes nothing.
  * cluster.OW2. An outage of the store lets all sessions lapse. So after a gap in the observations, an instance that was
  *   alive before has `LAPSE_GRACE_MS` to renew its session before it counts as ended and loses its attempts and permits.
+ * cluster.OW3. A node that pauses keeps its shards for a while after its session has lapsed (cluster.PR1), and so the
+ *   attempts of their jobs. A slow node has given its shards away, so it gets that time here.
  * @module
  */
 import type { InstanceId, NodeName, ShardId } from "../ids.ts";
 import { LAPSE_GRACE_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
+import { isStandby, listedNodeOf } from "../roster/session_notes.ts";
 import type { Fence, Session } from "../store/port.ts";
 
 /** Observations that are further apart than this have a gap between them: a renewal was missed, ms. */
 const GAP_MS = 2 * SESSION_RENEW_MS;
+/** The grace of a lapsed session begins and ends with a reading, each of which may come a renewal late, ms (cluster.OW3). */
+const SLOW_GRACE_MS = LAPSE_GRACE_MS + 2 * SESSION_RENEW_MS;
 
 /** An owner of a shard. */
 export interface Owner {
@@ -57,7 +62,9 @@ export class OwnershipView {
     // An instance whose name has another live session was replaced.
     const names = new Set(this.#live.values());
     const awaited = [...before].filter(([boot, node]) =>
-      storeNowMs < this.#graceUntilMs.get(boot)! && !names.has(node)
+      !names.has(node) &&
+      (storeNowMs < this.#graceUntilMs.get(boot)! ||
+        sessions.some((one) => one.boot === boot && mayBeSlowToRenew(one, storeNowMs)))
     );
     this.#alive = new Map([...this.#live, ...awaited]);
     return [...before.keys()].filter((boot) => !this.#alive.has(boot));
@@ -102,4 +109,10 @@ export class OwnershipView {
   fences(): Fence[] {
     return [...this.#fences.values()];
   }
+}
+
+/** (cluster.OW3) */
+function mayBeSlowToRenew(session: Session, storeNowMs: number): boolean {
+  return storeNowMs < session.leaseUntilMs + SLOW_GRACE_MS && !isStandby(session) &&
+    listedNodeOf(session).notes?.slow !== undefined;
 }

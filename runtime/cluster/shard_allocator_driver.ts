@@ -32,7 +32,7 @@ export interface ShardAllocatorOptions {
   /** Number of shards of the cluster. */
   readonly shards: number;
   readonly self: InstanceId;
-  /** All nodes that gossip knows, this one included, except those on standby. */
+  /** All nodes that gossip knows, this one included, except those that are on standby or slow. */
   readonly members: () => readonly MemberView[];
   readonly owners: OwnershipView;
   /** True while there is no other node to wait for. */

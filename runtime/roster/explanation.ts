@@ -3,13 +3,16 @@
  * @module
  */
 import type { NodeName } from "../ids.ts";
-import { REFUSAL_KEPT_MS } from "../limits.ts";
+import { REFUSAL_KEPT_MS, SESSION_RENEW_MS } from "../limits.ts";
 import { isLoopback, parseAddress } from "../transport/address.ts";
 import type { Exclusion } from "./roster.ts";
-import { keysFit, type ListedNode, type Slow } from "./session_notes.ts";
+import { keysFit, type ListedNode, type Notes, type Slow } from "./session_notes.ts";
 
 const OTHER_ID = "give one of the two another name (--id), or remove node.id; on several " +
   "machines, also set node.peer";
+
+const SLOW_WORK = ". It finishes its attempts, and still takes the work that no other node can";
+const CHECK_PROCESSOR = "check its CPU limit, and whether its machine is overloaded or swaps";
 
 /** For callers without a key, so without hosts and addresses. */
 export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
@@ -46,11 +49,11 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
     case "clock":
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "store":
-      return "it can't reach the store: check its network, and the password in its store.url; its log has the error";
+      return `it can't reach the store: ${storeAdvice(one.notes)}; its log has the error`;
     case "slow":
       return `it is far slower than ${names}, or was lately${
         one.notes.slow ? `: ${slowText(one.notes.slow)}` : ""
-      }`;
+      }${one.isStandby ? "" : SLOW_WORK}`;
     case "members-away":
       return "it couldn't join the store's members, which may be restarting; it takes over if " +
         `they stay away, within ${REFUSAL_KEPT_MS / 60_000} minutes`;
@@ -61,12 +64,19 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
   }
 }
 
+/** A process that stands still misses the store's answers, however well its network works. */
+function storeAdvice({ delays }: Notes): string {
+  const { usualMs = 0, worstMs = 0 } = delays?.pauses ?? {};
+  const network = "check its network, and the password in its store.url";
+  if (usualMs === 0 && worstMs < SESSION_RENEW_MS) return network;
+  return `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}; otherwise ${network}`;
+}
+
 function slowText({ cause, ms }: Slow): string {
   return {
     store: `the store took ${ms} ms to answer it; check its network`,
     outages: `it lost the store again and again, for ${ms} ms; check its network`,
-    pauses:
-      `it stood still again and again, for ${ms} ms; check its CPU limit, and whether its machine is overloaded or swaps`,
+    pauses: `it stood still again and again, for ${ms} ms; ${CHECK_PROCESSOR}`,
     workers:
       `the workers' requests took ${ms} ms longer; check the network between it and the load balancer`,
     links: `another node took ${ms} ms to answer it; check the network between the nodes`,

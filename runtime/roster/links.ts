@@ -6,9 +6,11 @@
  *
  * Invariants: roster.K1. A node that is dead, paused or without the store never becomes unreachable. roster.K2. A link
  * that broke counts as broken until it has worked for a while, and that doubles each time, so no node flaps.
+ * roster.K3. A slow node sees few renewals, and would take long to count them. So it goes by the time without an answer.
  * @module
  */
 import type { InstanceId } from "../ids.ts";
+import { SESSION_RENEW_MS } from "../limits.ts";
 import { nextProbationMs } from "./probation.ts";
 import { RoundTrips } from "./round_trips.ts";
 import type { Delays, ListedNode } from "./session_notes.ts";
@@ -88,6 +90,15 @@ export class Links {
       }
       return link.misses % RECONNECT_MISSES === 0;
     });
+  }
+
+  /** One end finds this link silent, and this node is slow (roster.K3). */
+  judgeByTime(boot: InstanceId, nowMs: number): void {
+    const link = this.#links.get(boot);
+    if (link === undefined || link.answeredMs === -Infinity || isBroken(link, nowMs)) return;
+    if (nowMs - link.answeredMs < UNREACHABLE_MISSES * SESSION_RENEW_MS) return;
+    link.misses = UNREACHABLE_MISSES;
+    link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
   }
 
   /** `needsAnswer`: also those that have never answered. */

@@ -7,25 +7,23 @@
  * an attempt. roster.P2. A node that steps out ends that session, so the members take over from it as from one that
  * has stopped. It stays out for a session's length at least, after which it trusts none of its permits. roster.P3. A node
  * that has lost the store is excluded without stepping out, which it couldn't: its session lapses, as after a pause.
+ * roster.P4. Nor does a slow node step out. It reaches the store and its peers, so it stays a member without shards: its
+ * attempts go on, it relays requests, and it gets the work that no other node can take.
  * @module
  */
 import type { Timer } from "../clock.ts";
 import type { SessionsReading } from "../cluster/ownership_view.ts";
 import { Fault } from "../fault.ts";
 import type { InstanceId } from "../ids.ts";
-import { SESSION_RENEW_MS, SESSION_TTL_MS, STORE_RETRY_MIN_MS } from "../limits.ts";
+import { SESSION_RENEW_MS, SESSION_TTL_MS, SLOW_STOP_MS, STORE_RETRY_MIN_MS } from "../limits.ts";
 import type { SessionHooks, ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import type { Claimant, Fence, Store } from "../store/port.ts";
 import { skewText, summaryOf } from "./explanation.ts";
-import type { Exclusion } from "./roster.ts";
+import { type Exclusion, keepsOut, NO_STORE } from "./roster.ts";
 import { RosterLog, type RosterLogOptions } from "./roster_log_driver.ts";
 import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
 import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
 import { StoreLoss } from "./store_loss_driver.ts";
-
-/** How long the shards of a slow node wait for its last writes, ms. */
-const SLOW_STOP_MS = 500;
-const NO_STORE: Exclusion = { reason: "store", by: [] };
 
 export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
   readonly store: Store;
@@ -115,6 +113,11 @@ export class Participation implements SessionHooks {
     return this.#exclusion;
   }
 
+  /** True while it is excluded only for being slow (roster.P4). */
+  get isSlow(): boolean {
+    return this.isMember && this.#exclusion?.reason === "slow";
+  }
+
   /** True once it has stepped out, or was refused. */
   get isOut(): boolean {
     return this.#state === "standby" && this.#exclusion !== undefined;
@@ -174,7 +177,7 @@ export class Participation implements SessionHooks {
   renewed(storeNowMs: number, askedMs: number): void {
     this.#storeAnswered(storeNowMs, askedMs);
     this.#log.clock();
-    if (this.isMember && this.#exclusion === undefined) void this.#endStandbySession();
+    if (this.isMember && this.#exclusion !== NO_STORE) void this.#endStandbySession();
   }
 
   wantsSessions(): boolean {
@@ -186,8 +189,8 @@ export class Participation implements SessionHooks {
     if (!this.isMember) return;
     const { view } = this;
     const exclusion = this.#read(reading);
-    if (exclusion !== undefined) return void this.#stepOut(exclusion);
-    this.#readmit();
+    if (keepsOut(exclusion)) return void this.#stepOut(exclusion!);
+    this.#admit(exclusion);
     this.#log.others(view);
     this.#workload?.read(
       view.others.filter(({ notes }) => notes?.admittedMs !== undefined),
@@ -218,7 +221,7 @@ export class Participation implements SessionHooks {
 
   /** (roster.P3) */
   #storeLost(): void {
-    if (!this.isMember || this.#exclusion !== undefined) return;
+    if (!this.isMember || this.#exclusion === NO_STORE) return;
     this.#hasStandbySession = true;
     this.#exclude(NO_STORE);
   }
@@ -239,7 +242,7 @@ export class Participation implements SessionHooks {
     this.#state = "stepping-out";
     this.#exclude(exclusion);
     ownership().renewSoon();
-    for (const step of this.#stepsOut(exclusion)) {
+    for (const step of this.#stepsOut()) {
       await step();
       if (this.#state !== "stepping-out") return;
     }
@@ -251,16 +254,15 @@ export class Participation implements SessionHooks {
     this.#lookAfter(0);
   }
 
-  #stepsOut({ reason }: Exclusion): (() => unknown)[] {
+  #stepsOut(): (() => unknown)[] {
     const ownership = this.#options.ownership();
     // The members must find it on standby as soon as its own session is gone.
     const shown = this.#showOnStandby();
     const woundDown = this.#workload?.windDown();
-    if (reason !== "slow") return [() => Promise.all([woundDown, shown]), () => ownership.stop()];
+    const { slow } = this.view.own.notes;
+    if (slow === undefined) return [() => Promise.all([woundDown, shown]), () => ownership.stop()];
     // With longer delays, nothing could be stored in that time.
-    if (this.view.own.notes.slow!.ms > SLOW_STOP_MS) {
-      return [() => ownership.stop(0), () => woundDown];
-    }
+    if (slow.ms > SLOW_STOP_MS) return [() => ownership.stop(0), () => woundDown];
     return [() => woundDown, () => ownership.stop(SLOW_STOP_MS)];
   }
 
@@ -271,9 +273,9 @@ export class Participation implements SessionHooks {
   }
 
   #exclude(exclusion: Exclusion | undefined): void {
-    const wasExcluded = this.#exclusion !== undefined;
+    const isNew = exclusion !== undefined && exclusion.reason !== this.#exclusion?.reason;
     this.#exclusion = exclusion;
-    if (!wasExcluded) this.#workload?.excluded();
+    if (isNew) this.#workload?.excluded();
     this.#log.own(this.view.own, exclusion);
   }
 
@@ -290,7 +292,7 @@ export class Participation implements SessionHooks {
     try {
       const renewing = this.#renewStandbySession();
       // Of two newcomers, one must see the other. But two round trips of a slow node may outlast its session.
-      if (this.#exclusion?.reason !== "slow") await renewing;
+      if (!this.view.own.notes.slow) await renewing;
       const [storeNowMs, sessions, fences] = await Promise.all([
         renewing,
         store.sessions(),
@@ -301,8 +303,8 @@ export class Participation implements SessionHooks {
       health(null);
       const exclusion = this.#read({ sessions, storeNowMs });
       this.#log.clock();
-      if (exclusion === undefined && this.#mayEnter) return this.#enter();
-      if (exclusion !== undefined && exclusion.reason !== "joining") this.#exclude(exclusion);
+      if (!keepsOut(exclusion) && this.#mayEnter) return this.#enter(exclusion);
+      if (keepsOut(exclusion) && exclusion?.reason !== "joining") this.#exclude(exclusion);
       if (fences) observed?.(fences, { sessions, storeNowMs });
       if (this.#hurried) nextMs = 0;
     } catch (error) {
@@ -319,7 +321,7 @@ export class Participation implements SessionHooks {
   }
 
   /** (roster.P1) */
-  #enter(): void {
+  #enter(slowness?: Exclusion): void {
     const { ownership, claimant, clock } = this.#options;
     const holder = this.view.others.find((one) => one.node === claimant.node && !one.isStandby);
     if (holder !== undefined) {
@@ -330,13 +332,14 @@ export class Participation implements SessionHooks {
     this.#state = "member";
     this.view.isStandby = false;
     ownership().start();
-    this.#readmit();
+    this.#admit(slowness);
   }
 
-  #readmit(): void {
-    if (this.#exclusion === undefined) return;
-    this.#exclude(undefined);
-    this.#workload?.returned();
+  #admit(slowness: Exclusion | undefined): void {
+    const before = this.#exclusion;
+    if (before === undefined && slowness === undefined) return;
+    this.#exclude(slowness);
+    if (keepsOut(before)) this.#workload?.returned();
   }
 
   /** Returns the store's time. Before the sessions were read there is nothing to note, and it only asks for that. */

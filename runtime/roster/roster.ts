@@ -10,7 +10,8 @@
  *   roster.R2. A newcomer displaces no member, except as {@link mayTakeId} and {@link givesWay} say.
  *   roster.R3. A node that couldn't join stays out for a while after the members have gone.
  *   roster.R4. A node with a wrong clock takes no part while a member has a right one.
- *   roster.R5. A slow node takes no part while others can take over all its roles.
+ *   roster.R5. A slow node is excluded as `slow` only while sound members have all its roles, and nothing else keeps it
+ *     out. It keeps its session (roster.P4), so its links and its clock are judged like a member's.
  * Cost: O(processes²).
  * @module
  */
@@ -48,6 +49,8 @@ export interface Roster {
   readonly excluded: ReadonlyMap<InstanceId, Exclusion>;
 }
 
+export const NO_STORE: Exclusion = { reason: "store", by: [] };
+
 /** How long the key and the clock of a member that has gone still keep others out, ms: it may be restarting. */
 const STILL_COUNTS_MS = 20_000;
 
@@ -62,16 +65,24 @@ export function rosterOf(listing: Listing): Roster {
     return exclusion === undefined;
   };
   const present = living.filter((one) => passes(one, replacement(one, listing)));
-  const contenders = present.filter((one) => passes(one, sickness(one, present)));
+  const contenders = present.filter((one) =>
+    passes(one, one.notes?.hasNoStore ? NO_STORE : undefined)
+  );
   const linked: ListedNode[] = [];
   for (const one of lineUp(contenders)) {
     if (passes(one, absence(one, linked, listing) ?? conflict(one, linked))) linked.push(one);
   }
   const witnesses = linked.filter((one) => !one.isStandby && hasRightClock(one));
-  const members = linked.filter((one) =>
-    passes(one, because("clock", one.notes?.hasWrongClock ? witnesses : [])) && !one.isStandby
+  const admitted = linked.filter((one) =>
+    passes(one, because("clock", one.notes?.hasWrongClock ? witnesses : []))
   );
+  const members = admitted.filter((one) => passes(one, slowness(one, admitted)) && !one.isStandby);
   return { members, excluded };
+}
+
+/** Tells whether a node with this exclusion must do without a session of its own. A slow one needn't (roster.P4). */
+export function keepsOut(exclusion: Exclusion | undefined): boolean {
+  return exclusion !== undefined && exclusion.reason !== "slow";
 }
 
 /** Half of the bound, so that two clocks which nearly agree never count as one right and one wrong. */
@@ -89,13 +100,9 @@ export function canTakeOver({ notes, isStandby }: ListedNode): boolean {
 }
 
 /** (roster.R5) */
-function sickness({ notes }: ListedNode, nodes: readonly ListedNode[]): Exclusion | undefined {
-  if (notes?.hasNoStore) return { reason: "store", by: [] };
+function slowness({ notes }: ListedNode, admitted: readonly ListedNode[]): Exclusion | undefined {
   if (!notes?.slow) return undefined;
-  const sound = nodes.filter(canTakeOver);
-  const heirs = sound.filter((one) =>
-    !sound.some((other) => !other.isStandby && eitherLists("unreachable", one, other))
-  );
+  const heirs = admitted.filter((one) => !one.isStandby && canTakeOver(one));
   return because(
     "slow",
     notes.roles.every((role) => heirs.some((one) => has(one, role))) ? heirs : [],
@@ -184,12 +191,14 @@ export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
     // Silent links count too, so the order is final before the first of them has lasted long enough to exclude a node.
     const line = tier.map((one) => ({
       one,
+      slow: one.notes?.slow ? 1 : 0,
       broken: tier.filter((other) => isInDoubt(one, other)).length,
       worth: 2 * +has(one, "worker") + +has(one, "gateway"),
       trouble: troubleOf(one, tier),
       sinceMs: one.notes?.admittedMs ?? Number.MAX_SAFE_INTEGER,
     })).sort((a, b) =>
-      a.broken - b.broken || b.worth - a.worth || a.trouble - b.trouble || a.sinceMs - b.sinceMs ||
+      a.slow - b.slow || a.broken - b.broken || b.worth - a.worth || a.trouble - b.trouble ||
+      a.sinceMs - b.sinceMs ||
       (a.one.boot < b.one.boot ? -1 : 1)
     ).map(({ one }) => one);
     // The first one's side stays, with a node of each role if it has one.
@@ -230,7 +239,7 @@ function has({ notes }: ListedNode, role: string): boolean {
   return notes?.roles.includes(role) ?? true;
 }
 
-function isInDoubt(one: ListedNode, other: ListedNode): boolean {
+export function isInDoubt(one: ListedNode, other: ListedNode): boolean {
   return eitherLists("silent", one, other) || eitherLists("unreachable", one, other);
 }
 

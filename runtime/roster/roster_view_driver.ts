@@ -8,15 +8,24 @@
  */
 import type { Timer } from "../clock.ts";
 import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
-import type { InstanceId } from "../ids.ts";
+import { type InstanceId, versionOfInstance } from "../ids.ts";
 import { REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import type { Claimant } from "../store/port.ts";
+import { isOlder } from "../version_order.ts";
 import type { CheckedClock } from "./checked_clock.ts";
 import { DelayMeter, type DelayMeterOptions } from "./delay_meter_driver.ts";
 import { FutureLeases } from "./future_leases.ts";
 import { Links } from "./links.ts";
 import { listingOf } from "./listing.ts";
-import { type Exclusion, hasRightClock, type Listing, type Roster, rosterOf } from "./roster.ts";
+import {
+  type Exclusion,
+  hasRightClock,
+  isInDoubt,
+  keepsOut,
+  type Listing,
+  type Roster,
+  rosterOf,
+} from "./roster.ts";
 import {
   type Contact,
   type Description,
@@ -67,13 +76,14 @@ export class RosterView {
   readonly workerLinks = new WorkerLinks();
   readonly meter: DelayMeter;
   readonly futureLeases = new FutureLeases();
-  readonly #slowness = new Slowness();
+  #slowness = new Slowness();
   readonly #options: RosterViewOptions;
   readonly #links = new Links();
   readonly #sessions = new OwnershipView();
   #others: readonly ListedNode[] = [];
   #lapsed: readonly ListedNode[] = [];
   #roster: Roster = { members: [], excluded: new Map() };
+  #slowNodes: ReadonlySet<InstanceId> = new Set();
   #admittedMs: Notes["admittedMs"];
   #refusal: Notes["refusal"];
   #overruledMs: Notes["overruledMs"];
@@ -102,7 +112,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.#options.staysWhenSlow ? {} : this.#links.delays,
+        links: this.#staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
       },
       slow: this.#slowness.slow,
@@ -133,6 +143,11 @@ export class RosterView {
   exclusionOf(boot: InstanceId): Exclusion | undefined {
     const exclusion = this.#roster.excluded.get(boot);
     return exclusion?.reason === "joining" ? undefined : exclusion;
+  }
+
+  /** Tells whether that process is slow, and is excluded for that or for something worse. */
+  isSlow(boot: InstanceId): boolean {
+    return this.#slowNodes.has(boot);
   }
 
   /** How long ago that process last answered, ms; Infinity: never. */
@@ -177,15 +192,21 @@ export class RosterView {
     }
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
     this.#judgeSpeed(listing.living.find((one) => !isOther(one)));
+    for (const one of this.#slowness.slow ? others : []) {
+      if (isInDoubt(this.own, one)) this.#links.judgeByTime(one.boot, clock.monotonicMs());
+    }
     const living: ListedNode[] = [this.own, ...others];
     if (living.some(({ notes }) => notes?.silent.length || notes?.unreachable.length)) {
       this.checkAllLinks();
     }
     this.#roster = rosterOf({ ...listing, living, lapsed });
+    this.#slowNodes = new Set(
+      living.flatMap(({ boot, notes }) => notes?.slow && this.exclusionOf(boot) ? [boot] : []),
+    );
     const members = this.#roster.members.filter(isOther);
     checkedClock.hasWitness = members.some(hasRightClock);
     const exclusion = this.#roster.excluded.get(boot);
-    if (exclusion !== undefined) this.#noteRefusal(exclusion, reading.storeNowMs);
+    if (keepsOut(exclusion)) this.#noteRefusal(exclusion!, reading.storeNowMs);
     else this.#noteAdmission(members, reading.storeNowMs);
     return exclusion;
   }
@@ -212,11 +233,23 @@ export class RosterView {
     return { ...listing, living };
   }
 
+  /** Nodes before 0.8.0 expect every member to own shards, so they would not take those of a slow one. */
+  get #staysWhenSlow(): boolean {
+    const { staysWhenSlow, claimant } = this.#options;
+    if (staysWhenSlow) return true;
+    // Only releases have a version in their ids: in tests and simulations, all nodes are alike.
+    return versionOfInstance(claimant.boot) !== null &&
+      this.#others.some(({ boot, isStandby }) =>
+        !isStandby && isOlder(versionOfInstance(boot) ?? "", "0.8.0")
+      );
+  }
+
   #judgeSpeed(stored: ListedNode | undefined): void {
-    const { clock, staysWhenSlow } = this.#options;
+    const { clock } = this.#options;
     if (this.#others.length > 0) this.meter.start();
     else this.meter.stop();
-    if (!stored?.notes?.delays || staysWhenSlow) return;
+    if (this.#staysWhenSlow) return void (this.#slowness = new Slowness());
+    if (!stored?.notes?.delays) return;
     // Its round trips must be as old as the others'. But a break of all shows on them before a second one counts here.
     const { pauses, outages, busy } = this.meter.delays;
     const notes = { ...stored.notes, delays: { ...stored.notes.delays, pauses, outages, busy } };

@@ -81,6 +81,31 @@ Deno.test("a slow node hands over, and stays out longer after each relapse (rost
   assert.deepEqual(exclusions(cluster), [0, 0, 3]);
 });
 
+Deno.test("a slow node keeps its session, and has longer to renew it (roster.P4, cluster.OW3)", async () => {
+  const { cluster, a, c, pass } = await three();
+  slow([c], 400);
+  await pass(10_000);
+  assert.deepEqual([await ownersOf(cluster), c.system.mayWork], [["a1", "b1"], true]);
+  assert.deepEqual(a.cluster.peers().map(({ name }) => name).sort(), ["b", "c"]);
+  c.kill();
+  await pass(5_000);
+  assert.equal(a.cluster.isAlive(c.boot), true);
+  await pass(4_000);
+  assert.equal(a.cluster.isAlive(c.boot), false);
+});
+
+Deno.test("a slow node owns shards while a member is older than 0.8.0", async () => {
+  const cluster = new TestCluster();
+  const [, b] = await cluster.settled("a1v0.8.0", "b1v0.8.0");
+  const ownsShards = async () => (await cluster.clock.pass(15_000), b!.system.owned().length > 0);
+  slow([b!], 400);
+  assert.equal(await ownsShards(), false);
+  const old = cluster.start("c1v0.7.0");
+  assert.equal(await ownsShards(), true);
+  old.kill();
+  assert.equal(await ownsShards(), false);
+});
+
 Deno.test("a cured node returns although another is far away", async () => {
   const { cluster, a, pass } = await three();
   cluster.hub.network = { fate: ({ from, to }) => [[from, to].includes("c1:1") ? 35 : 1] };

@@ -12,7 +12,8 @@
  *     write that hangs is waited for only so long, because the next owner's fence refuses it.
  *   shards.HA2. Every step can be repeated. A release that failed is repeated until it is done or the session has
  *       lapsed.
- *   shards.HA3. One hand-over at a time, of at most `HANDOVER_SHARDS_MAX` shards: the others go on.
+ *   shards.HA3. One hand-over at a time, of at most `HANDOVER_SHARDS_MAX` shards: the others go on. A slow node
+ *     hands over all at once, because each round takes it long, and its shards are late as long as it has them.
  * @module
  */
 import { deadline } from "../async.ts";
@@ -23,12 +24,15 @@ import {
   HANDOVER_QUIET_MS,
   HANDOVER_SHARDS_MAX,
   RESERVATION_MS,
+  SLOW_STOP_MS,
 } from "../limits.ts";
 import type { Claimant, Store } from "../store/port.ts";
 import type { OwnedShards } from "./owned_shards.ts";
 
 /** The callbacks of a hand-over. */
 export interface HandoverHooks {
+  /** True while this node is excluded for being slow (shards.HA3). */
+  readonly isSlow?: () => boolean;
   /** Resolves once actors of these shards have finished what they were doing; they begin nothing more. */
   readonly releasing?: (shards: readonly ShardId[]) => Promise<void>;
   /** This node no longer owns these shards. */
@@ -63,8 +67,8 @@ export class Handover {
    * Begins to release some of the surplus, if there is any and no hand-over is under way (shards.HA3). Never rejects.
    */
   async begin(): Promise<void> {
-    const { owned, more } = this.#options;
-    const shards = owned.surplus(HANDOVER_SHARDS_MAX);
+    const { owned, more, isSlow } = this.#options;
+    const shards = owned.surplus(isSlow?.() ? Infinity : HANDOVER_SHARDS_MAX);
     if (shards.length === 0 || this.#busy || this.#closed) return;
     this.#busy = true;
     let done = false;
@@ -85,15 +89,20 @@ export class Handover {
 
   /** Waits for the shards' actors and writes, and gives the shards up (shards.HA1). */
   async rest(shards: readonly ShardId[]): Promise<void> {
-    const { clock, owned, releasing, quiet, lost } = this.#options;
+    const { clock, owned, releasing, quiet, lost, isSlow } = this.#options;
+    const endMs = isSlow?.() ? clock.monotonicMs() + SLOW_STOP_MS : Infinity;
+    const waitFor = async (work: Promise<void>, limitMs: number) => {
+      const leftMs = Math.min(limitMs, endMs - clock.monotonicMs());
+      if (leftMs > 0) await deadline(work, leftMs, { clock }).catch(() => {});
+    };
     owned.beginRelease(shards);
     const present = shards.filter((shard) => owned.epochOf(shard) !== undefined);
     if (releasing && present.length > 0) {
-      await deadline(releasing(present), HANDOVER_FLUSH_MS, { clock }).catch(() => {});
+      await waitFor(releasing(present), HANDOVER_FLUSH_MS);
     }
     const gone = this.#closed ? [] : owned.gone(shards);
     if (gone.length > 0) lost(gone);
-    if (quiet) await deadline(quiet(shards), HANDOVER_QUIET_MS, { clock }).catch(() => {});
+    if (quiet) await waitFor(quiet(shards), HANDOVER_QUIET_MS);
   }
 
   /**
@@ -101,9 +110,13 @@ export class Handover {
    * release.
    */
   async #release(shards: readonly ShardId[]): Promise<boolean> {
-    const { store, claimant, owned, released } = this.#options;
+    const { store, claimant, owned, released, isSlow } = this.#options;
     if (this.#closed) return false;
-    const parts = owned.unreleased(shards);
+    const byOwner = owned.unreleased(shards);
+    // A slow node saves the round trips of the reservations: it claims nothing back, and the others agree who gets what.
+    const parts = isSlow?.() && byOwner.size > 1
+      ? new Map([[null, [...byOwner.values()].flat()]])
+      : byOwner;
     for (const [nextOwner, part] of parts) {
       await store.release(
         claimant,

@@ -265,7 +265,10 @@ export class NodeSystem implements ActorSystem {
 
   /** True while new work may be started here: the lease is valid, and {@link drain} was not called (system.N1). */
   get mayWork(): boolean {
-    return !this.#draining && this.participation.isMember && this.#ownership.hasValidLease;
+    if (this.#draining || !this.participation.isMember) return false;
+    // The lease is about shards. A slow node often lacks it, but runs only what the jobs' owners give it.
+    return this.#ownership.hasValidLease ||
+      this.participation.isSlow && this.#ownership.count === 0;
   }
 
   /** Starts nothing new from now on; running work goes on. */
@@ -499,6 +502,7 @@ export class NodeSystem implements ActorSystem {
       storeRolledBack: (shards) => this.#gained(shards),
       releasing: (shards) => this.#directory.retire(shards),
       quiet: () => this.#commits.quiet(),
+      isSlow: () => this.participation.view.isSlow(claimant.boot),
       isIdle: () => this.#wakeups.isIdle,
       ...(elsewhere !== undefined && {
         isOnlyNode: () => elsewhere.isOnlyNode,

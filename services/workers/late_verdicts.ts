@@ -2,7 +2,8 @@
  * LateVerdicts: answers `retry` for reports whose supervisor is slow, so that they hold up none of the worker's others.
  *
  * Invariants: workers.LV1. The repeated report gets the verdict on the first, so it gets one however slow the way is.
- * workers.LV2. No report overtakes an earlier one of its attempt.
+ * workers.LV2. No report overtakes an earlier one of its attempt. workers.LV3. A repetition that has been answered while
+ * it waited is not passed on any more. Otherwise they would queue up, each for a time-out at the same node.
  * @module
  */
 import type { Sender } from "../../dispatch/workers/leases_driver.ts";
@@ -35,9 +36,14 @@ export class LateVerdicts {
   of(sender: Sender, reports: readonly Report[], ask: Ask): Promise<Verdict[]> {
     if (!reports.every(({ kind, seq }) => seq !== undefined || kind === "end")) return ask(reports);
     const keys = () => reports.map((report) => keyOf(sender, report));
-    const verdicts = this.#late.size === 0 ? ask(reports) : this.#withEarlier(reports, keys(), ask);
+    let isAnswered = false;
+    const askInTime: Ask = (rest) => isAnswered ? Promise.resolve(rest.map(() => LATE)) : ask(rest); // (workers.LV3)
+    const verdicts = this.#late.size === 0
+      ? ask(reports)
+      : this.#withEarlier(reports, keys(), askInTime);
     return new Promise((resolve, reject) => {
       const timer = this.#waits.set(() => {
+        isAnswered = true;
         this.#keep(keys(), verdicts);
         resolve(reports.map(() => LATE));
       });

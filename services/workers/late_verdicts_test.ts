@@ -45,6 +45,24 @@ Deno.test("a later report waits for an earlier one, which may have been lost (wo
   assert.deepEqual(asked, ["log at 0", "log,end at 1200"]);
 });
 
+Deno.test("repetitions that have been answered don't queue up (workers.LV3)", async () => {
+  const clock = new VirtualClock();
+  const late = new LateVerdicts(clock);
+  let asks = 0;
+  const timeOut = () => {
+    asks++;
+    return new Promise<Verdict[]>((resolve) =>
+      clock.after(5_000, () => resolve([{ verdict: "retry", message: "lost" }]))
+    );
+  };
+  for (let repeats = 0; repeats < 6; repeats++) {
+    void late.of(SENDER, [END], timeOut);
+    await clock.pass(750);
+  }
+  await clock.pass(60_000);
+  assert.equal(asks, 1);
+});
+
 Deno.test("a report without a number waits for its verdict", async () => {
   assert.equal(await setup().send({ ...LOG, seq: undefined }), "none");
 });

@@ -137,7 +137,7 @@ export class WorkerService {
 
   /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
   async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
-    const { versions, workers: { standby, links } } = this.#deps;
+    const { versions, workers: { standby, links, detours } } = this.#deps;
     const { worker, reports, heartbeat } = request;
     const sender = { id: worker.id, key: worker.key };
     const { whyNoWorkers } = standby;
@@ -153,6 +153,8 @@ export class WorkerService {
     const mayPoll = versions.allows(feature);
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
     links.called(worker, request.slowRequest);
+    const whyElsewhere = heartbeat === undefined && detours.whyElsewhere(worker.id); // (worker.DT2)
+    if (whyElsewhere) throw new Refused("excluded", whyElsewhere);
     this.#admit(request, { isRunning });
     const applied = isRunning
       ? Promise.all([

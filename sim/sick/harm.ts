@@ -2,7 +2,7 @@
  * Harm: compares the jobs of a run with those of the same run with the protections off.
  *
  * Invariant: sim.SN8. With the protections on, no more jobs of a stream fail, no more attempts are repeated, and the
- * stream never falls further behind than `BEHIND_MS_MAX`. All jobs count, whenever and wherever they began.
+ * stream never falls further behind than `BEHIND_MS_MAX`.
  * @module
  */
 import type { Failure } from "../run.ts";

@@ -40,9 +40,12 @@ export async function runSick(
   await sick.recover();
   const afterwards = worse.length > 0 ? [] : compare(sick.fates(), reference, window);
   await unprotected.live("sick");
-  await unprotected.recover();
-  const isPlanned = ({ dueMs }: JobFate) => dueMs < window.untilMs;
-  const harm = harmOf(sick.fates().filter(isPlanned), unprotected.fates().filter(isPlanned));
+  await unprotected.recover({ awaitsNodes: false });
+  // A broken link or a lapsed session interrupts a node's attempts in both runs, and chance decides which ones.
+  const isLeftToChance = ({ isOnNodes, dueMs }: JobFate) =>
+    unprotected.hasLostNode && isOnNodes && dueMs < window.fromMs;
+  const counts = (job: JobFate) => job.dueMs < window.untilMs && !isLeftToChance(job);
+  const harm = harmOf(sick.fates().filter(counts), unprotected.fates().filter(counts));
   const failures = [...harm, ...worse, ...afterwards, ...sick.failures, ...killed.failures];
   const message = failures.map((one) => one.message).join("\n  ");
   const { trace, cluster: { time, ledger } } = sick;
@@ -64,6 +67,8 @@ class World {
   readonly failures: Failure[] = [];
   /** Each change of the nodes' states, with the time since the fault began. */
   readonly trace: string[] = [];
+  /** A node has been excluded, or others have taken the sick one's shards. */
+  hasLostNode = false;
   readonly #plan: SickPlan;
   readonly #workload: Workload;
   /** Those that have been excluded, and whether they still are. */
@@ -110,11 +115,11 @@ class World {
   }
 
   /** (sim.SN7) */
-  async recover(): Promise<void> {
+  async recover({ awaitsNodes = true } = {}): Promise<void> {
     const { time, machines } = this.cluster;
     const curedMs = time.nowMs;
     const stuck = () =>
-      machines.find(({ process }) => !process?.system.readiness().ready)?.name ??
+      machines.find(({ process }) => awaitsNodes && !process?.system.readiness().ready)?.name ??
         this.#workload.fates().find((job) => job.dueMs < curedMs && !hasEnded(job))?.id;
     this.#cure();
     while (stuck() !== undefined) {
@@ -139,6 +144,8 @@ class World {
     const states = machines.map((machine, at) => {
       const { name, process } = machine;
       const { reason } = process?.system.participation.exclusion ?? {};
+      this.hasLostNode ||= reason !== undefined ||
+        at === sick && time.nowMs > this.#plan.atMs && process?.system.owned().length === 0;
       const was = this.#excluded.get(machine);
       if (reason && was === false) this.#fail("steady", `${name} is excluded again`); // (sim.SN6)
       const isBystander = at !== sick && peers[at < sick ? at : at - 1] === 0;

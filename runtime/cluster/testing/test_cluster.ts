@@ -95,7 +95,7 @@ export class TestCluster {
       transport,
       shards: SHARDS,
       chance,
-      identity: { name: node, boot, bornMs: Number(name.slice(1)), meta: metaOf(address) },
+      identity: { name: node, boot, bornMs: parseInt(name.slice(1)), meta: metaOf(address) },
       seeds: this.nodes.map(({ boot }) => `${boot}:1`),
       resolve: (host) => Promise.resolve([host]),
       load: () => ({ running: 0, waiting: 0 }),
