@@ -24,7 +24,8 @@ import { LIMITS, needsSickNode, Workload } from "./workload.ts";
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 4_000;
 const LOOK_EVERY_MS = 250;
-const RECOVERY_MS = PROBATION_MS_MAX + 10_000;
+/** A delay is remembered for 10 s, then comes the probation, and then the node gets its shards, ms. */
+const RECOVERY_MS = 10_000 + PROBATION_MS_MAX + 5_000;
 
 /** Runs one seed; its verdict has up to `lines` of the last events. */
 export async function runSick(
