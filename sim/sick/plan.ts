@@ -57,7 +57,7 @@ export function sickPlanOf(seed: number): SickPlan {
 }
 
 /** Tells whether all links of the sick node work, however slowly. */
-export function isOnlySlow({ store, peers, workers }: SickPlan): boolean {
+function isOnlySlow({ store, peers, workers }: SickPlan): boolean {
   return [store, workers, ...peers].every((link) => typeof link === "number");
 }
 
