@@ -17,13 +17,17 @@ export class KeyShares {
     this.#free = 2 * keyMax;
   }
 
+  of(key: string): number {
+    return this.#byKey.get(key) ?? 0;
+  }
+
   hasRoom(key: string): boolean {
-    return (this.#byKey.get(key) ?? 0) < this.#free;
+    return this.of(key) < this.#free;
   }
 
   /** A negative amount is given back. */
   add(key: string, amount: number): void {
-    const share = (this.#byKey.get(key) ?? 0) + amount;
+    const share = this.of(key) + amount;
     if (share === 0) this.#byKey.delete(key);
     else this.#byKey.set(key, share);
     this.#free -= amount;

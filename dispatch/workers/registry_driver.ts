@@ -197,6 +197,11 @@ export class WorkerRegistry {
       .length;
   }
 
+  /** How many workers use the key with this name. A worker counts until its lease has run out. */
+  countOfKey(name: string): number {
+    return this.#workers.of(name);
+  }
+
   noteHeartbeat(id: string, heartbeat: Heartbeat): void {
     const entry = this.#entries.get(id);
     if (entry && heartbeat.finishedPoll >= entry.heartbeat.finishedPoll) {

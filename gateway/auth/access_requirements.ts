@@ -8,6 +8,7 @@ import { Problem } from "../http/problem.ts";
 import type { Principal, Scope } from "../../services/access/permissions.ts";
 import type { KnownHandlers } from "../schemas/request_warnings.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
+import type { RequestRate } from "../../services/rates/token_bucket.ts";
 
 /** What a route asks for. */
 export type AccessRequirement =
@@ -17,13 +18,27 @@ export type AccessRequirement =
   | "known"
   /**
    * A scope; `queues`: over what belongs to queues, `cluster`: over what belongs to all (access.A2). `or`: a narrower
-   * scope that suffices as well.
+   * scope that suffices as well. `hasReserves`: the route itself refuses a caller who is {@link OverRate}.
    */
-  | { readonly scope: Scope; readonly over: "queues" | "cluster"; readonly or?: Scope };
+  | {
+    readonly scope: Scope;
+    readonly over: "queues" | "cluster";
+    readonly or?: Scope;
+    readonly hasReserves?: true;
+  };
+
+/** A request has found no token in its key's bucket. */
+export interface OverRate {
+  readonly refusal: Problem;
+  /** Takes a token from a further bucket of the key, and tells whether there was one. `rate` defaults to the key's. */
+  readonly take: (bucket: string, rate?: RequestRate) => Promise<boolean>;
+}
 
 /** Who asks, with the services that he may use: a route cannot reach by mistake what he must not. */
 export interface Caller extends CallerServices, KnownHandlers {
   readonly principal: Principal;
+  /** Only routes with `hasReserves` get such a caller. */
+  readonly overRate?: OverRate;
   /** Why one more job of a long request may not be taken: the key has expired, or its rate is used up; null: it may. */
   recheck(): Problem | null | Promise<Problem | null>;
 }

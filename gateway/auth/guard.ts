@@ -121,14 +121,25 @@ export class Guard {
   ): Caller | DeniedCaller | Promise<Caller | DeniedCaller> {
     if (known instanceof Problem) return new DeniedCaller(known, null);
     const decide = (limited: Problem | null) => {
-      const problem = limited ?? authorizationProblem(known, access);
-      return problem === null ? this.#callerOf(known) : new DeniedCaller(problem, known);
+      const denied = authorizationProblem(known, access);
+      if (denied !== null) return new DeniedCaller(limited ?? denied, known);
+      if (limited === null) return this.#callerOf(known);
+      const hasReserves = typeof access === "object" && access.hasReserves;
+      return hasReserves ? this.#callerOverRate(known, limited) : new DeniedCaller(limited, known);
     };
     const limited = this.#limit(known);
     return limited instanceof Promise ? limited.then(decide) : decide(limited);
   }
 
-  #limit({ name, rate }: Principal): Problem | null | Promise<Problem | null> {
+  #callerOverRate(principal: Principal, refusal: Problem): Caller {
+    const take = async (bucket: string, rate = principal.rate) =>
+      await this.#limit({ name: JSON.stringify([principal.name, bucket]), rate }) === null;
+    return { ...this.#callerOf(principal), overRate: { refusal, take } };
+  }
+
+  #limit(
+    { name, rate }: Pick<Principal, "name" | "rate">,
+  ): Problem | null | Promise<Problem | null> {
     if (rate === null || this.#security === undefined) return null;
     const limited = this.#security.limiter.take(name, rate);
     return limited instanceof Promise ? limited.then(rateLimitProblem) : rateLimitProblem(limited);

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import type { RequestRate } from "../../services/rates/token_bucket.ts";
 import type { OpenPoll } from "../../services/workers/worker_service.ts";
 import type { Lifecycle } from "../http/lifecycle.ts";
 
@@ -22,8 +23,12 @@ export class WaitingPolls {
     });
   }
 
-  /** The wait that workers should ask for. It grows with their number, so that 10,000 idle ones poll 1,000 times a second. */
-  get advisedWaitMs(): number {
+  /**
+   * The wait that a key's workers should ask for. It grows with the number of all polls, so that 10,000 idle workers poll
+   * 1,000 times a second. It is the longest if the key's rate has less than a request a second for each of its workers.
+   */
+  advisedWaitMs(rate: RequestRate | null, workersOfKey: number): number {
+    if (rate !== null && rate.requests * 1_000 < workersOfKey * rate.perMs) return WAIT_MS.max;
     return Math.min(WAIT_MS.max, Math.max(WAIT_MS.min, this.#polls.size));
   }
 

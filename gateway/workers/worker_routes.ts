@@ -2,16 +2,18 @@
  * WorkerRoutes: `POST /work`, which is all that remote workers need, and `GET /workers`.
  * @module
  */
+import type { z } from "../../deps.ts";
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
-import type { Report, SlowRequest, Verdict } from "../../dispatch/workers/protocol.ts";
+import type { Report, SlowRequest, Verdict, WorkerInfo } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
+import type { Principal } from "../../services/access/permissions.ts";
 import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";
 import { LateAnswer } from "../http/late_answer.ts";
 import { type Lifecycle, STOPPING, WORK_PATH } from "../http/lifecycle.ts";
 import { Problem } from "../http/problem.ts";
 import type { RequestHeader } from "../http/request_headers.ts";
-import { type Route, route } from "../http/route.ts";
+import { type Route, route, type RouteRequest } from "../http/route.ts";
 import {
   DeclarationReader,
   readReport,
@@ -22,6 +24,7 @@ import {
 } from "./work_request.ts";
 import { parseWork } from "./declared_payloads.ts";
 import { startPulses } from "./pulses.ts";
+import { takeReserve } from "./rate_reserves.ts";
 import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
 
@@ -39,6 +42,21 @@ interface AnswerView extends Omit<WorkAnswer, "attempts"> {
   readonly pollWaitMs: number;
   readonly waitedMs: number;
   readonly declaration: string | undefined;
+}
+
+type IncomingWork = RouteRequest<
+  unknown,
+  unknown,
+  { readonly Prefer: boolean; readonly "Slow-Request": SlowRequest | undefined },
+  z.output<typeof workSchema>
+>;
+
+interface Admitted {
+  readonly workers: WorkerService;
+  readonly worker: WorkerInfo;
+  readonly principal: Principal;
+  /** When the request had been read (monotonic, ms). */
+  readonly beganMs: number;
 }
 
 /** Longer verdicts aren't sent ahead: they would stay in memory while the poll waits, outside the budget. */
@@ -75,14 +93,14 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
   ];
 }
 
-function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts): Route {
+function workRoute(parts: WorkerRouteParts): Route {
+  const { workers, clock } = parts;
   const declarations = new DeclarationReader(workers?.digests);
-  const takesChecks = () => workers?.takesChecks() ?? false;
-  const waiting = new WaitingPolls(lifecycle, clock);
+  const answerWork = workAnswerer(parts);
   return route({
     method: "POST",
     path: WORK_PATH,
-    access: { scope: "work", over: "queues" },
+    access: { scope: "work", over: "queues", hasReserves: true },
     warnsOf: "fields",
     id: "work",
     tag: "operations",
@@ -103,79 +121,99 @@ function workRoute({ workers, clock, lifecycle, valueBytesMax }: WorkerRoutePart
         description: "The cluster has older nodes, or the worker's id or poll number is used",
       },
     },
-    // Not async, and no closure has the body: a poll that waits must not keep it in memory.
-    handle: (
-      { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory },
-      { principal },
-    ) => {
+    handle: (request, { principal, overRate }) => {
       const beganMs = clock.monotonicMs();
-      const worker = declarations.read(body.worker, principal);
+      const { heartbeat, reports = [] } = request.body;
+      const hasReports = reports.length > 0;
+      if (overRate !== undefined && heartbeat === undefined && !hasReports) return overRate.refusal;
+      const worker = declarations.read(request.body.worker, principal);
       if (worker instanceof Problem) return worker;
       if (workers === undefined) return new Problem("conflict", "this node takes no workers");
-      const { heartbeat, reports: sent = [] } = body;
-      const isStopping = lifecycle.stopping.aborted;
-      const isPollOnly = sent.length === 0 && heartbeat === undefined;
-      if (isStopping && isPollOnly) return STOPPING;
-      const nowMs = clock.wallMs();
-      const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax, takesChecks }));
-      const reports = read.filter((report): report is Report => typeof report !== "string");
-      const refusals = read.map((report) => typeof report === "string" ? report : null);
-      const mayWait = isPollOnly || readsEarly && reports.length === sent.length;
-      const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
-      const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
-      const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
-      let late: LateAnswer<AnswerView> | undefined;
-      const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
-        response.resolve(
-          late = new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined),
+      const admitted = { workers, worker, principal, beganMs };
+      if (overRate === undefined) return answerWork(request, admitted);
+      const isConnected = workers.isConnected(worker);
+      const withoutPoll = { ...request, body: { ...request.body, poll: undefined } };
+      return takeReserve(overRate, { worker, isConnected, heartbeat, hasReports })
+        .then(async (hasToken) =>
+          hasToken ? await answerWork(withoutPoll, admitted) : overRate.refusal
         );
-      let unwatch: (() => void) | undefined;
-      let stopPulses: (() => void) | undefined;
-      const answering: Promise<AnswerView> = workers.exchange(
-        { worker, poll, reports, heartbeat, slowRequest },
-        {
-          opened: !isPollOnly ? undefined : (open) => {
-            memory.release();
-            if (waitMs === 0) return;
-            unwatch = waiting.hold(
-              open,
-              [raw.signal, principal.revoked],
-              () => beginResponse(open, []),
-            );
-          },
-          sendAhead: waitMs === 0 ? undefined : (verdicts, open) => {
-            if (
-              lifecycle.stopping.aborted || JSON.stringify(verdicts).length > FIRST_LINE_CHARS_MAX
-            ) {
-              return false;
-            }
-            memory.release();
-            unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
-            beginResponse(open, verdicts);
-            return true;
-          },
-          roomFor: (chars, forMs) => {
-            stopPulses ??= startPulses(clock, () => late?.pulse?.());
-            return memory.roomForAnswer(chars, forMs);
-          },
-        },
-      ).finally(() => {
-        unwatch?.();
-        stopPulses?.();
-      }).then((answer) => ({
-        attempts: answer.attempts.map(attemptView),
-        verdicts: withRefusals(answer.verdicts, refusals),
-        stop: answer.stop,
-        heartbeatMs: heartbeatMsOf(worker.leaseMs),
-        pollWaitMs: waiting.advisedWaitMs,
-        instance: answer.instance,
-        waitedMs: Math.round(clock.monotonicMs() - beganMs),
-        declaration: workers.digests.digestOf(worker),
-      }));
-      answering.then(response.resolve, response.reject);
-      return response.promise;
     },
   });
+}
+
+/** Makes the function that answers the admitted requests of one gateway. */
+function workAnswerer({ clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
+  const waiting = new WaitingPolls(lifecycle, clock);
+  // Not async, and no closure has the body: a poll that waits must not keep it in memory.
+  return (
+    { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory }:
+      IncomingWork,
+    { workers, worker, principal, beganMs }: Admitted,
+  ): Problem | Promise<AnswerView | LateAnswer<AnswerView>> => {
+    const takesChecks = () => workers.takesChecks();
+    const { heartbeat, reports: sent = [] } = body;
+    const isStopping = lifecycle.stopping.aborted;
+    const isPollOnly = sent.length === 0 && heartbeat === undefined;
+    if (isStopping && isPollOnly) return STOPPING;
+    const nowMs = clock.wallMs();
+    const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax, takesChecks }));
+    const reports = read.filter((report): report is Report => typeof report !== "string");
+    const refusals = read.map((report) => typeof report === "string" ? report : null);
+    const mayWait = isPollOnly || readsEarly && reports.length === sent.length;
+    const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
+    const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
+    const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
+    let late: LateAnswer<AnswerView> | undefined;
+    const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
+      response.resolve(
+        late = new LateAnswer(answering, abandon, readsEarly ? { verdicts } : undefined),
+      );
+    let unwatch: (() => void) | undefined;
+    let stopPulses: (() => void) | undefined;
+    const answering: Promise<AnswerView> = workers.exchange(
+      { worker, poll, reports, heartbeat, slowRequest },
+      {
+        opened: !isPollOnly ? undefined : (open) => {
+          memory.release();
+          if (waitMs === 0) return;
+          unwatch = waiting.hold(
+            open,
+            [raw.signal, principal.revoked],
+            () => beginResponse(open, []),
+          );
+        },
+        sendAhead: waitMs === 0 ? undefined : (verdicts, open) => {
+          if (
+            lifecycle.stopping.aborted || JSON.stringify(verdicts).length > FIRST_LINE_CHARS_MAX
+          ) {
+            return false;
+          }
+          memory.release();
+          unwatch = waiting.watch(open, [raw.signal, principal.revoked]);
+          beginResponse(open, verdicts);
+          return true;
+        },
+        roomFor: (chars, forMs) => {
+          stopPulses ??= startPulses(clock, () => late?.pulse?.());
+          return memory.roomForAnswer(chars, forMs);
+        },
+      },
+    ).finally(() => {
+      unwatch?.();
+      stopPulses?.();
+    }).then((answer) => ({
+      attempts: answer.attempts.map(attemptView),
+      verdicts: withRefusals(answer.verdicts, refusals),
+      stop: answer.stop,
+      heartbeatMs: heartbeatMsOf(worker.leaseMs),
+      pollWaitMs: waiting.advisedWaitMs(principal.rate, workers.countOfKey(worker.key.name)),
+      instance: answer.instance,
+      waitedMs: Math.round(clock.monotonicMs() - beganMs),
+      declaration: workers.digests.digestOf(worker),
+    }));
+    answering.then(response.resolve, response.reject);
+    return response.promise;
+  };
 }
 
 /** `refusals` has, for each report, why it couldn't be read; `verdicts` are those of the others. */

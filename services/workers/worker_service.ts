@@ -135,6 +135,15 @@ export class WorkerService {
     return this.#deps.workers.registry;
   }
 
+  isConnected({ id, key }: WorkerInfo): boolean {
+    return this.#deps.workers.registry.get(id)?.worker.key.name === key.name;
+  }
+
+  /** How many workers of the cluster use the key with this name. */
+  countOfKey(name: string): number {
+    return this.#deps.workers.registry.countOfKey(name);
+  }
+
   /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
   async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
     const { versions, workers: { standby, links, detours } } = this.#deps;
