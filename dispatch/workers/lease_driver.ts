@@ -11,7 +11,8 @@
  * sent again has no further effect. worker.L5. The polls of a worker that misses heartbeats are ended, so that it
  * gets neither new jobs nor those that it is about to lose. worker.L6. The silence of a worker counts against a job
  * only if the worker was there to receive it, and its process had no other. worker.L7. While a large answer is on its
- * way to a worker that sends heartbeats, neither the leases nor the time-outs of its attempts run.
+ * way to a worker that sends heartbeats, neither the leases nor the time-outs of its attempts run. Heartbeats also keep the
+ * leases of any other answer that their worker hasn't read yet, so that it can give the attempts back as never begun.
  * @module
  */
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
@@ -51,6 +52,9 @@ import type { Trial } from "./trials_driver.ts";
 
 /** The size that is assumed for another node's answer, without the attempt's own history. */
 const UNKNOWN_ANSWER_CHARS = ANSWER_CHARS_MAX + 2 * VALUE_BYTES_MAX;
+
+/** Heartbeats keep the attempts of an unread answer for so many leases. Libraries give a poll up sooner, if they can. */
+const UNREAD_LEASES_MAX = 5;
 
 const OK: Verdict = { verdict: "ok" };
 const NOT_CANCELLED: Verdict = {
@@ -151,8 +155,10 @@ export class Lease implements Execution {
   #renewedMs = 0;
   /** When the other nodes are asked for its worker's heartbeat, unless that comes (monotonic, ms). */
   #inquireAtMs = Infinity;
-  /** Until when its answer may be on its way (monotonic), and when that was last known (wall clock), ms. */
-  #transfer: { readonly untilMs: number; seenAtMs: number } | undefined;
+  /** Until when its answer may be unread or on its way (monotonic, ms). */
+  #awaitedUntilMs = -Infinity;
+  /** When its answer was last known to be on its way (wall clock, ms). Absent: the answer is small. */
+  #transfer: { seenAtMs: number } | undefined;
   /** Heartbeats that were missed in a row, at the last look. */
   #missed = 0;
   /** Absent: not yet, or by another node. */
@@ -247,15 +253,15 @@ export class Lease implements Execution {
     this.#renewedMs = nowMs;
     this.#inquireAtMs = handout === undefined ? nowMs : nowMs + this.#overdueMs;
     const chars = handout?.chars ?? UNKNOWN_ANSWER_CHARS + (this.order.historyChars ?? 0);
-    if (chars > SMALL_BYTES) {
-      this.#transfer = { untilMs: nowMs + chars / TRANSFER_CHARS_PER_MS_MIN, seenAtMs: 0 };
-    }
+    if (chars > SMALL_BYTES) this.#transfer = { seenAtMs: 0 };
+    const unreadMs = UNREAD_LEASES_MAX * this.terms.worker.leaseMs;
+    this.#awaitedUntilMs = nowMs + Math.max(unreadMs, chars / TRANSFER_CHARS_PER_MS_MIN);
     this.#host.held();
   }
 
   /** At this time its worker was still reading the answer to its poll (worker.L7). */
   awaited(heardMs: number): void {
-    if (!this.isReceived && heardMs <= (this.#transfer?.untilMs ?? -Infinity)) this.extend(heardMs);
+    if (!this.isReceived && heardMs <= this.#awaitedUntilMs) this.extend(heardMs);
   }
 
   /** Renews the lease without taking the attempt for received, so it can still end as never begun. */
@@ -523,6 +529,7 @@ export class Lease implements Execution {
     if (nowMs - stop.sinceMs < (this.#handler?.graceMs ?? GRACE_MS) + 2 * heartbeatMs) return;
     // A worker that died before the time-out would make it a failure of all its jobs (worker.L6).
     if (stop.reason === "timeout" && this.#renewedMs < stop.sinceMs) return;
+    if (stop.reason === "timeout" && !this.isReceived) return; // (worker.L7)
     this.end(stop.reason === "timeout" ? this.#timedOut() : { kind: "cancelled" });
   }
 
