@@ -18,12 +18,22 @@ const (
 	notReady = "urn:orrery:problem:not-ready"
 	// detoursMax is how many requests in a row are repeated at once after that.
 	detoursMax = 5
+	// pollPauseMax cuts a longer Retry-After, so that the worker notices when its key's rate is raised.
+	pollPauseMax = time.Minute
 )
 
 // sentAwayError is a refusal with the problem notReady.
 type sentAwayError struct{ error }
 
 func (e sentAwayError) Unwrap() error { return e.error }
+
+// rateLimitedError is a 429. Nothing of the request was applied, so its poll has lost no attempts.
+type rateLimitedError struct {
+	error
+	pause time.Duration // how long the worker must send no poll
+}
+
+func (e rateLimitedError) Unwrap() error { return e.error }
 
 var errAddressLeft = errors.New("it didn't answer another request, so this one was given up")
 
@@ -203,6 +213,9 @@ func (c *connection) sendTo(ctx context.Context, turn int64, work workRequest, t
 	if digest != "" && statusOf(err) == http.StatusBadRequest {
 		declared.digest.Store("")
 		res, err = postWork(ctx, client, c.withWorker(work, declared, ""), timeout, onFirstLine)
+	}
+	if statusOf(err) == http.StatusTooManyRequests {
+		return nil, rateLimitedError{err, min(retryAfter(res.header), pollPauseMax)}
 	}
 	if err != nil {
 		var problem struct{ Type string }

@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 )
@@ -18,6 +19,7 @@ type pollLedger struct {
 	lost     int64              // the latest poll whose answer was lost, until a node knows; or 0
 	waiting  bool               // one of them may wait for jobs
 	stopWait context.CancelFunc // gives that one up; nil while its request awaits verdicts
+	resumeAt time.Time          // none is sent before then, because one was refused for the rate
 }
 
 func (l *pollLedger) finished() int64 {
@@ -33,10 +35,10 @@ func (l *pollLedger) giveUpWaiting() {
 	}
 }
 
-// openPoll reserves the free slots for a poll. It returns nil if there is nothing to ask for, or if
-// it would be the second that waits. The caller holds w.mu.
+// openPoll reserves the free slots for a poll. It returns nil if there is nothing to ask for, if it
+// would be the second that waits, or during a Retry-After. The caller holds w.mu.
 func (w *Worker) openPoll(wait time.Duration) *poll {
-	if w.free <= 0 || !w.takesJobs() || wait > 0 && w.polls.waiting {
+	if w.free <= 0 || !w.takesJobs() || wait > 0 && w.polls.waiting || time.Now().Before(w.polls.resumeAt) {
 		return nil
 	}
 	w.polls.last++
@@ -45,6 +47,20 @@ func (w *Worker) openPoll(wait time.Duration) *poll {
 	w.polls.waiting = w.polls.waiting || p.mayWait()
 	w.free -= p.Free
 	return p
+}
+
+// endPoll closes a poll with the outcome of its request. Only polls wait for a Retry-After, because
+// running jobs depend on the other requests. The caller holds w.mu.
+func (w *Worker) endPoll(p *poll, answer *workAnswer, err error, sentAt time.Time) {
+	var limited rateLimitedError
+	if errors.As(err, &limited) {
+		answer = &workAnswer{}
+		if resumeAt := time.Now().Add(limited.pause); resumeAt.After(w.polls.resumeAt) {
+			w.polls.resumeAt = resumeAt
+			time.AfterFunc(limited.pause, w.slotsFreed.notify)
+		}
+	}
+	w.closePoll(p, answer, sentAt)
 }
 
 // closePoll starts the attempts of an answer, which is nil if the poll failed. The caller holds w.mu.
@@ -120,6 +136,6 @@ func (w *Worker) pollOnce(ctx context.Context) (polled bool, err error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.closePoll(p, answer, sentAt)
+	w.endPoll(p, answer, err, sentAt)
 	return true, err
 }

@@ -328,7 +328,7 @@ func (w *Worker) exchangeBatch(ctx context.Context, batch []*report, p *poll, se
 		settled <- err
 	}
 	if p != nil {
-		w.closePoll(p, answer, sentAt)
+		w.endPoll(p, answer, err, sentAt)
 	}
 }
 

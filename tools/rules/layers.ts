@@ -92,6 +92,7 @@ export const LAYERS: readonly Layer[] = [
       "sdk/**",
       "handler/**",
       "actors/job/attempt/*.ts",
+      "actors/job/retry_after.ts",
       "actors/job/submitting/submit_call.ts",
       "runtime/*.ts",
       "runtime/memory/**",

@@ -12,6 +12,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import { checkServerIdentity } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { retryAfterMs } from "../../../actors/job/retry_after.ts";
 import { behavesAs } from "../../../runtime/compat_driver.ts";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
@@ -32,6 +33,8 @@ const SMALL_BYTES_MAX = 64 * 1024;
 const NOT_READY = "urn:orrery:problem:not-ready";
 /** So many requests in a row are repeated at once after that. */
 const DETOURS_MAX = 5;
+/** A longer `Retry-After` is cut to this, so that the worker notices when its key's rate is raised, ms. */
+const RETRY_AFTER_MS_MAX = 60_000;
 const PROBE_MS = 4_000;
 /** A timer that is so late shows that this thread was blocked, and couldn't read the answer, ms. */
 const BLOCKED_MS = 250;
@@ -55,6 +58,14 @@ export function endpointOf(
   const turn = new BigInt64Array(new SharedArrayBuffer(8));
   if (!behavesAs("0.4")) turn[0] = BigInt(Math.floor(Math.random() * urls.length));
   return { urls, key, turn, id: worker.id, declaration: JSON.stringify(worker) };
+}
+
+/** A 429. Nothing of the request was applied, so its poll has lost no attempts. */
+export class RateLimitedError extends RefusedError {
+  /** `pauseMs`: how long the worker must send no poll. */
+  constructor(problem: ProblemDocument, readonly pauseMs: number) {
+    super(problem);
+  }
 }
 
 /** A request under way. */
@@ -371,13 +382,17 @@ function earlyVerdicts(body: Buffer): readonly Verdict[] | undefined {
   return line.endsWith("],") ? parsed(`${line.slice(0, -1)}}`)?.verdicts : undefined;
 }
 
-function answerOf({ statusCode = 0, statusMessage }: http.IncomingMessage, text: string): Answer {
+function answerOf(response: http.IncomingMessage, text: string): Answer {
+  const { statusCode = 0, statusMessage } = response;
   const body = parsed(text);
   if (statusCode !== 200) {
     const isProblem = typeof body?.type === "string";
     const title = statusMessage || "Refused";
     const made = { type: "about:blank", title, status: statusCode, detail: text.slice(0, 200) };
-    throw new RefusedError(isProblem ? body as ProblemDocument : made);
+    const problem = isProblem ? body as ProblemDocument : made;
+    if (statusCode !== 429) throw new RefusedError(problem);
+    const askedMs = retryAfterMs(response.headers["retry-after"], CLOCK.wallMs());
+    throw new RateLimitedError(problem, Math.min(askedMs, RETRY_AFTER_MS_MAX));
   }
   if (Array.isArray(body?.attempts) && Array.isArray(body.verdicts)) return body as Answer;
   throw new Error("the answer is not Orrery's; check the url");

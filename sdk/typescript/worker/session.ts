@@ -24,7 +24,7 @@ import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
-import { Connection, endpointOf, type Exchange } from "./connection.ts";
+import { Connection, endpointOf, type Exchange, RateLimitedError } from "./connection.ts";
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { hasTransfer, Holdings } from "./holdings.ts";
@@ -255,19 +255,24 @@ export class Session {
     if (reports === undefined) this.#waitingPoll = exchange;
     else this.#reporting = exchange;
     let answer: Answer | undefined;
+    let isRateLimited = false;
     try {
       answer = await exchange.answer;
       this.#succeeded();
       if (this.#reporting === exchange) this.#settle(answer.verdicts);
     } catch (error) {
       if (this.#state === "stopped") return;
+      isRateLimited = error instanceof RateLimitedError;
       if (this.#reporting === exchange) this.#reportsFailed(error as Error, { withPoll: free > 0 });
-      else if (this.#waitingPoll === exchange) this.#pause("polls", this.#backOff(error as Error));
+      else if (this.#waitingPoll === exchange) {
+        this.#pausePolls(error, this.#backOff(error as Error));
+      }
     }
     if (this.#reporting === exchange) this.#reporting = undefined;
     else this.#waitingPoll = undefined;
     this.#schedule();
     if (free === 0) return;
+    if (isRateLimited) return this.#finishPoll([]);
     const isUsable = answer !== undefined && (answer.attempts.length === 0 ||
       this.#mayStart(sentAtMs + answer.waitedMs) ||
       hasTransfer(this.#holdings.shared) && await this.#stillHolds(answer));
@@ -316,7 +321,13 @@ export class Session {
     this.#outbox.settle([], lane);
     const pauseMs = this.#backOff(error);
     this.#pause(lane, pauseMs);
-    if (withPoll) this.#pause("polls", pauseMs);
+    if (withPoll) this.#pausePolls(error, pauseMs);
+  }
+
+  /** Only polls wait for a `Retry-After`: running jobs depend on the other requests. */
+  #pausePolls(error: unknown, backoffMs: number): void {
+    const askedMs = error instanceof RateLimitedError ? error.pauseMs : 0;
+    this.#pause("polls", Math.max(backoffMs, askedMs));
   }
 
   /** `attempts` is undefined if the answer counts as lost. */

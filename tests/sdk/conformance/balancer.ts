@@ -26,6 +26,8 @@ export class Balancer implements AsyncDisposable {
   readonly seen: Seen[] = [];
   /** Returns the status to answer with, instead of asking a node. */
   refuses: (request: Seen) => number | undefined = () => undefined;
+  /** The headers of those refusals. */
+  refusalHeaders: Record<string, string> = {};
   /** Returns true to answer as an excluded node does. The connection stays open, as it does behind a proxy. */
   sendsAway: (request: Seen) => boolean = () => false;
   /** Returns what a request waits for before it is refused or passed on. */
@@ -73,7 +75,9 @@ export class Balancer implements AsyncDisposable {
     const node = this.nodes[this.seen.push(seen) % this.nodes.length];
     await this.holds(seen);
     const status = this.refuses(seen);
-    if (status !== undefined) return void outgoing.writeHead(status).end("from the balancer");
+    if (status !== undefined) {
+      return void outgoing.writeHead(status, this.refusalHeaders).end("from the balancer");
+    }
     if (this.sendsAway(seen)) return void outgoing.writeHead(503).end(NOT_READY);
 
     const edit = this.edits?.(seen.body);

@@ -41,7 +41,46 @@ async function untilJobsCost(requests: number, scene: Scene, balancer: Balancer)
   );
 }
 
+const REFUSED_POLLS = 3;
+
 export const EXCHANGE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "a poll that gets 429 waits for Retry-After, and needs no heartbeat"(scene) {
+    const balancer = await scene.balancer();
+    const pollsAtMs: number[] = [];
+    balancer.refusalHeaders = { "retry-after": "2" };
+    balancer.refuses = (seen) =>
+      workOf(seen).poll && pollsAtMs.push(performance.now()) <= REFUSED_POLLS ? 429 : undefined;
+    await scene.worker({ url: balancer.url, leaseMs: 3_600_000 });
+    await scene.ends(await scene.script([]));
+    const pausesMs = pollsAtMs.slice(1, REFUSED_POLLS + 1).map((atMs, at) => atMs - pollsAtMs[at]!);
+    assert.ok(pausesMs.every((ms) => ms >= 1_900), `the pauses were ${pausesMs} ms`);
+    // A worker that is stalled for seconds sends a heartbeat for that reason, but not after every poll.
+    const sent = balancer.seen.map(workOf);
+    const afterPolls = sent.filter((_, at) => sent[at - 1]?.poll).slice(0, REFUSED_POLLS);
+    assert.ok(afterPolls.some(({ poll }) => poll), "a heartbeat has followed each refusal");
+  },
+
+  async "reports and heartbeats don't wait for the Retry-After of their poll"(scene) {
+    const balancer = await scene.balancer();
+    const worker = await scene.worker({ url: balancer.url, concurrency: 2 });
+    const ids = await Promise.all([1, 2].map(() => scene.script([say("start"), UNTIL_STOPPED])));
+    for (const id of ids) await worker.says(id, "start");
+    const refused: Work[] = [];
+    balancer.refusalHeaders = { "retry-after": "60" };
+    balancer.refuses = (seen) => workOf(seen).poll && refused.push(workOf(seen)) ? 429 : undefined;
+    const reportsAlone = () =>
+      balancer.seen.map(workOf).filter(({ reports, poll }) => reports && !poll).length;
+    for (const id of ids) {
+      const before = reportsAlone();
+      await scene.api("DELETE", `/job/${id}`); // Only a heartbeat can bring this.
+      await until(() => reportsAlone() > before, () => "an end without a poll");
+      await scene.ends(id, "cancelled");
+    }
+    worker.signal("SIGTERM");
+    assert.equal(await worker.exit(), 0);
+    assert.equal(refused.length, 1);
+  },
+
   async "a job that comes alone costs its worker one request"(scene) {
     const balancer = await scene.balancer();
     balancer.streams = true;

@@ -14,7 +14,6 @@ import time
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from email.utils import parsedate_to_datetime
 from typing import Any, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode
 
@@ -119,16 +118,6 @@ def _with_query(path: str, query: Mapping[str, object]) -> str:
 
 def _backoff(attempt: int) -> float:
     return random.random() * min(10, 0.2 * 2.0 ** min(attempt - 1, 10))
-
-
-def _retry_after(response: Response) -> float:
-    text = response.headers.get("retry-after", "")
-    try:
-        return (
-            int(text) if text.isdigit() else parsedate_to_datetime(text).timestamp() - time.time()
-        )
-    except ValueError:
-        return 0
 
 
 def _is_id_taken(problem: Mapping[str, Any]) -> bool:
@@ -467,7 +456,7 @@ class Calls:
                     return response, doubtful
                 untouched = response.status in (429, 503)
                 again = untouched or (repeatable and is_outcome_unknown(response.status))
-                wait = _retry_after(response)
+                wait = response.retry_after
                 if response.status == 409 and not repeatable:
                     doubtful = False  # The node has found out.
                 # "Nothing was accepted" would be wrong after an attempt without an answer.

@@ -10,8 +10,10 @@ import http.client
 import os
 import re
 import ssl
+import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
+from email.utils import parsedate_to_datetime
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -41,6 +43,17 @@ class Response:
     @property
     def ok(self) -> bool:
         return 200 <= self.status < 300
+
+    @property
+    def retry_after(self) -> float:
+        """The seconds that `Retry-After` asks for, or 0 if the header is missing or invalid."""
+        text = self.headers.get("retry-after", "")
+        try:
+            if text.isdigit():
+                return int(text)
+            return parsedate_to_datetime(text).timestamp() - time.time()
+        except ValueError:
+            return 0
 
     def refusal(self, doubtful: bool = False) -> RefusedError:
         return RefusedError(self.status, self.body, doubtful)

@@ -36,6 +36,8 @@ _NOT_READY = "urn:orrery:problem:not-ready"
 _DETOURS_MAX = 5
 """So many requests in a row are repeated at once after that."""
 _PROBE_SECONDS = 4
+_RETRY_AFTER_SECONDS_MAX = 60
+"""A longer one is cut to this, so that the worker notices when its key's rate is raised."""
 _OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
 _NEW_OPTIONS = frozenset(map(camel_case, JobDefaults.__annotations__))
 
@@ -51,6 +53,15 @@ class Endpoint(NamedTuple):
     urls: list[str]
     key: str
     tls: TlsSettings
+
+
+class RateLimitedError(RefusedError):
+    """A 429. Nothing of the request was applied, so its poll has lost no attempts."""
+
+    def __init__(self, response: Response) -> None:
+        super().__init__(response.status, response.body)
+        self.pause_seconds = min(response.retry_after, _RETRY_AFTER_SECONDS_MAX)
+        """How long the worker must send no poll."""
 
 
 class _Request:
@@ -272,7 +283,7 @@ class Connection:
             detail = f"this node is too old for a handler's or schedule's {unknown}: it needs 0.6.0"
             raise RefusedError(response.status, {**response.body, "detail": detail})
         if not response.ok:
-            raise response.refusal()
+            raise RateLimitedError(response) if response.status == 429 else response.refusal()
         answer = response.body
         if not isinstance(answer, dict) or "verdicts" not in answer:
             raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")

@@ -37,8 +37,7 @@ class Heartbeat:
         on_failure: Callable[[int, bool], None],
         on_restart: Callable[[], None],
     ) -> None:
-        self.given_up_poll = 0
-        """The process may have declared the polls up to this number lost."""
+        self._given_up_poll = 0
         self._settings = settings
         self._on_stop_order = on_stop_order
         self._on_failure = on_failure
@@ -55,13 +54,18 @@ class Heartbeat:
         self._listener = threading.Thread(target=self._listen, name="orrery-stops", daemon=True)
         self._listener.start()
 
+    @property
+    def given_up_poll(self) -> int:
+        """The process may have declared the polls up to this number lost."""
+        is_silent = time.monotonic() - self._told_at >= self._silence_max
+        return self._told_poll if is_silent else self._given_up_poll
+
     def tell(self, message: Mapping[str, Any]) -> None:
         before = time.monotonic()
         with self._input_lock:
             self._write(self._process, message)
         # Measured around both writes, this is never shorter than the silence that the process saw.
-        if time.monotonic() - self._told_at >= self._silence_max:
-            self.given_up_poll = self._told_poll
+        self._given_up_poll = self.given_up_poll
         self._told_at = before
         self._told_poll = message["startedPoll"]
 

@@ -6,7 +6,7 @@ lease. This process ends with its parent, and is silent while the parent is stop
 It reads lines of JSON. The first has the settings. The others have `startedPoll`, `finishedPoll`,
 `turn` (of the addresses) and any of `held` (all tokens), `add`, `drop`, `state`, `begun` (by token:
 a `seq` and the tries of steps), `concurrency`, `paused`, `transfer` (a poll whose large answer is
-arriving) and `now` (send a heartbeat at once).
+arriving), `waitMs` (of the poll that starts) and `now` (send a heartbeat at once).
 It writes stop orders, problems, and the turns that it has left.
 
 Waking for each line would cost a third as much as the job. So it reads before each heartbeat, now
@@ -15,6 +15,8 @@ and then, and when the parent rings the bell, which is a socket.
 The parent writes several times per lease. If it is silent for `silenceSeconds`, it is blocked and
 can't read the answers of its polls. This process then reports them as finished, so that their jobs
 go to other workers instead of being lost. The parent measures its own silence, and drops them too.
+Many shorter blocks can keep an answer unread too. So even an idle worker sends heartbeats while a
+poll is overdue, and these keep the leases in its answer.
 """
 
 import json
@@ -38,6 +40,8 @@ from .slow_link import SlowLink
 
 _READS_PER_SILENCE = 20
 """A line counts from when it is read, so a silence is noticed later by this part of it."""
+_OVERDUE_SECONDS = 0.5
+"""A poll is overdue so long after the end of its wait."""
 _REPORT_BYTES_MAX = 200_000
 """A heartbeat must stay quick. Further reports go with the next one."""
 
@@ -76,6 +80,8 @@ class _Sender:
         self._started_poll = 0
         self._finished_poll = 0
         self._transfer_poll = 0
+        self._waiting_poll = 0
+        self._overdue_at = 0.0
         self._state: str | None = None
         self._is_paused = False
         self._owed = False
@@ -114,7 +120,8 @@ class _Sender:
             blocked = now - self._heard_at > self._settings["silenceSeconds"]
             if blocked:
                 self._finished_poll = self._started_poll
-            has_leases = self._held or self._transfer_poll > self._finished_poll
+            is_overdue = self._waiting_poll > self._finished_poll and now > self._overdue_at
+            has_leases = self._held or self._transfer_poll > self._finished_poll or is_overdue
             # A paused worker has no poll to show that it is there.
             if not (has_leases or self._owed or self._state or blocked or self._is_paused):
                 return None
@@ -200,6 +207,9 @@ class _Sender:
         self._started_poll = message["startedPoll"]
         self._finished_poll = max(self._finished_poll, message["finishedPoll"])
         self._transfer_poll = max(self._transfer_poll, message.get("transfer", 0))
+        if wait_ms := message.get("waitMs"):
+            self._waiting_poll = self._started_poll
+            self._overdue_at = self._heard_at + wait_ms / 1000 + _OVERDUE_SECONDS
         self._state = message.get("state", self._state)
         self._is_paused = message.get("paused", self._is_paused)
         if "concurrency" in message:

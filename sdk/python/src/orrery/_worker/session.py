@@ -26,7 +26,7 @@ from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdi
 from .._protocol.step_starts import begun_report
 from .._protocol.task_results import unsent_result
 from .._values.json_text import to_bytes, to_text
-from .connection import Connection, Endpoint, OnVerdicts
+from .connection import Connection, Endpoint, OnVerdicts, RateLimitedError
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
 from .time_limits import RESPONSE_SECONDS
@@ -98,6 +98,7 @@ class Session:
         self._reports_max = REPORTS_MAX
         self._last_poll = 0
         self._lost_poll = 0
+        self._polls_resume_at = -math.inf
         self._withdrawn_poll: _Poll | None = None
         self._next_timer = math.inf
         self._state: str | None = None
@@ -291,17 +292,12 @@ class Session:
 
     def _poll_forever(self) -> None:
         failures = 0
-        while True:
-            with self.lock:
-                while self._waiting_poll or (poll := self._open_poll(_POLL_WAIT_MS)) is None:
-                    if self._state is not None:
-                        return
-                    self._can_poll.wait()
+        while poll := self._next_poll():
             sent_at = time.monotonic()
             try:
                 answer = self._request(poll, [])
             except (RefusedError, UnreachableError) as error:
-                self._close_poll(poll, None, sent_at)
+                self._poll_failed(poll, error)
                 if self._state is None and poll is not self._withdrawn_poll:
                     self._warn(error)
                     failures += 1
@@ -310,6 +306,26 @@ class Session:
             else:
                 failures = 0
                 self._close_poll(poll, answer, sent_at)
+
+    def _next_poll(self) -> _Poll | None:
+        """Waits until a poll may be sent on its own. None: the worker stops."""
+        with self.lock:
+            while self._state is None:
+                pause = self._polls_resume_at - time.monotonic()
+                if not self._waiting_poll and (poll := self._open_poll(_POLL_WAIT_MS)):
+                    return poll
+                self._can_poll.wait(pause if pause > 0 else None)
+            return None
+
+    def _poll_failed(self, poll: _Poll, error: Exception) -> None:
+        """Only polls wait for a `Retry-After`: running jobs depend on the other requests."""
+        now, answer = time.monotonic(), None
+        if isinstance(error, RateLimitedError):
+            answer = {"attempts": [], "waitedMs": 0}
+            with self.lock:
+                self._polls_resume_at = max(self._polls_resume_at, now + error.pause_seconds)
+                self._can_poll.notify()
+        self._close_poll(poll, answer, now)
 
     def _room(self) -> int:
         """How many more attempts may run."""
@@ -323,12 +339,12 @@ class Session:
     def _open_poll(self, wait_ms: int) -> _Poll | None:
         """Reserves the free slots, if there are any."""
         free = min(_POLL_SIZE_MAX, self._free_slots())
-        if free <= 0 or self._state is not None:
+        if free <= 0 or self._state is not None or time.monotonic() < self._polls_resume_at:
             return None
         self._last_poll += 1
         self._open_polls[self._last_poll] = free
-        self._tell()
         poll = _Poll(self._last_poll, free, self._connection.limits.wait_ms(wait_ms))
+        self._tell(waitMs=poll.wait_ms)
         if wait_ms:
             self._waiting_poll = poll
         return poll
@@ -336,7 +352,8 @@ class Session:
     def _close_poll(self, poll: _Poll, answer: Any, sent_at: float) -> None:
         """Starts the answer's attempts, unless they may have gone to another worker.
 
-        Those that there is no longer room for go back, like those of a lost answer.
+        Those that there is no longer room for go back, like those of a lost answer. No heartbeat
+        may list these: the node would take them for begun, and then for lost.
         """
         received = answer["attempts"] if answer else []
         tokens = [data["token"] for data in received]
@@ -351,25 +368,23 @@ class Session:
             del self._open_polls[poll.number]
             if poll is self._waiting_poll:
                 self._waiting_poll = self._give_up_poll = None
-            self._tell(add=tokens)
-            now = time.monotonic()
-            is_lost = (
-                answer is None
-                or self._state is not None
-                or poll.number <= self._heartbeat.given_up_poll
-                or now - leased_at > self._lease_seconds / 2
-            )
+            is_lost = answer is None or not self._may_start(poll, leased_at)
             room = 0 if is_lost else self._room()
             if is_lost or len(tokens) > room:
-                self._dropped += tokens[room:]
                 self._lost_poll = max(self._lost_poll, poll.number)
-                self._tell()
                 self._forgotten.notify_all()
+            self._tell(add=tokens[:room])
+            # A handler may have blocked this thread since. Only a report can give them back now.
+            may_start = self._may_start(poll, leased_at)
+            now = time.monotonic()
             for data in received[:room]:
                 handler = self._handlers[data["name"]]
                 self._queue_warnings.note(handler, data)
                 attempt = Attempt(self, handler, data, self._hooks, self.strict)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
+                if not may_start:
+                    attempt.end_with({"kind": "interrupted", "begun": False})
+                    continue
                 if "timeoutMs" in data:
                     self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
                 attempts.append(attempt)
@@ -382,6 +397,13 @@ class Session:
                 logger.exception("Jobs couldn't be started, and are given back")
                 for attempt in attempts:
                     attempt.stop({"kind": "interrupted"})
+
+    def _may_start(self, poll: _Poll, leased_at: float) -> bool:
+        return (
+            self._state is None
+            and poll.number > self._heartbeat.given_up_poll
+            and time.monotonic() - leased_at <= self._lease_seconds / 2
+        )
 
     def _report_forever(self) -> None:
         self._report_turn.acquire()
@@ -424,7 +446,6 @@ class Session:
             self._report_turn.release()
 
         sent_at = time.monotonic()
-        answer = None
         try:
             answer = self._request(poll, reports, settle_early)
         except (RefusedError, UnreachableError) as error:
@@ -432,10 +453,13 @@ class Session:
                 self._batch_failed(reports, error)
             elif self._state is None and poll is not self._withdrawn_poll:
                 self._warn(error)
-        if answer and has_turn:
-            self._batch_answered(reports, answer["verdicts"])
-        if poll is not None:
-            self._close_poll(poll, answer, sent_at)
+            if poll is not None:
+                self._poll_failed(poll, error)
+        else:
+            if has_turn:
+                self._batch_answered(reports, answer["verdicts"])
+            if poll is not None:
+                self._close_poll(poll, answer, sent_at)
         if not has_turn:
             self._report_turn.acquire()
 
