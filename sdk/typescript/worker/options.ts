@@ -28,6 +28,8 @@ export interface WorkerOptions {
   readonly lease?: DurationLike | undefined;
   /** The application's name in the dashboard. */
   readonly name?: string | undefined;
+  /** Describes a library that is built on this worker, in up to 150 characters. `GET /workers` appends it to `sdk`. */
+  readonly library?: string | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
   /** Makes its handlers strict, except those that say `strict: false`. */

@@ -413,7 +413,7 @@ function withUpgradeAdvice(error: RefusedError): RefusedError {
 
 /** The session's declaration. */
 function introductionOf(
-  { handlers, fallback, queues, leaseMs, concurrency, name }: Settings,
+  { handlers, fallback, queues, leaseMs, concurrency, name, library }: Settings,
 ): { readonly id: string; readonly [field: string]: unknown } {
   return {
     id: `${randomBytes(8).toString("hex")}_in_${processMark()}`,
@@ -425,7 +425,7 @@ function introductionOf(
     name,
     host: hostIfAllowed(),
     pid: process.pid,
-    sdk: `orrery-js/${VERSION}`,
+    sdk: `orrery-js/${VERSION} ${library ?? ""}`.trimEnd(),
   };
 }
 

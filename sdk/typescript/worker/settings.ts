@@ -17,6 +17,7 @@ const CONCURRENCY_DEFAULT = 10;
 const LEASE_MS = { default: 15_000, min: 1_000, max: 3_600_000 };
 /** With a handler's grace period and the last reports, this fits into the 30 s that Kubernetes allows. */
 const STOP_TIMEOUT_MS = 20_000;
+const LIBRARY_CHARS_MAX = 150;
 const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "url",
   "key",
@@ -30,6 +31,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "middleware",
   "logger",
   "onWarning",
+  "library",
 ];
 
 /** A checked handler. */
@@ -50,6 +52,7 @@ export interface Settings {
   readonly queues: readonly string[] | undefined;
   readonly leaseMs: number;
   readonly name: string | undefined;
+  readonly library: string | undefined;
   readonly strict: boolean;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
@@ -74,6 +77,11 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   );
   checkConcurrency(concurrency, "createWorker");
   check(typeof strict === "boolean", "`strict` must be true or false");
+  const { library } = options;
+  check(
+    library === undefined || typeof library === "string" && library.length <= LIBRARY_CHARS_MAX,
+    `\`library\` must be text of up to ${LIBRARY_CHARS_MAX} characters`,
+  );
   const leaseMs = parseDuration(options.lease ?? LEASE_MS.default) ?? NaN;
   check(
     leaseMs >= LEASE_MS.min && leaseMs <= LEASE_MS.max,
@@ -119,6 +127,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     queues,
     leaseMs,
     name,
+    library,
     strict,
     middleware,
     log,
