@@ -1,14 +1,15 @@
 /**
- * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.5.0 where those conflict with later ones.
+ * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.6.0 where those conflict with later ones.
  *
- * Its cases are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an option instead.
+ * Its cases are listed in docs/reference/compatibility.md. They only mend breaks that were released: new behaviour gets
+ * an option instead.
  * @module
  */
 export const COMPAT_VARIABLE = "ORRERY_COMPAT";
 export type CompatVersion = "0.3" | "0.4" | "0.5";
 
-/** Those after 0.5 change nothing. */
-const VERSION = /^v?(0\.[3-7])(\.\d+)?$/;
+/** Those after 0.6 change nothing. */
+const VERSION = /^v?(0\.[3-8])(\.\d+)?$/;
 
 interface Runtime {
   readonly process?: { readonly env: Readonly<Record<string, string | undefined>> };
@@ -22,25 +23,33 @@ export function fixCompat(value: string | undefined): void {
   fixed = value;
 }
 
-/** Such as `0.4`; empty if it isn't set. Throws a `TypeError` for a value that is no such version. */
+/** Such as `0.4` or `0.4,0.6`, the earliest first; empty if it isn't set. Throws a `TypeError` for any other value. */
 export function readCompat(value = fixed ?? variable()): string {
   if (value === "") return "";
   const problem = compatProblem(value);
   if (problem !== undefined) throw new TypeError(problem);
-  return VERSION.exec(value.trim())?.[1] ?? "";
+  return versionsIn(value).sort().join();
 }
 
 export function compatProblem(value = ""): string | undefined {
-  if (value.trim() === "" || VERSION.test(value.trim())) return undefined;
+  if (value.trim() === "" || !versionsIn(value).includes("")) return undefined;
   return `${COMPAT_VARIABLE} is ${
     JSON.stringify(value)
-  }: set it to 0.3 or 0.4 or 0.5, or remove it`;
+  }: set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as 0.5,0.6, or remove it`;
 }
 
-/** Tells whether the setting is `version` or an earlier one. */
+/** Tells whether the setting names `version` or an earlier one. */
 export function behavesAs(version: CompatVersion, value?: string): boolean {
-  const asked = readCompat(value);
+  const [asked = ""] = readCompat(value).split(",");
   return asked !== "" && asked <= version;
+}
+
+/**
+ * Tells whether the setting names 0.6 itself. Earlier values don't include it, because programs have run on 0.7.0 with
+ * them. It never throws, because programs that only add jobs have run with any value.
+ */
+export function asksFor06(value: string = fixed ?? variable()): boolean {
+  return versionsIn(value).includes("0.6");
 }
 
 /** The last sentence of a warning, unless the setting is in force already. */
@@ -48,6 +57,11 @@ export function compatHint(version: CompatVersion): string {
   return behavesAs(version)
     ? ""
     : `. For code written for ${version}.0, set ${COMPAT_VARIABLE}=${version}`;
+}
+
+/** A part that is no version becomes empty. */
+function versionsIn(value: string): string[] {
+  return value.split(",").map((part) => VERSION.exec(part.trim())?.[1] ?? "");
 }
 
 /** Without the permission Deno would ask for it, or throw. */

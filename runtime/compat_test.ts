@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { behavesAs, readCompat } from "./compat_driver.ts";
+import { asksFor06, behavesAs, readCompat } from "./compat_driver.ts";
 
 Deno.test("ORRERY_COMPAT takes a version as people write it, and 0.3 includes 0.4", () => {
   const meaning = (value: string) => [behavesAs("0.3", value), behavesAs("0.4", value)];
@@ -16,6 +16,21 @@ Deno.test("ORRERY_COMPAT takes a version as people write it, and 0.3 includes 0.
   assert.deepEqual(meaning("0.3"), [true, true]);
   for (const value of ["4", "0,4", "0.40", "0.2", "true", '"0.4"']) {
     assert.throws(() => readCompat(value), /ORRERY_COMPAT is .*: set it to 0.3 or 0.4/);
+  }
+});
+
+Deno.test("ORRERY_COMPAT has the cases of 0.6 only if it names 0.6, alone or in a list", () => {
+  const meaning = (value: string) => [behavesAs("0.5", value), asksFor06(value)];
+  for (const value of ["0.3", "0.4", "0.5"]) assert.deepEqual(meaning(value), [true, false]);
+  for (const value of ["0.6", "v0.6.0"]) assert.deepEqual(meaning(value), [false, true]);
+  for (const value of ["", "0.7", "0.8"]) assert.deepEqual(meaning(value), [false, false]);
+  for (const value of ["0.5,0.6", "0.6.0, 0.4"]) {
+    assert.deepEqual(meaning(value), [true, true]);
+    assert.deepEqual(meaning(readCompat(value)), [true, true], "as a sandbox gets it");
+  }
+  for (const value of ["0.5,", ",", "0.5 0.6", "0,6"]) {
+    assert.throws(() => readCompat(value), /a list such as 0.5,0.6/);
+    assert.equal(asksFor06(value), false);
   }
 });
 

@@ -4,23 +4,32 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// compat is the value of ORRERY_COMPAT, such as "0.4", which brings back the results of that release. Its cases
-// are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an option instead.
+// compat is the earliest version in ORRERY_COMPAT, such as "0.4", which brings back the results of that release. Its
+// cases are listed in docs/reference/compatibility.md. New behaviour gets an option instead.
 type compat string
 
-// compatVersion also takes those after 0.5, which change nothing.
-var compatVersion = regexp.MustCompile(`^(?:v?(0\.[3-7])(?:\.\d+)?)?$`)
+// compatVersion also takes those after 0.5, which change nothing in Go.
+var compatVersion = regexp.MustCompile(`^v?(0\.[3-8])(?:\.\d+)?$`)
 
 func readCompat() (compat, error) {
 	value := strings.TrimSpace(os.Getenv("ORRERY_COMPAT"))
-	found := compatVersion.FindStringSubmatch(value)
-	if found == nil {
-		return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4 or 0.5, or remove it", value)
+	if value == "" {
+		return "", nil
 	}
-	return compat(found[1]), nil
+	var versions []compat
+	for part := range strings.SplitSeq(value, ",") {
+		found := compatVersion.FindStringSubmatch(strings.TrimSpace(part))
+		if found == nil {
+			return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4 or 0.5 or 0.6, "+
+				"or to a list such as 0.5,0.6, or remove it", value)
+		}
+		versions = append(versions, compat(found[1]))
+	}
+	return slices.Min(versions), nil
 }
 
 // behavesAs tells whether the setting is this version or an earlier one.

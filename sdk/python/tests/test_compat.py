@@ -6,7 +6,10 @@ import orrery
 from orrery.testing import TestNode
 
 
-@pytest.mark.parametrize(("compat", "skipped"), [("", {3, 4, 5}), ("0.4", set()), ("0.3.0", set())])
+@pytest.mark.parametrize(
+    ("compat", "skipped"),
+    [("", {3, 4, 5}), ("0.6", {3, 4, 5}), ("0.4", set()), ("0.3.0", set()), ("0.6, 0.4", set())],
+)
 def test_last_checkpoint_stays_that_of_the_start(
     monkeypatch: pytest.MonkeyPatch, compat: str, skipped: set[int]
 ) -> None:

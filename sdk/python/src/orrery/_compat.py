@@ -1,7 +1,7 @@
-"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.5.0.
+"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.6.0.
 
-Its cases are listed in docs/reference/compatibility.md. That list is closed: new behaviour gets an
-option instead.
+Its cases are listed in docs/reference/compatibility.md. They only mend breaks that were released:
+new behaviour gets an option instead.
 """
 
 import os
@@ -10,17 +10,31 @@ from typing import Literal
 
 Version = Literal["0.3", "0.4", "0.5"]
 
-_VERSION = re.compile(r"v?(0\.[3-7])(\.\d+)?")
-"""Those after 0.5 change nothing."""
+_VERSION = re.compile(r"v?(0\.[3-8])(\.\d+)?")
+"""Those after 0.6 change nothing."""
 
 
 def read_compat() -> str | None:
-    """Such as `0.4`. Raises `ValueError` for a value that is no such version."""
+    """The earliest version that it names, such as `0.4`. Raises `ValueError` for a wrong value."""
     if not (value := os.environ.get("ORRERY_COMPAT", "").strip()):
         return None
-    if found := _VERSION.fullmatch(value):
-        return found[1]
-    raise ValueError(f'ORRERY_COMPAT is "{value}": set it to 0.3 or 0.4 or 0.5, or remove it')
+    if all(versions := _versions_in(value)):
+        return min(versions)
+    raise ValueError(
+        f'ORRERY_COMPAT is "{value}": set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as'
+        " 0.5,0.6, or remove it"
+    )
+
+
+def asks_for_0_6() -> bool:
+    """Earlier values don't include 0.6, because programs have run on 0.7.0 with them."""
+    return "0.6" in _versions_in(os.environ.get("ORRERY_COMPAT", ""))
+
+
+def _versions_in(value: str) -> list[str]:
+    """A part that is no version becomes empty."""
+    matches = (_VERSION.fullmatch(part.strip()) for part in value.split(","))
+    return [found[1] if found else "" for found in matches]
 
 
 def behaves_as(version: Version) -> bool:
