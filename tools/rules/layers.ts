@@ -104,6 +104,7 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/typescript/bullmq.ts", "sdk/typescript/bullmq/**"],
     // (bullmq.B1)
     mayImport: [
+      "runtime/compat_driver.ts",
       "runtime/version.ts",
       "sdk/typescript/bullmq/**",
       "sdk/typescript/client.ts",

@@ -6,6 +6,7 @@
  * neither, so that worker also pauses itself.
  * @module
  */
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { warnOnce } from "./differences.ts";
 import { globalIn, limitOf } from "./limiter.ts";
 import type { Link } from "./link.ts";
@@ -19,6 +20,7 @@ export async function rateLimit(link: Link, ms: number): Promise<void> {
   if (ms > COOLDOWN_MS_MAX) warnOnce("limiter");
   // A processor may throw without awaiting this call.
   const untilMs = link.limitedUntilMs = Date.now() + forMs;
+  if (asksFor06()) return;
   // An error here would cost its job an attempt.
   const isStored = await link.client.queues.cooldown(link.queue, { for: forMs }).catch(() => false);
   if (!isStored) warnOnce("limiter");

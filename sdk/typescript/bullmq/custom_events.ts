@@ -35,6 +35,6 @@ export class QueueEventsProducer extends QueueBase {
   }
 
   override close(): Promise<void> {
-    return this.closing ??= this.link.order.settled();
+    return this.closing ??= this.link.patience.close(this.link.order.settled());
   }
 }

@@ -74,7 +74,12 @@ export class FlowProducer extends Connected<FlowProducerListener> {
 
   /** Waits for the flows that are being added, because programs exit after it. */
   override close(): Promise<void> {
-    return this.closing ??= Promise.allSettled(this.#adding).then(() => {});
+    return this.closing ??= this.#close();
+  }
+
+  async #close(): Promise<void> {
+    const calls = Promise.allSettled(this.#adding);
+    await Promise.all(Array.from(this.#queues.values(), ({ link }) => link.patience.close(calls)));
   }
 
   async #add(trees: JobNode[]): Promise<JobNode[]> {

@@ -545,7 +545,7 @@ export function jobOf(queue: QueueBase, stored: StoredJob): Job {
   const last = attempts.at(-1);
   job.stalledCounter = attempts.filter(isStall).length;
   job.attemptsStarted +=
-    attempts.filter((one) => one.outcome === "interrupted" || isStall(one)).length +
+    attempts.filter((one) => one.outcome === "interrupted" || one.outcome === "lost").length +
     Number(isRunning);
   // The history may have dropped starts that a reset has counted.
   job.attemptsStarted = Math.max(job.attemptsStarted, Number(isRunning));

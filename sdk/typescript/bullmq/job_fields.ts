@@ -5,6 +5,7 @@
  * written, goes into the job's metadata.
  * @module
  */
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { SubmitOptions } from "../client.ts";
 import { hashOf } from "../foreign.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
@@ -139,7 +140,7 @@ export function fieldsOf(queue: string, origin: Origin): JobFields {
     templateOf(queue, origin),
     jobId && { id: storedIdOf(queue, jobId) },
     delay > 0 && (timestamp ? { runAt: new Date(Number(timestamp) + delay) } : { delay }),
-    deduplication && { unique: uniqueOf(queue, deduplication) },
+    deduplication && { unique: (asksFor06() ? uniqueOf06 : uniqueOf)(queue, deduplication) },
   );
 }
 
@@ -265,6 +266,21 @@ function uniqueOf(
     ...(replace && { ifDelayed: "replace" }),
     ...(keepLastIfActive && { ifRunning: "queue-one" }),
     ...(windowMs > 0 && { window: `${windowMs}ms`, ifFailed: "keep", extend: !!extend }),
+  };
+}
+
+/** The rule of 0.6.0, which replaces any job that hasn't started, and frees the id of one that fails. */
+function uniqueOf06(
+  queue: string,
+  { id, ttl, extend, replace, keepLastIfActive }: DeduplicationOptions,
+): Unique {
+  const key = uniqueKeyOf(queue, id);
+  if (keepLastIfActive) return { key, onConflict: "queue-one" };
+  const windowMs = extend && replace ? 0 : durationOf(ttl);
+  return {
+    key,
+    onConflict: replace ? "replace" : "keep",
+    ...(windowMs > 0 && { window: `${windowMs}ms` }),
   };
 }
 

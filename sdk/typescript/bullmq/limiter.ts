@@ -3,20 +3,20 @@
  *
  * Intuition: the global limit wins while it is set, and the limiter applies again after it, whichever processes set
  * them. So each is noted in the queue's settings, as the rate of a concurrency key that no job has, and whoever changes
- * a note makes the queue's rate follow.
+ * a note makes the queue's rate follow. When the program removes the limits, a limiter's note stays only if a worker still
+ * has a limiter.
  * @module
  */
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
-import { type Link, TRIES_MAX } from "./link.ts";
+import { limitersInUse, type Rate, type Settings } from "./limited_workers.ts";
+import { type Link, TRIES_MAX, unless } from "./link.ts";
 import type { RateLimiterOptions } from "./options.ts";
 
 const NOTES = { global: "bullmq.global", worker: "bullmq.limiter" } as const;
 const SPANS_MS = { second: 1_000, minute: 60_000, hour: 3_600_000, day: 86_400_000 };
 const LIMIT_MAX = 1_000_000;
-
-type Settings = Awaited<ReturnType<Link["client"]["queues"]["get"]>>;
-export type Rate = NonNullable<Settings["rate"]>;
 
 /** Null: it limits nothing. Throws if no rate keeps to it. */
 export function rateFor(limiter: RateLimiterOptions | null | undefined): Rate | null {
@@ -38,30 +38,88 @@ export function rateFor(limiter: RateLimiterOptions | null | undefined): Rate | 
   return { limit, per, burst: Math.min(max, limit) };
 }
 
-/**
- * Tells whether there was a global limit. It changes nothing if the queue is configured with that rate, so that a key
- * without the scope `admin` can ask for it.
- */
+/** Tells whether there was a global limit. A key without the scope `admin` can ask for the rate that the queue has. */
 export async function setRate(
   link: Link,
   whose: "global" | "worker",
   rate: Rate | null,
 ): Promise<boolean> {
+  if (asksFor06()) return await replaceRate(link, rate);
+  if (rate === null) return await removeRate(link);
   const before = await link.client.queues.get(link.queue);
-  const isNoted = wantedIn(before) !== null;
-  if (isSame(isNoted ? noteIn(before, whose) : before.rate, rate)) {
-    if (isNoted) await follow(link, before);
-  } else {
-    const keys = { [NOTES[whose]]: rate && { rate } };
-    await follow(link, await link.client.queues.put(link.queue, { keys }));
+  const note = async () =>
+    isSame(noteIn(before, whose), rate) ? before : await putNote(link, whose, rate);
+  if (!isSame(before.rate, rate)) await follow(link, await note());
+  else if (wantedIn(before) !== null) {
+    const after = await unless(403, note());
+    if (after && !isOverridden(before)) await follow(link, after);
   }
   return globalIn(before) !== null;
 }
 
-/** Removes only what `setGlobalRateLimit` has noted: a rate without a note may be a running worker's. */
-export async function dropGlobalNote(link: Link): Promise<void> {
+/** Removes the queue's rate, but not a limiter that a worker still has. Tells whether there was a global limit. */
+export async function removeRate(link: Link): Promise<boolean> {
+  if (asksFor06()) return await replaceRate(link, null);
+  const before = await link.client.queues.get(link.queue);
+  const hasGlobal = globalIn(before) !== null;
+  const settings = hasGlobal ? await putNote(link, "global", null) : before;
+  const after = await withoutUnusedLimiter(link, settings);
+  // A limit that an operator has lifted must not come back.
+  if (before.rate !== null) await follow(link, after);
+  return hasGlobal;
+}
+
+/** The same for `obliterate`, which leaves a rate that no note explains: it may be an operator's. */
+export async function dropNotes(link: Link): Promise<void> {
   const settings = await link.client.queues.get(link.queue);
-  if (noteIn(settings, "global") !== null) await setRate(link, "global", null);
+  const isOurs = noteIn(settings, "global") !== null || !isOverridden(settings);
+  await (isOurs || asksFor06() ? removeRate(link) : withoutUnusedLimiter(link, settings));
+}
+
+/** Tells whether a worker's limiter was removed as unused, which another process can do until the worker has connected. */
+export async function isLimiterGone(link: Link, rate: Rate): Promise<boolean> {
+  if (asksFor06()) return false;
+  const settings = await link.client.queues.get(link.queue);
+  return noteIn(settings, "worker") === null && !isSame(settings.rate, rate);
+}
+
+/** Makes the note that of a limiter in use, or deletes it. After a change it looks again, for a worker that has just come. */
+async function withoutUnusedLimiter(link: Link, settings: Settings): Promise<Settings> {
+  const first = noteIn(settings, "worker");
+  for (let tries = 0; first !== null && tries < TRIES_MAX; tries++) {
+    const [noted, inUse] = [noteIn(settings, "worker"), await limitersInUse(link, first)];
+    const wanted = inUse.find((one) => isSame(one, noted)) ?? inUse.at(-1) ?? null;
+    if (isSame(wanted, noted)) break;
+    // A rate without its note would look like an operator's to a worker that starts right now.
+    const rate = isSame(settings.rate, noted) && noted !== null ? { rate: wanted } : {};
+    const update = { ...rate, keys: { [NOTES.worker]: wanted && { rate: wanted } } };
+    // Programs without the scope `admin` may remove a global limit that isn't there, and must get no error.
+    const changed = await unless(403, link.client.queues.put(link.queue, update));
+    if (changed === undefined) return warnOnce("limiter"), settings;
+    settings = changed;
+  }
+  return settings;
+}
+
+/** In 0.6.0 a queue had no notes, and the latest call decided. Tells whether it had a rate. */
+async function replaceRate({ client, queue }: Link, rate: Rate | null): Promise<boolean> {
+  const before = await client.queues.get(queue);
+  const keys = { [NOTES.global]: null, [NOTES.worker]: null };
+  if (!isSame(before.rate, rate)) await client.queues.put(queue, { rate, keys });
+  return before.rate !== null;
+}
+
+function putNote(
+  { client, queue }: Link,
+  whose: keyof typeof NOTES,
+  rate: Rate | null,
+): Promise<Settings> {
+  return client.queues.put(queue, { keys: { [NOTES[whose]]: rate && { rate } } });
+}
+
+/** An operator or a library of 0.6.0 has set the rate. */
+function isOverridden(settings: Settings): boolean {
+  return !isSame(settings.rate, wantedIn(settings));
 }
 
 export async function globalLimit(link: Link): Promise<RateLimiterOptions | null> {
@@ -83,7 +141,7 @@ function spanMsOf({ per }: Rate): number {
 
 /** Each answer shows the notes that others have changed meanwhile. */
 async function follow({ client, queue }: Link, settings: Settings): Promise<void> {
-  for (let tries = 0; tries < TRIES_MAX && !isSame(settings.rate, wantedIn(settings)); tries++) {
+  for (let tries = 0; tries < TRIES_MAX && isOverridden(settings); tries++) {
     settings = await client.queues.put(queue, { rate: wantedIn(settings) });
   }
 }
@@ -98,7 +156,7 @@ function wantedIn(settings: Settings): Rate | null {
 
 /** Without notes, it is the rate that an operator or an earlier version has set. */
 export function globalIn(settings: Settings): Rate | null {
-  return wantedIn(settings) === null ? settings.rate : noteIn(settings, "global");
+  return wantedIn(settings) === null || asksFor06() ? settings.rate : noteIn(settings, "global");
 }
 
 function isSame(one: Rate | null, other: Rate | null): boolean {

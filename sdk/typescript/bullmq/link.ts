@@ -27,13 +27,12 @@ import {
   SCHEDULE_PREFIX,
 } from "./names.ts";
 import type { QueueBaseOptions, RedisOptions } from "./options.ts";
+import { outageMsOf, Patience } from "./patience.ts";
 
 export const PAGE_JOBS = 200;
 /** Of a call whose outcome is unknown. Each has the client's own retries. */
 export const TRIES_MAX = 3;
 
-/** About as long as BullMQ's connection keeps a command while Redis is away. */
-const OUTAGE_MS = 300_000;
 /** The event of a job's end may still be on its way between nodes when the job is gone. */
 const OUTCOME_PAUSE_MS = 200;
 
@@ -59,18 +58,26 @@ export class Link {
   /** Its name in Orrery. */
   readonly queue: string;
   readonly client: Client<AnyHandlers>;
-  /** It waits for the end of an outage, as far as the connection's options say so. */
-  readonly patientClient: Client<AnyHandlers>;
+  /** As `patientClient`, but queues share its requests. So `close()` ends only calls that have the signal of `patience`. */
+  readonly sharedPatientClient: Client<AnyHandlers>;
+  readonly patience: Patience;
   readonly order: CallOrder;
   readonly #address: Address;
   readonly #place: string;
+  readonly #outageMs: number;
+  #patientClient: Client<AnyHandlers> | undefined;
 
   /** Throws if there is no address, or another queue has the same name in Orrery. */
   constructor(name: string, { connection, prefix = PREFIX_DEFAULT }: QueueBaseOptions) {
     const address = this.#address = addressOf(connection);
     this.client = clientOf(address);
-    this.patientClient = clientOf({ ...address, outage: outageMsOf(connection) });
+    this.#outageMs = outageMsOf(connection);
+    this.sharedPatientClient = clientOf({ ...address, outage: this.#outageMs });
     this.queue = queueNameOf(name, prefix);
+    // A list needs the store, without which a node takes no calls either.
+    const askNode = () =>
+      createClient({ ...address, attempts: 1 }).jobs({ queue: this.queue, limit: 1 });
+    this.patience = new Patience(name, askNode);
     this.#place = `${address.url} ${this.queue}`;
     const own = `${prefix}:${name}`;
     const other = claimed.get(this.#place) ?? own;
@@ -88,6 +95,12 @@ export class Link {
 
   get address(): Address {
     return this.#address;
+  }
+
+  /** It waits for the end of an outage, as far as the connection's options say so, or until `close()` gives up. */
+  get patientClient(): Client<AnyHandlers> {
+    const wait = (ms: number) => this.patience.wait(ms);
+    return this.#patientClient ??= createClient({ ...this.#address, outage: this.#outageMs, wait });
   }
 
   get limitedUntilMs(): number {
@@ -129,7 +142,7 @@ export class Link {
   async outcome(storedId: string, signal: AbortSignal | undefined): Promise<Outcome> {
     for (let tries = 1;; tries++) {
       try {
-        return await this.patientClient.job(storedId).ended(signal && { signal });
+        return await this.sharedPatientClient.job(storedId).ended(signal && { signal });
       } catch (error) {
         if (!(error instanceof RefusedError && error.status === 404)) throw error;
         if (error.problem["outcome"]) return error.problem["outcome"] as Outcome;
@@ -262,14 +275,6 @@ function clientOf(options: Address & { readonly outage?: number }): Client<AnyHa
   const id = JSON.stringify(options);
   if (!clients.has(id)) clients.set(id, createClient(options));
   return clients.get(id)!;
-}
-
-/** Programs that would rather fail than wait turn off ioredis's offline queue, or give it few retries. */
-function outageMsOf(connection: RedisOptions | undefined): number {
-  const { enableOfflineQueue, maxRetriesPerRequest: retries = 20 }: RedisOptions =
-    connection?.["options"] ?? connection ?? {};
-  if (enableOfflineQueue === false) return 0;
-  return retries === null ? Infinity : retries < 20 ? retries * 1_000 : OUTAGE_MS;
 }
 
 /** A connection may be a client of ioredis, which has its `options`. */

@@ -10,7 +10,7 @@ import { rateLimit, removeRateLimit } from "./cooldown.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
 import { Job } from "./job.ts";
 import { deduplicationOf } from "./job_fields.ts";
-import { dropGlobalNote, rateFor, setRate } from "./limiter.ts";
+import { dropNotes, rateFor, removeRate, setRate } from "./limiter.ts";
 import { promoteAll } from "./next_runs.ts";
 import type {
   BulkJobOptions,
@@ -179,7 +179,7 @@ export class Queue<
 
   /** Waits for the calls that are under way, because programs exit after it. */
   override close(): Promise<void> {
-    return this.closing ??= this.link.order.settled();
+    return this.closing ??= this.link.patience.close(this.link.order.settled());
   }
 
   async pause(): Promise<void> {
@@ -213,7 +213,7 @@ export class Queue<
   }
 
   async removeGlobalRateLimit(): Promise<number> {
-    return await this.link.order.runAlone(() => setRate(this.link, "global", null)) ? 2 : 0;
+    return await this.link.order.runAlone(() => removeRate(this.link)) ? 2 : 0;
   }
 
   /** No job of the queue starts for this time. */
@@ -265,7 +265,7 @@ export class Queue<
           `Cannot obliterate queue with active jobs: wait for those of ${this.name}, or use \`force\``,
         );
       }
-      await dropGlobalNote(this.link);
+      await dropNotes(this.link);
       await client.queues.put(queue, { paused: false, concurrency: null });
     });
   }

@@ -7,6 +7,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import {
   type Job as StoredJob,
   RefusedError,
@@ -173,6 +174,7 @@ function withId<Shown>(shown: Shown, id: string | null | undefined): Shown {
 }
 
 async function put({ client }: Link, id: string, request: ScheduleRequest): Promise<Schedule> {
+  if (asksFor06()) return await client.schedules.put(id, { ...request, overlap: OVERLAP });
   try {
     return await client.schedules.put(id, { ...request, overlap: SKIP_UNSTARTED });
   } catch (error) {

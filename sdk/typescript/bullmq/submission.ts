@@ -37,7 +37,9 @@ export async function submit(
 /** Adds them in their order. If one is refused, it rejects; the others are added. */
 export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<string[]> {
   const requests = jobs.map((job) => requestOf(link, job));
-  const outcomes = await link.patientClient.submitMany(requests);
+  const outcomes = await link.sharedPatientClient.submitMany(requests, {
+    signal: link.patience.signal,
+  });
   const ids = await Promise.all(outcomes.map((outcome, at) => {
     if (outcome.kind === "accepted") {
       const { id, deduplicated } = outcome.job;
@@ -57,7 +59,11 @@ export async function submitAll(link: Link, jobs: readonly NewJob[]): Promise<st
 async function send(link: Link, request: JobRequest, tries = 1): Promise<string> {
   const { name, payload, ...options } = request;
   try {
-    const { id, deduplicated } = await link.patientClient.submit(name, payload, options);
+    const { id, deduplicated } = await link.sharedPatientClient.submit(
+      name,
+      payload,
+      Object.assign(options, { signal: link.patience.signal }),
+    );
     return deduplicated ? announced(link, request, id) : id;
   } catch (error) {
     return await recover(link, request, { error, tries });

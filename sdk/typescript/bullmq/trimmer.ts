@@ -6,6 +6,7 @@
  * workers, the jobs are listed.
  * @module
  */
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { keepOf } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
 import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
@@ -97,7 +98,7 @@ export class Trimmer {
       await client.matching({ queue, state, finishedTo: new Date(untilMs + 1).toISOString() })
         .apply("purge");
     }
-    if (!count) return;
+    if (!count || asksFor06()) return;
     // A worker's key may lack the scope `read`.
     const kept = (await unless(403, client.counts({ queue })))?.states[state] ?? 0;
     if (kept <= count * (1 + SLACK)) return;

@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
+import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
 import { failureByChildren, KEY } from "./children.ts";
@@ -16,7 +17,8 @@ import { Fetcher } from "./fetcher.ts";
 import { holdsParent } from "./flow_submission.ts";
 import { type Job, jobAfter, jobOf, noteFailure, setRun } from "./job.ts";
 import { keepOf } from "./job_fields.ts";
-import { type Rate, rateFor, setRate } from "./limiter.ts";
+import { libraryWith, ownLimiters, type Rate } from "./limited_workers.ts";
+import { isLimiterGone, rateFor, setRate } from "./limiter.ts";
 import { mayHaveOpenChildren, whyNoCompletion } from "./open_children.ts";
 import type { FinishedStatus, JobProgress, RedisClient, WorkerOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
@@ -138,6 +140,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     this.#worker = createWorker({
       ...this.link.address,
       ...settingsOf(name, this.opts),
+      library: libraryWith(this.#rate),
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
@@ -148,6 +151,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       .on("completed", ({ ctx }) => this.#ended(ctx, "completed"))
       .on("retry", ({ ctx, error }) => this.#ended(ctx, "retrying", error))
       .on("failed", ({ ctx, error }) => this.#ended(ctx, "failed", error));
+    if (this.#rate !== null) ownLimiters.set(this.link, this.#rate);
     this.#fetcher = new Fetcher(this.#worker, this);
     this.on("newListener", (event: string) => {
       if (event === "completed" || event === "failed") warnOnce("event-order");
@@ -191,6 +195,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   isRunning(): boolean {
+    if (this.#isPaused && this.#running.size === 0 && asksFor06()) return false;
     return this.#life !== undefined;
   }
 
@@ -287,6 +292,17 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     await this.#worker.start();
     this.#announceReady();
     this.#watchDrain();
+    await this.#confirmLimiter();
+  }
+
+  /** Other processes can see the limiter only now that the worker has connected. */
+  async #confirmLimiter(): Promise<void> {
+    try {
+      if (this.#rate === null || !await isLimiterGone(this.link, this.#rate)) return;
+      if (this.#isWanted) await setRate(this.link, "worker", this.#rate);
+    } catch (error) {
+      if (this.#isWanted) this.emit("error", error);
+    }
   }
 
   #announceReady(): void {
@@ -297,6 +313,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   async #close(force: boolean): Promise<void> {
     this.#isAbandoned = force;
+    ownLimiters.delete(this.link);
     this.#fetcher.close();
     const stopped = this.#worker.stop(force ? { timeout: 0 } : UNLIMITED);
     // Listeners may call `close` again, which must find `closing` set.
@@ -307,13 +324,15 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     await this.#sandboxes?.close();
     clearTimeout(this.#limitTimer);
     clearTimeout(this.#drainTimer);
-    await Promise.all(Object.values(this.#trimmers).map((trimmer) => trimmer.flush()));
+    const trimming = Object.values(this.#trimmers).map((trimmer) => trimmer.flush());
+    await this.link.patience.close(Promise.all(trimming));
     this.#endLife();
     this.emit("closed");
   }
 
   /** As in BullMQ, an idle worker notices its pause only after a moment. */
   #endLifeWhenIdle(): void {
+    if (asksFor06()) return;
     this.#endsWhenIdle = true;
     if (this.#running.size > 0) return;
     clearTimeout(this.#drainTimer);
@@ -460,7 +479,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
         if (!this.#isPaused) this.#worker.resume();
       }, untilMs - Date.now());
     }
-    return run.ctx.postpone(new Date(untilMs), { pause: "queue" });
+    return run.ctx.postpone(new Date(untilMs), asksFor06() ? {} : { pause: "queue" });
   }
 
   #left(ctx: Context): void {

@@ -2,31 +2,16 @@
 import assert from "node:assert/strict";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { Workspace } from "../../support/workspace.ts";
+import { behind, proxyOf } from "./proxy.ts";
 import { HOUR_MS, Scene, until } from "./scene.ts";
 
 const jobs = (length: number, opts = {}) =>
   Array.from({ length }, (_, data) => ({ name: "a", data, opts }));
 
-/** `before` may answer in the node's place. */
-function proxyOf(
-  url: string,
-  before: (path: string, search: string) => Promise<Response | void> | Response | void,
-) {
-  return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
-    const { method, headers } = request;
-    const [body, { pathname, search }] = [await request.text() || null, new URL(request.url)];
-    return await before(pathname, search) ??
-      await fetch(url + pathname + search, { method, headers, body });
-  });
-}
-
 Deno.test("orrery/bullmq in trouble", async (test) => {
   await using workspace = await Workspace.create();
   const { url } = await workspace.start();
   const side = { library: layer, connection: { url } };
-  const behind = ({ addr }: Deno.HttpServer<Deno.NetAddr>) => ({
-    connection: { url: `http://127.0.0.1:${addr.port}` },
-  });
 
   await test.step("adding outlasts the client's attempts, unless the offline queue is off", async () => {
     await using scene = new Scene(side);

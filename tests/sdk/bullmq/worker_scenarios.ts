@@ -103,6 +103,13 @@ export const ON_ANY_NODE: Scenarios = {
     await addJobs(scene, 8);
     return await completedAfter(scene, 2);
   },
+  async "the limiter of a closed worker can be removed"(scene) {
+    await addJobs(scene, 1);
+    await scene.run(1, () => 1, { limiter: { max: 1, duration: HOUR_MS } });
+    const removed = await scene.queue.removeGlobalRateLimit();
+    await addJobs(scene, 5);
+    return [removed, await scene.run(5, () => 1)];
+  },
   async "a job fails, with an event, when it has killed two workers"(scene) {
     const { ends, job } = await afterDeaths(scene, 2, {});
     return [ends, job.failedReason, job.stalledCounter];
