@@ -13,6 +13,7 @@ const slowRequestsMax = 32
 type slowRequests struct {
 	header        string // the next request's Slow-Request
 	inARow        int
+	slowInstance  string        // only its quick answer ends the row: another connection may lead to a quick node
 	instance      string        // of the latest answer
 	latest, other time.Duration // the latest times to that node, and to another
 }
@@ -25,10 +26,13 @@ func (s *slowRequests) note(answer *workAnswer) bool {
 	}
 	s.instance, s.latest = answer.Instance, answer.linkTime
 	if answer.linkTime < max(slowLinkTime, linkGainMin*s.other) {
-		s.inARow = 0
+		if answer.Instance == s.slowInstance {
+			s.inARow = 0
+		}
 		return false
 	}
 	s.inARow++
+	s.slowInstance = answer.Instance
 	s.header = fmt.Sprintf("%s %d", answer.Instance, answer.linkTime.Milliseconds())
 	return s.inARow%2 == 0 && s.inARow <= slowRequestsMax
 }

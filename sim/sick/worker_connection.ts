@@ -26,7 +26,7 @@ export class WorkerConnection {
   /** The function that gives up each request, and its turn. */
   readonly #open = new Map<() => void, number>();
   #detours = 0;
-  readonly #slow = { beats: 0, requests: 0 };
+  readonly #slow = { beats: 0, requests: 0, node: "" };
   #slowRequest: WorkRequest["slowRequest"];
 
   /** A machine as `routing` is the worker's only address. */
@@ -97,8 +97,12 @@ export class WorkerConnection {
   }
 
   #requestTook(request: NonNullable<WorkRequest["slowRequest"]>, turn: number): void {
-    const inARow = this.#slow.requests = request.linkMs < SLOW_MS ? 0 : this.#slow.requests + 1;
-    if (inARow === 0) return;
+    if (request.linkMs < SLOW_MS) {
+      if (request.node === this.#slow.node) this.#slow.requests = 0;
+      return;
+    }
+    const inARow = ++this.#slow.requests;
+    this.#slow.node = request.node;
     this.#slowRequest = request;
     if (this.routing !== "list" && inARow % 2 === 0 && inARow <= SLOW_IN_A_ROW.requests) {
       this.#move(turn);

@@ -20,6 +20,8 @@ export function busyMs(): number {
 export class SlowRequests {
   #header: string | undefined;
   #inARow = 0;
+  /** Only a quick answer of this node ends the row: another connection may lead to a quick node all along. */
+  #slowInstance = "";
   #latest = { instance: "", linkMs: 0 };
   /** The latest time to another node than that. */
   #otherMs = 0;
@@ -35,8 +37,12 @@ export class SlowRequests {
   note(instance: string, linkMs: number): boolean {
     if (instance !== this.#latest.instance) this.#otherMs = this.#latest.linkMs;
     this.#latest = { instance, linkMs };
-    this.#inARow = linkMs < Math.max(SLOW_LINK_MS, GAIN_MIN * this.#otherMs) ? 0 : this.#inARow + 1;
-    if (this.#inARow === 0) return false;
+    if (linkMs < Math.max(SLOW_LINK_MS, GAIN_MIN * this.#otherMs)) {
+      if (instance === this.#slowInstance) this.#inARow = 0;
+      return false;
+    }
+    this.#inARow++;
+    this.#slowInstance = instance;
     this.#header = `${instance} ${Math.round(linkMs)}`;
     return this.#inARow % 2 === 0 && this.#inARow <= IN_A_ROW_MAX;
   }

@@ -15,6 +15,8 @@ class SlowRequests:
     def __init__(self) -> None:
         self._header: str | None = None
         self._in_a_row = 0
+        self._slow_instance = ""
+        """Only its quick answer ends the row: another connection may lead to a quick node."""
         self._instance, self._seconds = "", 0.0
         self._other_seconds = 0.0
         """The latest time to another node than that."""
@@ -30,8 +32,10 @@ class SlowRequests:
             self._other_seconds = self._seconds
         self._instance, self._seconds = instance, seconds
         if seconds < max(SLOW_LINK_SECONDS, GAIN_MIN * self._other_seconds):
-            self._in_a_row = 0
+            if instance == self._slow_instance:
+                self._in_a_row = 0
             return False
+        self._slow_instance = instance
         self._in_a_row += 1
         self._header = f"{instance} {round(seconds * 1000)}"
         return self._in_a_row % 2 == 0 and self._in_a_row <= _IN_A_ROW_MAX
