@@ -22,6 +22,7 @@ from .._values.parsing import parse
 from .._version import SDK_NAME
 from .per_process import PerProcess
 from .pool import Pool
+from .round_trip import round_trip_seconds
 from .tls import TlsSettings, context_of
 
 OnLine = Callable[[bytes, Callable[[], None]], None]
@@ -39,6 +40,8 @@ class Response:
     headers: http.client.HTTPMessage
     body: Any
     """Parsed JSON. For an error it is always a problem document."""
+    seconds: float | None = None
+    """From the request's last byte to the response's, if the system tells."""
 
     @property
     def ok(self) -> bool:
@@ -121,7 +124,8 @@ class Transport:
                 if len(data) > SMALL_BYTES_MAX:
                     on_transfer()
             data += response.read()
-        return Response(response.status, response.headers, self._parse(response, data))
+            seconds = round_trip_seconds(sock)
+        return Response(response.status, response.headers, self._parse(response, data), seconds)
 
     def stream(
         self,

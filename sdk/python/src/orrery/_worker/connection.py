@@ -77,6 +77,7 @@ class _Request:
         self.is_large = len(fields) > SMALL_BYTES_MAX
         self.is_given_up = False
         self.headers = _EARLY_VERDICTS
+        self.seconds: float | None = None
         self._on_transfer = on_transfer
         self._end: Callable[[], None] | None = None
 
@@ -261,8 +262,10 @@ class Connection:
             return answer
         self.limits.note_small_answer(seconds := time.monotonic() - sent_at)
         if instance := answer.get("instance"):
-            # A handler that computes keeps this thread from reading.
-            seconds -= answer["waitedMs"] / 1000 + time.process_time() - busy_before
+            if request.seconds is None:
+                # A handler that computes keeps this thread from reading.
+                request.seconds = seconds - (time.process_time() - busy_before)
+            seconds = request.seconds - answer["waitedMs"] / 1000
             if self._slow_requests.note(instance, seconds) and not self.has_several:
                 self.move_past(request.turn, is_silent=False)
         return answer
@@ -284,7 +287,7 @@ class Connection:
             raise RefusedError(response.status, {**response.body, "detail": detail})
         if not response.ok:
             raise RateLimitedError(response) if response.status == 429 else response.refusal()
-        answer = response.body
+        answer, request.seconds = response.body, response.seconds
         if not isinstance(answer, dict) or "verdicts" not in answer:
             raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")
         with self._lock:
