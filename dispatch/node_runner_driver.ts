@@ -109,6 +109,14 @@ export class NodeRunner implements Runner {
     );
   }
 
+  /** Its pools whose due jobs wait for a slot or for a sandbox. */
+  waitingPoolsIn(due: Pick<Matching, "pools">): NodePool[] {
+    const starting = new Set(this.poolsIn(due, { withSlots: true }));
+    return due.pools().flatMap((name) => this.#pools.get(name) ?? []).filter((pool) =>
+      !starting.has(pool)
+    );
+  }
+
   /** That of its free slots. `reserve` takes the place of this runner's own. */
   demand(due: Matching, reserve = (run: Run) => this.reserve(run)): Demand {
     const pools = this.poolsIn(due, { withSlots: true }).map(({ name }) => name);

@@ -4,7 +4,9 @@
  *
  * Intuition: a job that this node can't run now is offered to one that has its handler. That node lets it wait in turn
  * with its own jobs, and answers when it has reserved a slot and the permits of the queue. Only then is the start
- * committed. A job in a lane for any handler needs no permits, so it goes without an offer to a node that seems free.
+ * committed. A job in a lane for any handler and without limits needs no permits, so it goes without an offer to a node
+ * that seems free. Jobs that have limits or lack a sandbox usually wait for their owner. While a node is slow they are
+ * offered too: it owns no jobs, so its slots would be lost to them (roster.P4).
  *
  *     owner:  due ──offer──▶ waits for the answer ──reserved──▶ start ──▶ run ──▶ release
  *     other:        waits for its turn, for `OFFER_WAIT_MS` ──▶ reserved, until the run, the release or `RESERVED_MS`
@@ -66,6 +68,7 @@ const NO_ROOM = { name: "NoRoom", message: "the node has no room" };
 
 /** Another node's job that was offered to this one. */
 interface Guest {
+  /** Empty: it waits in a lane for any handler. */
   readonly handler: string;
   readonly answer: (answer: OfferAnswer) => void;
   timer: Timer;
@@ -93,8 +96,8 @@ export interface PeerRunnerOptions {
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   readonly nodes: Nodes;
-  readonly here: Pick<NodeRunner, "knows" | "poolsIn" | "reserve" | "runIfFree">;
-  readonly slots: Pick<Slots, "check">;
+  readonly here: Pick<NodeRunner, "knows" | "poolsIn" | "waitingPoolsIn" | "reserve" | "runIfFree">;
+  readonly slots: Pick<Slots, "check" | "countsAttempts">;
   readonly attempts: Pick<Attempts, "knows" | "abort" | "confirm" | "giveBack">;
   readonly system: Wakeups;
   /** Begins that span, for the node `to`; absent: tracing is off. */
@@ -146,9 +149,11 @@ export class PeerRunner implements Runner {
   /** Takes jobs that this node has no slot or no handler for. */
   match(due: Matching): void {
     const pools = due.pools().filter(isPeerPool);
-    for (const { name, mayMove } of this.#options.here.poolsIn(due, { withSlots: false })) {
-      if (mayMove) pools.push(name);
-    }
+    const { here, nodes } = this.#options;
+    const moving = nodes.hasSlow
+      ? here.waitingPoolsIn(due).filter(({ line }) => line === "")
+      : here.poolsIn(due, { withSlots: false }).filter(({ mayMove }) => mayMove);
+    for (const { name } of moving) pools.push(name);
     if (pools.length > 0) {
       due.take(due.demand({ pools, count: WAKES_AT_ONCE_MAX }, (run) => this.#reserve(run)));
     }
@@ -167,7 +172,7 @@ export class PeerRunner implements Runner {
     const isHere = handler === undefined || here.knows(handler);
     const refusal = this.#guests.has(id) ? "pass" : isHere && slots.check(baseLane(lane));
     if (refusal) return refusal;
-    if (handler === undefined) {
+    if (handler === undefined && !slots.countsAttempts(baseLane(lane))) {
       const place = this.#pick(this.#options.nodes.working());
       return place === undefined ? "no-slot" : this.#reservation(lane, place);
     }
@@ -175,7 +180,9 @@ export class PeerRunner implements Runner {
     if (offered >= (hasKey(lane) ? OFFERS_MAX.key : OFFERS_MAX.lane)) {
       return isHere ? "pass" : "no-key";
     }
-    const nodes = this.handlers.nodesWith(handler);
+    const nodes = handler === undefined
+      ? this.#options.nodes.working()
+      : this.handlers.nodesWith(handler);
     const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];
     if (!any || this.#offers.size >= OFFERS_MAX.all) return "no-slot";
     const free = this.#pick(nodes);
@@ -205,11 +212,10 @@ export class PeerRunner implements Runner {
    * attempt has come, or won't.
    */
   reserveHere(run: Run): Reservation | NoRoom {
-    const room = this.#options.here.reserve(run);
-    // Such jobs are in their handler's lanes, and so are reserved one by one.
-    return typeof room === "string" || !this.#guests.has(run[0].id)
-      ? room
-      : this.#forGuest(run[0], room);
+    // Such jobs are reserved one by one.
+    const guestAt = this.#guests.size === 0 ? -1 : run.findIndex(({ id }) => this.#guests.has(id));
+    const room = this.#options.here.reserve(guestAt < 0 ? run : [run[0], ...run.slice(1, guestAt)]);
+    return typeof room === "string" || guestAt !== 0 ? room : this.#forGuest(run[0], room);
   }
 
   #forGuest(entry: DueEntry, room: Reservation): Reservation {
@@ -307,7 +313,7 @@ export class PeerRunner implements Runner {
     const { clock, here, system } = this.#options;
     const { id, lane } = entry;
     const handler = handlerOfLane(lane) ?? "";
-    const isWelcome = system.mayWork && here.knows(handler);
+    const isWelcome = system.mayWork && (handler === "" || here.knows(handler));
     if (!isWelcome || this.#guests.has(id) || this.#offers.has(id)) return "refused";
     return new Promise((answer) => {
       this.#guests.set(id, {

@@ -87,7 +87,7 @@ function nodeRow(node, { colour, load }) {
     await act(() => post(`/cluster/node/${part(node.id)}/drain`), `${node.id} is draining`, load);
   };
   const use = [`${count(running)} of ${count(slots)}`, el("div", { class: "meter" }, bar)];
-  const stays = !["alive", "suspect"].includes(node.state);
+  const stays = !["alive", "suspect"].includes(node.state) && node.excluded?.reason !== "slow";
   const label = { "aria-label": `Drain ${node.id}` };
   return {
     key: node.excluded?.message ?? node.id,

@@ -80,8 +80,8 @@ interface Entry {
   requests: number;
   /** When a request of it last began or ended at this node (monotonic, ms). */
   seenHereMs: number;
-  /** When another node that isn't slow last told of it (monotonic, ms). */
-  seenElsewhereMs: number;
+  /** The latest other node that isn't slow and has told of it, and when (monotonic, ms). */
+  elsewhere: { readonly node: InstanceId; readonly atMs: number } | undefined;
 }
 
 /** One per node. */
@@ -178,10 +178,11 @@ export class WorkerRegistry {
     return false;
   }
 
-  /** Tells whether the worker has lately sent requests to another node that isn't slow. */
+  /** Tells whether the worker has lately sent requests to another node that is neither slow nor stopping. */
   usesOtherNode(id: string): boolean {
-    const { seenElsewhereMs = -Infinity } = this.#entries.get(id) ?? {};
-    return this.clock.monotonicMs() - seenElsewhereMs < REMIND_EVERY_MS_MAX;
+    const { node, atMs = -Infinity } = this.#entries.get(id)?.elsewhere ?? {};
+    return this.clock.monotonicMs() - atMs < REMIND_EVERY_MS_MAX &&
+      this.nodes.working().some(({ boot }) => boot === node);
   }
 
   /** The worker's latest heartbeat. */
@@ -262,7 +263,7 @@ export class WorkerRegistry {
   #heard(sighting: Sighting, from: InstanceId): void {
     const { entry, changed } = this.#update(sighting);
     entry.untilMs.set(from, this.clock.monotonicMs() + sighting.validForMs);
-    if (!this.nodes.isSlow(from)) entry.seenElsewhereMs = this.clock.monotonicMs();
+    if (!this.nodes.isSlow(from)) entry.elsewhere = { node: from, atMs: this.clock.monotonicMs() };
     if (changed) this.#changed(entry);
   }
 
@@ -297,7 +298,7 @@ export class WorkerRegistry {
       untilMs: new Map(),
       requests: 0,
       seenHereMs: -Infinity,
-      seenElsewhereMs: -Infinity,
+      elsewhere: undefined,
     };
     this.#entries.set(worker.id, entry);
     this.#count(entry, 1);

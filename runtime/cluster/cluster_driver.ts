@@ -110,7 +110,7 @@ export class Cluster implements RemoteNodes {
       shards,
       self: identity.boot,
       members: () =>
-        this.members().filter(({ boot }) => !this.#isOnStandby(boot) && !this.isSlow(boot)),
+        this.members().filter(({ boot }) => !this.#isOnStandby(boot) && !this.slowNodes?.has(boot)),
       isOnlyNode: () => this.isOnlyNode,
       owners: this.#owners,
       want: (wanted, nextOwnerOf) => this.#system?.setWantedShards(wanted, nextOwnerOf),
@@ -293,9 +293,9 @@ export class Cluster implements RemoteNodes {
     return this.#owners.isAlive(boot);
   }
 
-  /** Tells whether that node gets no shards, and only the work that no other can take (roster.P4). */
-  isSlow(boot: InstanceId): boolean {
-    return this.#system?.participation.view.isSlow(boot) ?? false;
+  /** These get no shards, and only the work that no other node can take (roster.P4). */
+  get slowNodes(): ReadonlySet<InstanceId> | undefined {
+    return this.#system?.participation.view.slowNodes;
   }
 
   get #others(): readonly ListedNode[] {

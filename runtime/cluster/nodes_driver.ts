@@ -16,8 +16,8 @@ export interface Members {
   peers(): readonly Peer[];
   /** True while that node has a session. */
   isAlive(boot: InstanceId): boolean;
-  /** True while that node is excluded for being slow. Absent: none is. */
-  isSlow?(boot: InstanceId): boolean;
+  /** The members that are excluded for being slow. Absent: there are none. */
+  readonly slowNodes?: ReadonlySet<InstanceId> | undefined;
   /** The other nodes that have a session or take part in gossip; undefined: not known yet. */
   versions(): readonly { readonly node: NodeName }[] | undefined;
 }
@@ -62,7 +62,11 @@ export class Nodes {
 
   /** Tells whether that node should get only the work that no other can take (roster.P4). */
   isSlow(boot: InstanceId): boolean {
-    return this.cluster?.isSlow?.(boot) ?? false;
+    return this.cluster?.slowNodes?.has(boot) ?? false;
+  }
+
+  get hasSlow(): boolean {
+    return (this.cluster?.slowNodes?.size ?? 0) > 0;
   }
 
   /** Tells whether `others` has every node that may be at work, also those that only the store knows of. */

@@ -13,7 +13,7 @@
  */
 import type { InstanceId, NodeName, ShardId } from "../ids.ts";
 import { LAPSE_GRACE_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
-import { isStandby, listedNodeOf } from "../roster/session_notes.ts";
+import { isStandby, listedNodeOf, standbyOf } from "../roster/session_notes.ts";
 import type { Fence, Session } from "../store/port.ts";
 
 /** Observations that are further apart than this have a gap between them: a renewal was missed, ms. */
@@ -64,7 +64,7 @@ export class OwnershipView {
     const awaited = [...before].filter(([boot, node]) =>
       !names.has(node) &&
       (storeNowMs < this.#graceUntilMs.get(boot)! ||
-        sessions.some((one) => one.boot === boot && mayBeSlowToRenew(one, storeNowMs)))
+        sessions.some((one) => one.boot === boot && this.#mayBeSlowToRenew(one, storeNowMs)))
     );
     this.#alive = new Map([...this.#live, ...awaited]);
     return [...before.keys()].filter((boot) => !this.#alive.has(boot));
@@ -109,10 +109,10 @@ export class OwnershipView {
   fences(): Fence[] {
     return [...this.#fences.values()];
   }
-}
 
-/** (cluster.OW3) */
-function mayBeSlowToRenew(session: Session, storeNowMs: number): boolean {
-  return storeNowMs < session.leaseUntilMs + SLOW_GRACE_MS && !isStandby(session) &&
-    listedNodeOf(session).notes?.slow !== undefined;
+  /** A standby session shows that it has lost the store instead, and has its newer notes (cluster.OW3). */
+  #mayBeSlowToRenew(session: Session, storeNowMs: number): boolean {
+    return storeNowMs < session.leaseUntilMs + SLOW_GRACE_MS && !isStandby(session) &&
+      !this.isLive(standbyOf(session).boot) && listedNodeOf(session).notes?.slow !== undefined;
+  }
 }

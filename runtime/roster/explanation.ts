@@ -11,7 +11,7 @@ import { keysFit, type ListedNode, type Notes, type Slow } from "./session_notes
 const OTHER_ID = "give one of the two another name (--id), or remove node.id; on several " +
   "machines, also set node.peer";
 
-const SLOW_WORK = ". It finishes its attempts, and still takes the work that no other node can";
+const SLOW_WORK = ". Even so, it finishes its attempts, and does the work that no other node can";
 const CHECK_PROCESSOR = "check its CPU limit, and whether its machine is overloaded or swaps";
 
 /** For callers without a key, so without hosts and addresses. */

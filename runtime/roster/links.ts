@@ -10,7 +10,7 @@
  * @module
  */
 import type { InstanceId } from "../ids.ts";
-import { SESSION_RENEW_MS } from "../limits.ts";
+import { SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import { nextProbationMs } from "./probation.ts";
 import { RoundTrips } from "./round_trips.ts";
 import type { Delays, ListedNode } from "./session_notes.ts";
@@ -30,7 +30,9 @@ const MISS_MS = 500;
 interface Link {
   readonly pings: RoundTrips;
   answeredMs: number;
-  /** The first ping without an answer, or the last miss since; Infinity: none is open. */
+  /** The first ping without an answer; Infinity: none is open. */
+  unansweredMs: number;
+  /** The same, or the last miss since. */
   waitingSinceMs: number;
   misses: number;
   /** Of its session at the last miss, by the store's clock. */
@@ -51,12 +53,14 @@ export class Links {
     const link = this.#links.get(boot) ?? {
       pings: new RoundTrips(),
       answeredMs: -Infinity,
+      unansweredMs: Infinity,
       waitingSinceMs: Infinity,
       misses: 0,
       leaseUntilMs,
       probationMs: 0,
       brokenUntilMs: -Infinity,
     };
+    link.unansweredMs = Math.min(link.unansweredMs, nowMs);
     link.waitingSinceMs = Math.min(link.waitingSinceMs, nowMs);
     this.#links.set(boot, link);
   }
@@ -70,7 +74,12 @@ export class Links {
     if (!isFirst && link.misses >= SILENT_MISSES && isBroken(link, nowMs)) {
       link.brokenUntilMs = nowMs + link.probationMs; // (roster.K2)
     }
-    Object.assign(link, { answeredMs: nowMs, waitingSinceMs: Infinity, misses: 0 });
+    Object.assign(link, {
+      answeredMs: nowMs,
+      unansweredMs: Infinity,
+      waitingSinceMs: Infinity,
+      misses: 0,
+    });
     return isFirst;
   }
 
@@ -93,10 +102,16 @@ export class Links {
   }
 
   /** One end finds this link silent, and this node is slow (roster.K3). */
-  judgeByTime(boot: InstanceId, nowMs: number): void {
+  judgeByTime(
+    { boot, leaseUntilMs }: ListedNode,
+    { nowMs, storeNowMs }: { nowMs: number; storeNowMs: number },
+  ): void {
     const link = this.#links.get(boot);
     if (link === undefined || link.answeredMs === -Infinity || isBroken(link, nowMs)) return;
     if (nowMs - link.answeredMs < UNREACHABLE_MISSES * SESSION_RENEW_MS) return;
+    // The sessions may be old, and that node dead by now. It must have run for long enough to answer (roster.K1).
+    const renewedMs = leaseUntilMs - SESSION_TTL_MS - storeNowMs + nowMs;
+    if (renewedMs - link.unansweredMs < SILENT_MISSES * SESSION_RENEW_MS) return;
     link.misses = UNREACHABLE_MISSES;
     link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
   }

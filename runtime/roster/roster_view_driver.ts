@@ -145,9 +145,9 @@ export class RosterView {
     return exclusion?.reason === "joining" ? undefined : exclusion;
   }
 
-  /** Tells whether that process is slow, and is excluded for that or for something worse. */
-  isSlow(boot: InstanceId): boolean {
-    return this.#slowNodes.has(boot);
+  /** The slow nodes that still have their sessions, and are excluded for being slow or for something worse. */
+  get slowNodes(): ReadonlySet<InstanceId> {
+    return this.#slowNodes;
   }
 
   /** How long ago that process last answered, ms; Infinity: never. */
@@ -193,7 +193,8 @@ export class RosterView {
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
     this.#judgeSpeed(listing.living.find((one) => !isOther(one)));
     for (const one of this.#slowness.slow ? others : []) {
-      if (isInDoubt(this.own, one)) this.#links.judgeByTime(one.boot, clock.monotonicMs());
+      const now = { nowMs: clock.monotonicMs(), storeNowMs: checkedClock.storeNowMs };
+      if (isInDoubt(this.own, one)) this.#links.judgeByTime(one, now);
     }
     const living: ListedNode[] = [this.own, ...others];
     if (living.some(({ notes }) => notes?.silent.length || notes?.unreachable.length)) {
@@ -201,7 +202,9 @@ export class RosterView {
     }
     this.#roster = rosterOf({ ...listing, living, lapsed });
     this.#slowNodes = new Set(
-      living.flatMap(({ boot, notes }) => notes?.slow && this.exclusionOf(boot) ? [boot] : []),
+      living.flatMap(({ boot, notes, isStandby }) =>
+        notes?.slow && !isStandby && this.exclusionOf(boot) ? [boot] : []
+      ),
     );
     const members = this.#roster.members.filter(isOther);
     checkedClock.hasWitness = members.some(hasRightClock);

@@ -94,6 +94,17 @@ Deno.test("a slow node keeps its session, and has longer to renew it (roster.P4,
   assert.equal(a.cluster.isAlive(c.boot), false);
 });
 
+Deno.test("a very slow node doesn't take a peer's death for a broken link (roster.K1, roster.K3)", async () => {
+  for (const afterMs of [0, 300, 600, 900, 1_200]) {
+    const { cluster, a, c, pass } = await three();
+    slow([c], 1_600);
+    await pass(15_000 + afterMs);
+    a.kill();
+    await pass(12_000);
+    assert.deepEqual([c.system.participation.isSlow, exclusions(cluster)[2]], [true, 1]);
+  }
+});
+
 Deno.test("a slow node owns shards while a member is older than 0.8.0", async () => {
   const cluster = new TestCluster();
   const [, b] = await cluster.settled("a1v0.8.0", "b1v0.8.0");

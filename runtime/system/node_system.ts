@@ -502,7 +502,7 @@ export class NodeSystem implements ActorSystem {
       storeRolledBack: (shards) => this.#gained(shards),
       releasing: (shards) => this.#directory.retire(shards),
       quiet: () => this.#commits.quiet(),
-      isSlow: () => this.participation.view.isSlow(claimant.boot),
+      isSlow: () => this.participation.view.slowNodes.has(claimant.boot),
       isIdle: () => this.#wakeups.isIdle,
       ...(elsewhere !== undefined && {
         isOnlyNode: () => elsewhere.isOnlyNode,

@@ -4,7 +4,7 @@
  * Invariants: sim.SN1. Of the jobs of each stream that are due once the cluster has had time to settle, at least
  * `SHARE_MIN` as many have started, and as many have completed, when the fault ends. sim.SN2. Most are not much later.
  * sim.SN3. No job from before is left unfinished. sim.SN4. No more fail. Those that a node's own handlers
- * began before it settled don't count: a kill fails them too, but not the same ones; harm.ts counts them.
+ * began before it settled don't count: a kill fails them too, but not the same ones; sim.SN8 is about them.
  * sim.SN5. No at-most-once job starts twice.
  * @module
  */

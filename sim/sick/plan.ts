@@ -30,6 +30,8 @@ export interface SickPlan {
   readonly isCausedByJob?: boolean;
   /** The sick node has a handler, a worker and a client that no other node has. */
   readonly hasOwnWork?: boolean;
+  /** Long jobs fill the slots of all other nodes. */
+  readonly areOthersFull?: boolean;
 }
 
 /** From this long after the fault's beginning, and for so long, the two runs are compared, ms. */
@@ -53,7 +55,8 @@ const PROCESSORS = [
 export function sickPlanOf(seed: number): SickPlan {
   const random = new Random(seed).fork("course");
   const plan = withCourse(lastingFaultOf(seed), random);
-  return { ...plan, hasOwnWork: isOnlySlow(plan) && random.chance(0.5) };
+  if (!isOnlySlow(plan)) return plan;
+  return { ...plan, hasOwnWork: random.chance(0.5), areOthersFull: random.chance(0.15) };
 }
 
 /** Tells whether all links of the sick node work, however slowly. */
@@ -98,6 +101,7 @@ export function textOfPlan(plan: SickPlan): string {
     plan.spikeMs && `, for ${plan.spikeMs} ms`,
     plan.isCausedByJob && ", caused by a job",
     plan.hasOwnWork && ", with work of its own",
+    plan.areOthersFull && ", beside full nodes",
   ].filter(Boolean).join("");
   return `node ${sick + 1} of ${nodes}: store ${store}, peers ${peers.join(" ")}, ` +
     `workers ${workers} by ${routing}${pauses}${course}`;

@@ -19,7 +19,7 @@ import { harmOf } from "./harm.ts";
 import { SETTLE_MS, type SickPlan, sickPlanOf, textOfPlan, WINDOW_MS } from "./plan.ts";
 import { WorkerConnection } from "./worker_connection.ts";
 import { WorkerNetwork } from "./worker_network.ts";
-import { LIMITS, needsSickNode, Workload } from "./workload.ts";
+import { isLong, LIMITS, needsSickNode, SLOTS, Workload } from "./workload.ts";
 
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 4_000;
@@ -36,15 +36,18 @@ export async function runSick(
   const [killed, sick] = [new World(seed, plan), new World(seed, plan)];
   const unprotected = new World(seed, plan, { hasProtections: false });
   const window = { fromMs: plan.atMs + SETTLE_MS, untilMs: plan.atMs + SETTLE_MS + WINDOW_MS };
-  const reference = (await killed.live("killed")).filter((job) => !needsSickNode(job));
+  const reference = (await killed.live("killed")).filter((job) => !needsSickNode(job, plan));
   const worse = compare(await sick.live("sick"), reference, window);
   await sick.recover();
   const afterwards = worse.length > 0 ? [] : compare(sick.fates(), reference, window);
   await unprotected.live("sick");
   await unprotected.recover({ awaitsNodes: false });
-  // A broken link or a lapsed session interrupts a node's attempts in both runs, and chance decides which ones.
-  const isLeftToChance = ({ isOnNodes, dueMs }: JobFate) =>
-    unprotected.hasLostNode && isOnNodes && dueMs < window.fromMs;
+  // Where a broken link or a lapsed session costs a node even without the protections, both runs interrupt what runs
+  // there at that moment. Chance decides which short jobs those are, and which end of a broken link goes.
+  const { lostNodes } = unprotected;
+  const isLeftToChance = (job: JobFate) =>
+    job.isOnNodes && job.dueMs < window.fromMs &&
+    lostNodes.values().some((at) => at !== plan.sick || !isLong(job));
   const counts = (job: JobFate) => job.dueMs < window.untilMs && !isLeftToChance(job);
   const harm = harmOf(sick.fates().filter(counts), unprotected.fates().filter(counts));
   const failures = [...harm, ...worse, ...afterwards, ...sick.failures, ...killed.failures];
@@ -68,8 +71,8 @@ class World {
   readonly failures: Failure[] = [];
   /** Each change of the nodes' states, with the time since the fault began. */
   readonly trace: string[] = [];
-  /** A node has been excluded, or others have taken the sick one's shards. */
-  hasLostNode = false;
+  /** The indexes of the nodes that have been excluded, or have lost all their shards. */
+  readonly lostNodes = new Set<number>();
   readonly #plan: SickPlan;
   readonly #workload: Workload;
   /** Those that have been excluded, and whether they still are. */
@@ -83,7 +86,7 @@ class World {
       nodes: plan.nodes,
       loss: 0,
       limits: LIMITS,
-      slots: 8,
+      slots: SLOTS,
       hasProtections,
       observe: (event) => event.kind === "begun" && this.#workload.began(event.key.jobId),
     });
@@ -145,8 +148,8 @@ class World {
     const states = machines.map((machine, at) => {
       const { name, process } = machine;
       const { reason } = process?.system.participation.exclusion ?? {};
-      this.hasLostNode ||= reason !== undefined ||
-        at === sick && time.nowMs > this.#plan.atMs && process?.system.owned().length === 0;
+      const hasNoShards = time.nowMs > this.#plan.atMs && process?.system.owned().length === 0;
+      if (reason || hasNoShards) this.lostNodes.add(at);
       const was = this.#excluded.get(machine);
       if (reason && was === false) this.#fail("steady", `${name} is excluded again`); // (sim.SN6)
       const isBystander = at !== sick && peers[at < sick ? at : at - 1] === 0;

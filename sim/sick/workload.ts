@@ -64,15 +64,24 @@ const STREAMS: Readonly<Record<string, Stream>> = {
   },
 };
 
+const LASTING = { name: "lasting", timeoutMs: null } as const;
 /** Single jobs of 30 s that the sick node begins just before the fault, so they outlast the moment of its exclusion. */
 const LONG_JOBS: Readonly<Record<string, Partial<JobSpec>>> = {
-  heavy: { name: "lasting", timeoutMs: null },
-  longOnce: { name: "lasting", timeoutMs: null, delivery: "at-most-once" },
+  heavy: LASTING,
+  longOnce: { ...LASTING, delivery: "at-most-once" },
 };
 
+/** Of each node. */
+export const SLOTS = 8;
+
+export function isLong({ stream }: JobFate): boolean {
+  return stream in LONG_JOBS;
+}
+
 /** Tells whether a job needs the sick node to finish, so that a run without that node says nothing about it. */
-export function needsSickNode({ stream }: JobFate): boolean {
-  return stream in LONG_JOBS || STREAMS[stream]?.needsSickNode === true;
+export function needsSickNode(job: JobFate, { areOthersFull = false }: SickPlan): boolean {
+  return isLong(job) || STREAMS[job.stream]?.needsSickNode === true ||
+    areOthersFull && job.isOnNodes;
 }
 
 export class Workload {
@@ -97,7 +106,14 @@ export class Workload {
       new LibraryWorker({ id: "pinned", name: PINNED, concurrency: 12, ...parts });
       sick.learn();
     }
-    time.after(plan.atMs - 500 - time.nowMs, () => this.#submitLongJobs(sick));
+    time.after(plan.atMs - 500 - time.nowMs, () => {
+      for (const [stream, spec] of Object.entries(LONG_JOBS)) {
+        this.#submitTo(sick, { stream, spec, count: 1 });
+      }
+      for (const other of machines.filter((one) => plan.areOthersFull && one !== sick)) {
+        this.#submitTo(other, { stream: "filling", spec: LASTING, count: SLOTS });
+      }
+    });
     const next = () => random.pick(cluster.backends.length > 0 ? cluster.backends : machines);
     const schedules = new ScheduleClients({ next, time, observe() {} });
     for (const id of SCHEDULES) {
@@ -135,10 +151,12 @@ export class Workload {
   }
 
   /** A job runs on the node that owns its id. */
-  #submitLongJobs({ process }: Machine): void {
-    for (const [stream, spec] of Object.entries(LONG_JOBS)) {
-      const id = Array.from({ length: 200 }, (_, at) => actorId(`${stream}-${at}`))
-        .find((one) => process!.system.ownsShardOf(one))!;
+  #submitTo(
+    { process }: Machine,
+    { stream, spec, count }: { stream: string; spec: Partial<JobSpec>; count: number },
+  ): void {
+    const ids = Array.from({ length: 200 }, (_, at) => actorId(`${stream}-${at}`));
+    for (const id of ids.filter((one) => process!.system.ownsShardOf(one)).slice(0, count)) {
       this.#dueMs.set(id, this.#cluster.time.nowMs);
       void this.#cluster.submit(id, spec);
     }

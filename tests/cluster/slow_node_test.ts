@@ -159,6 +159,7 @@ async function endure(
       }: ${jobs.length} jobs in ${tookMs} ms, ${exclusions} exclusions`,
     );
   }
+  assert.ok(source !== undefined || exclusions > 0, "the fault must make b slow");
   return tookMs;
 }
 

@@ -42,6 +42,7 @@ const CASES: [string, Partial<SickPlan>, string?][] = [
   ["it stands still for 0.9 s of each second", { processor: { stillMs: 900, runMs: 100 } }, "slow"],
   ["its links to the others are slow", { peers: [300, 900] }, "slow"],
   ["it is in another zone", { store: 20, peers: [20, 20], workers: 20 }],
+  ["it alone has free slots", { nodes: 2, store: 150, areOthersFull: true }, "slow"],
   ["a long job blocks it", { processor: { stillMs: 700, runMs: 20 }, isCausedByJob: true }, "slow"],
   ["it is 150 ms from the store for 6 s", { nodes: 2, store: 150, spikeMs: 6_000 }, "slow"],
   [
