@@ -77,7 +77,7 @@ export class Link {
     // A list needs the store, without which a node takes no calls either.
     const askNode = () =>
       createClient({ ...address, attempts: 1 }).jobs({ queue: this.queue, limit: 1 });
-    this.patience = new Patience(name, askNode);
+    this.patience = new Patience(name, askNode, this.#outageMs);
     this.#place = `${address.url} ${this.queue}`;
     const own = `${prefix}:${name}`;
     const other = claimed.get(this.#place) ?? own;

@@ -3,7 +3,7 @@
  *
  * Intuition: programs exit after `close()`, so it waits for the calls that are under way, however many there are. But a
  * program must also be able to exit while no node is there. So `close()` watches the node, and gives the calls up when
- * that stays away.
+ * that stays away. Calls that have a time limit of their own keep it.
  * @module
  */
 import { setMaxListeners } from "node:events";
@@ -13,7 +13,7 @@ import type { RedisOptions } from "./options.ts";
 
 /** About as long as BullMQ's connection keeps a command while Redis is away. */
 const OUTAGE_MS = 300_000;
-/** After `close()`, calls still outlast the restart of a node. */
+/** After `close()`, calls without a limit still outlast the restart of a node. */
 const CLOSING_OUTAGE_MS = 10_000;
 const ASK_EVERY_MS = 1_000;
 
@@ -23,7 +23,11 @@ export class Patience {
   readonly signal: AbortSignal = this.#givenUp.signal;
 
   /** `askNode` makes one request, without retries. */
-  constructor(private readonly queue: string, private readonly askNode: () => Promise<unknown>) {
+  constructor(
+    private readonly queue: string,
+    private readonly askNode: () => Promise<unknown>,
+    private readonly outageMs: number,
+  ) {
     setMaxListeners(0, this.signal);
   }
 
@@ -40,11 +44,12 @@ export class Patience {
   }
 
   async #watchNode(signal: AbortSignal): Promise<void> {
+    const limitMs = Math.max(CLOSING_OUTAGE_MS, this.outageMs < Infinity ? this.outageMs : 0);
     let answeredMs = Date.now();
     while (await sleep(ASK_EVERY_MS, true, { signal }).catch(() => false)) {
       const cause = await this.askNode().then(() => undefined, (error) => error);
       if (cause === undefined || cause.status < 500) answeredMs = Date.now();
-      if (signal.aborted || Date.now() - answeredMs < CLOSING_OUTAGE_MS) continue;
+      if (signal.aborted || Date.now() - answeredMs < limitMs) continue;
       const message = `Connection is closed. The queue ${this.queue} was closed while no node ` +
         "answered, so this call may not have taken effect. Await it before you call `close`";
       return this.#givenUp.abort(new Error(message, { cause }));

@@ -52,6 +52,17 @@ async function waitsWhileTheNodeAnswers(url: string): Promise<void> {
   await adding;
 }
 
+async function keepsTheDefaultFiveMinutes(url: string): Promise<void> {
+  let questions = 0;
+  await using proxy = proxyOf(url, (path) => {
+    if (path === "/jobs") questions++;
+    if (questions <= 11) return unavailable();
+  });
+  const queue = new layer.Queue("outage", behind(proxy));
+  await Promise.all([queue.add("a", {}), close(queue)]);
+  assert.equal(await queue.count(), 1);
+}
+
 async function endsAWorkerThatTrims(url: string): Promise<void> {
   let [isListed, isAway, ended] = [false, false, 0];
   await using proxy = proxyOf(url, (path) => {
@@ -71,6 +82,11 @@ async function endsAWorkerThatTrims(url: string): Promise<void> {
 Deno.test("close() ends without a node, and waits for the calls while there is one", async () => {
   await using workspace = await Workspace.create();
   const { url } = await workspace.start();
-  const cases = [givesUpOnlyItsOwnCalls, waitsWhileTheNodeAnswers, endsAWorkerThatTrims];
+  const cases = [
+    givesUpOnlyItsOwnCalls,
+    waitsWhileTheNodeAnswers,
+    keepsTheDefaultFiveMinutes,
+    endsAWorkerThatTrims,
+  ];
   await Promise.all(cases.map((one) => one(url)));
 });
