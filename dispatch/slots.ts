@@ -189,7 +189,7 @@ export class Slots {
 
   /** Refuses the lane if it is paused or known to be at a limit, but reserves and claims nothing. */
   check(lane: string): LimitReached | undefined {
-    if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (this.isPaused(laneWithoutKey(lane))) return "no-queue";
     if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane) || this.refusalOf(lane) === null) return undefined;
     const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
@@ -267,7 +267,7 @@ export class Slots {
     lane: string,
     { wanted, ahead }: { readonly wanted: number; readonly ahead: JobsAhead },
   ): number | LimitReached | "claiming" {
-    if (this.#isPaused(laneWithoutKey(lane))) return "no-queue";
+    if (this.isPaused(laneWithoutKey(lane))) return "no-queue";
     if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane)) return wanted;
     let room = wanted;
@@ -297,7 +297,8 @@ export class Slots {
     for (const name of this.sharedOf(lane)) this.#queues.admission?.returned(name);
   }
 
-  #isPaused(line: string): boolean {
+  /** Tells whether a queue is paused, by itself or with others. */
+  isPaused(line: string): boolean {
     return this.#queues.limits.get(line)?.paused || this.#queues.isPausedWithOthers(line);
   }
 

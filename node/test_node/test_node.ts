@@ -17,6 +17,7 @@ import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { laneWithoutKey } from "../../runtime/snapshot.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -65,6 +66,10 @@ export interface TestWorld {
   readonly serves: (lane: string) => boolean;
   /** When a timed pause of this lane ends; undefined: it has none. */
   readonly pauseEndOf: (lane: string) => number | undefined;
+  /** Tells whether the due jobs of this lane wait because of a pause or a rate. */
+  readonly isBlocked: (lane: string) => boolean;
+  /** When a rate lets the first waiting job go on, wall clock ms; Infinity: none waits for a rate. */
+  readonly nextStartMs: () => number;
   /** The wall clock has skipped, which no timer notices. */
   readonly skipped: () => void;
   /** True: nothing is under way until time passes. */
@@ -144,6 +149,11 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
       const job = { queue, name: handlerOfLane(lane), concurrencyKey: keyOfLane(lane) };
       return (pauses.timed.overQueue(queue) ?? pauses.over(job)?.timed)?.untilMs;
     },
+    isBlocked: (lane) =>
+      queueOfLane(lane) !== null &&
+      (slots.isPaused(laneWithoutKey(lane)) || node.dispatcher.isPaused(lane) ||
+        slots.refusalOf(lane) === "rate"),
+    nextStartMs: () => clock.wallMs() + node.permits.nextStartInMs,
     skipped: () => {
       node.timedPauses.review();
       system.capacityFreed();

@@ -11,6 +11,7 @@ import { handlerOfLane } from "../../actors/job/codec.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
+import { BlockedJobs } from "./blocked_jobs.ts";
 import type { TestWorld } from "./test_node.ts";
 
 /** Tests may replace the timers later. */
@@ -43,6 +44,8 @@ export class TimeKeeper {
   readonly #world: TestWorld;
   readonly #patienceMs: number;
   readonly #waits = new Set<Wait>();
+  /** Begins anew with each wait, because a request may need the timers for a moment. */
+  #blocked = new BlockedJobs();
   #moving = false;
   /** Handlers that got enough real time and did nothing: the node's time goes on without them. */
   #hanging = 0;
@@ -115,6 +118,7 @@ export class TimeKeeper {
   #wait(wait: Pick<Wait, "isOver" | "untilMs">): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waits.add({ ...wait, resolve, reject });
+      this.#blocked = new BlockedJobs();
       if (!this.#moving) void this.#move();
     });
   }
@@ -174,12 +178,17 @@ export class TimeKeeper {
 
   /** Skips to the next due time, or to the end of a wait (node.TK2); false when that is now. */
   async #skip(quiet: number): Promise<boolean> {
-    const { clock } = this.#world;
+    const { clock, isBlocked, nextStartMs } = this.#world;
     const nowMs = clock.wallMs();
     const ends = Array.from(this.#waits, ({ untilMs }) => untilMs ?? Infinity);
     const dueMs = await this.#nextDueMs();
     // There the node takes what is due at once: its timers don't notice a skip.
-    const nextMs = Math.min(dueMs - ARM_AHEAD_MS, ...ends);
+    const nextMs = dueMs > nowMs
+      ? Math.min(dueMs - ARM_AHEAD_MS, ...ends)
+      : await this.#blocked.targetMs(
+        { nowMs, untilMs: Math.min(nextStartMs(), ...ends) },
+        () => this.#nextDueMs((lane, atMs) => atMs <= nowMs && isBlocked(lane)),
+      );
     if (nextMs === Infinity) {
       if (quiet < QUIET_LOOKS + POLLING_TICKS) return false;
       this.#giveUp("nothing is running and nothing is due");
@@ -192,7 +201,7 @@ export class TimeKeeper {
   }
 
   /** The next due time, without jobs that wait for a handler: a test node gets no further ones. */
-  async #nextDueMs(): Promise<number> {
+  async #nextDueMs(isLeftOut?: (lane: string, atMs: number) => boolean): Promise<number> {
     for (let limit = 1;; limit *= 16) {
       const { entries } = await this.#world.store.dueBetween({
         fromMs: 0,
@@ -204,6 +213,7 @@ export class TimeKeeper {
         const endMs = this.#world.pauseEndOf(lane);
         // A paused job is not taken ahead of its time.
         if (endMs !== undefined) afterPauseMs = Math.min(afterPauseMs, endMs + ARM_AHEAD_MS);
+        else if (isLeftOut?.(lane, wakeAtMs)) continue;
         else if (handlerOfLane(lane) === undefined || this.#world.serves(lane)) {
           return Math.min(wakeAtMs, afterPauseMs);
         }

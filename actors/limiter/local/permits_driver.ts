@@ -111,6 +111,11 @@ export class PermitsDriver implements Admission {
     return this.#permits.held(line);
   }
 
+  /** How long it is until a rate lets the first waiting job go on, ms; Infinity: none waits for a rate. */
+  get nextStartInMs(): number {
+    return this.#permits.wakeAtMs - this.#nowMs;
+  }
+
   /** A limiter has permits, or asks what this node holds. */
   called(line: string, keys: readonly string[]): void {
     this.#permits.called(line, keys, this.#nowMs);
