@@ -38,13 +38,29 @@ import got from "got";
 clients.axios = (url, method, data, timeout) => axios({ url, method, data, timeout });
 clients.got = (url, method, body, request) => got(url, { method, body, timeout: { request }, retry: { limit: 0 } });`;
 
-/** Each client calls the paths of each origin in turn. The result says of each request whether it was answered. */
+/** A sandbox rightly gives up its connections after a stall of 100 ms, which may consist of two halves. */
+const STALL_MS = 50;
+
+interface Calls {
+  /** For each request: true, or its error. */
+  readonly answered: Record<string, true | string>;
+  /** How often the handler's event loop stood still. */
+  readonly stalls: number;
+}
+
+/** Each client calls the paths of each origin in turn. The result is {@link Calls}. */
 const handlerOf = (name: string, options: string) => `
 export default {
   name: "${name}",
   ${options},
   async run(ctx, { origins, method, paths, only }) {
     const answered = {};
+    let [stalls, beatMs] = [0, performance.now()];
+    const beat = () => {
+      if (performance.now() - beatMs > ${STALL_MS}) stalls++;
+      beatMs = performance.now();
+    };
+    const watch = setInterval(beat, 10);
     await Promise.all(origins.map(async (origin, at) => {
       for (const name of only ?? Object.keys(clients)) {
         for (const [turn, path] of paths.entries()) {
@@ -60,7 +76,9 @@ export default {
         }
       }
     }));
-    return answered;
+    clearInterval(watch);
+    beat();
+    return { answered, stalls };
   },
 };`;
 
@@ -124,11 +142,13 @@ Deno.test("a call that a handler makes once goes out once", async (test) => {
   const { client } = await workspace.serve({
     env: { DENO_CERT: authority.caFile, NODE_EXTRA_CA_CERTS: authority.caFile },
   });
-  const run = async (name: string, payload: object, delivery = "at-least-once") => {
+  const callsOf = async (name: string, payload: object, delivery = "at-least-once") => {
     const job = { name, delivery, payload: { origins, method: "POST", ...payload } };
     const [{ result } = assert.fail()] = await client.complete([await client.submit(job)]);
-    return Object.entries(result as Record<string, true | string>);
+    return result as Calls;
   };
+  const run = async (...job: Parameters<typeof callsOf>) =>
+    Object.entries((await callsOf(...job)).answered);
 
   for (const name of ["sandboxed", "inline"]) {
     for (
@@ -154,20 +174,27 @@ Deno.test("a call that a handler makes once goes out once", async (test) => {
 
   await test.step("other jobs' POSTs keep their length, follow redirects and reuse connections", async () => {
     const connectionsOf = async (name: string) => {
-      const calls = await run("sandboxed", { only: [name], paths: Array(10).fill("move") });
-      const requests = calls.flatMap(([url]) => [...service.to(url), ...service.to(`/ok${url}`)]);
+      const { answered, stalls } = await callsOf("sandboxed", {
+        only: [name],
+        paths: Array(10).fill("move"),
+      });
+      const requests = Object.keys(answered).flatMap((
+        url,
+      ) => [...service.to(url), ...service.to(`/ok${url}`)]);
       assert.deepEqual(
         requests.map(({ length, body }) => [length, body]),
         Array(40).fill(name === "bodiless" ? ["0", ""] : ["6", "pay ü"]),
       );
-      return new Set(requests.map(({ socket }) => socket)).size;
+      return { connections: new Set(requests.map(({ socket }) => socket)).size, stalls };
     };
-    assert.ok(await connectionsOf("bodiless") >= 30);
-    for (const name of ["fetch", "request", "axios"]) {
-      // A sandbox rightly gives up its connections whenever a busy machine has stalled it.
-      await eventually(async () => await connectionsOf(name) < 30 || undefined, {
-        what: `reused connections of ${name}`,
-      });
+    assert.ok((await connectionsOf("bodiless")).connections >= 30);
+    // Of the 40 requests, axios closes the connections of the 20 that are redirected.
+    for (const [name, bound] of Object.entries({ fetch: 10, request: 10, axios: 30 })) {
+      const { connections, stalls } = await connectionsOf(name);
+      assert.ok(
+        connections < bound + stalls * origins.length,
+        `${name} took ${connections} connections, with ${stalls} stalls`,
+      );
     }
   });
 

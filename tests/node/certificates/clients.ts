@@ -137,17 +137,13 @@ const CLIENTS = {
     ),
 } satisfies Record<string, (at: string) => Promise<unknown>>;
 
-const TIME_UP = /timed? ?out|no answer within|stopped before/i;
-
 const attempts: readonly (readonly [ClientName, number])[] = JSON.parse(Deno.args[0]!);
 const errorOf = ([name, port]: typeof attempts[number]): Promise<string> =>
   CLIENTS[name](`127.0.0.1:${port}`).then(() => "no error", ({ message }) => message);
-const errors = await Promise.all(attempts.map(errorOf));
-// Among so many, a client's time can be up before its handshake. Those try again alone.
-for (const [at, attempt] of attempts.entries()) {
-  for (let tries = 0; tries < 10 && TIME_UP.test(errors[at]!); tries++) {
-    errors[at] = await errorOf(attempt);
-  }
+const errors: string[] = [];
+// One kind of client at a time: while others load their packages, its time could be up before its handshake.
+for (const group of Map.groupBy(attempts.entries(), ([, [name]]) => name).values()) {
+  await Promise.all(group.map(async ([at, attempt]) => errors[at] = await errorOf(attempt)));
 }
 console.log(JSON.stringify(errors));
 Deno.exit();

@@ -16,8 +16,11 @@ interface Work {
   readonly heartbeat?: { readonly held: readonly string[] };
 }
 
-/** The promise is 10 s. The short form leaves room for a busy machine. */
-const LEAVE_MS = LONG ? 10_000 : 15_000;
+/** The promise, which the long form measures. */
+const LEAVE_MS = 10_000;
+/** The short form counts the beats of a timer: they take 15 s, and none is counted while the machine stalls. */
+const BEAT_MS = 50;
+const LEAVE_BEATS = 290;
 const LEASE_MS = 15_000;
 const ONCE = { delivery: "at-most-once" };
 const REPORTING = Array(1_000).fill([CHECKPOINT, { op: "sleep", ms: 500 }]).flat();
@@ -29,7 +32,7 @@ const isCheckpoint = ({ kind }: { kind: string }) => kind === "checkpoint";
 
 function assertSoon(scene: Scene, what: string, tookMs: number): void {
   const text = `${scene.queue}: ${what} after ${Math.round(tookMs)} ms`;
-  if (LONG) console.log(text);
+  console.log(text);
   assert.ok(tookMs <= LEAVE_MS, text);
 }
 
@@ -187,9 +190,13 @@ export async function beforeFreeze(
 
   return async (id) => {
     const frozenMs = performance.now();
+    let beats = 0;
+    using stack = new DisposableStack();
+    stack.adopt(setInterval(() => beats++, BEAT_MS), clearInterval);
     failOver();
     const { atMs } = await worker.says(await scene.script([say("start")], { id }), "start");
-    assertSoon(scene, `with ${way}, a new job started`, atMs - frozenMs);
+    assert.ok(beats <= LEAVE_BEATS, `with ${way}, a new job started after ${beats} beats`);
+    if (LONG) assertSoon(scene, `with ${way}, a new job started`, atMs - frozenMs);
     await scene.ends(id);
     if (held === undefined) return;
     await pause(Math.max(0, frozenMs + LEASE_MS + 1_000 - performance.now()));
