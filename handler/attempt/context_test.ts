@@ -29,7 +29,8 @@ function setup(facts: Partial<AttemptFacts> = {}, bigint?: boolean) {
           said.push(["step", name, result]);
           return Promise.resolve();
         },
-        wait: () => Promise.resolve({}),
+        // An answer without an outcome would make the context ask again, long after its test has ended.
+        wait: () => new Promise(() => {}),
         end: () => {},
         checkpoint(value) {
           said.push(["checkpoint", value]);
