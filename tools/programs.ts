@@ -38,6 +38,11 @@ export const RECENT_PYTHON = {
 /** Those of `deno task test`. */
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
+];
+
+/** Those of `deno task test:node`. */
+export const NODE_PROGRAMS: readonly Program[] = [
+  ...PROGRAMS,
   { name: "nginx", package: "nginx", tests: "nodes behind a proxy" },
   {
     name: "openssl",

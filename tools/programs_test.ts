@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { isInstalled, PROGRAMS, skippedParts } from "./programs.ts";
+import { isInstalled, NODE_PROGRAMS, PROGRAMS, skippedParts } from "./programs.ts";
 
 Deno.test("skippedParts() names missing programs, the tests that are skipped, and how to install them", () => {
   assert.deepEqual(skippedParts(() => true), []);
-  assert.deepEqual(skippedParts((name) => name !== "promtool"), [
+  assert.deepEqual(skippedParts((name) => name !== "promtool", NODE_PROGRAMS), [
     "skipped without promtool: metrics and rules, read by Prometheus",
     "to run them on Debian: apt-get install prometheus",
   ]);

@@ -1,30 +1,33 @@
 /**
  * `deno task test [WORD…] [--filter TEXT]`: all tests but the heavy suites; or those whose file, or else whose name,
  * has a word in it. `deno task test:NAME`, which passes `--suite=NAME` first, does the same within a heavy suite.
+ * With `--suite=NAME,NAME`, each suite begins on the cores that the last files of the one before leave free.
  *
  * Prints what is skipped and why, one line for each finished file, failures in full, and the totals last. Exits 1 when
  * a test failed, or when there was none to run; 2 when a word matches nothing.
  * @module
  */
 import { bundleNode } from "./bundle/node_bundle.ts";
+import { takeChildrenMs } from "./processor_time.ts";
 import { provideRedis } from "./redis.ts";
-import { IS_LINUX, isInstalled, skippedParts } from "./programs.ts";
+import { IS_LINUX, isInstalled, PROGRAMS, skippedParts } from "./programs.ts";
 import {
   HEAVY_SUITES,
-  isInSuite,
+  type HeavySuite,
   parseAsked,
-  planAll,
   planAsked,
-  planFiles,
+  planQuick,
+  planSuite,
+  QUICK_FILES,
+  suiteOf,
   type TestRun,
 } from "./test_plan.ts";
 import { testFiles, unitTestFiles } from "./test_files.ts";
-import { describeRun, describeTotals } from "./test_report.ts";
+import { runInPool } from "./test_pool.ts";
+import { describeFailures, describeRun, describeTotals, type RunReport } from "./test_report.ts";
 import { writeSuites } from "./test_suites.ts";
 import { addTotals, judgeRun, type TestTotals } from "./test_totals.ts";
 
-/** Tests with real processes mostly wait. */
-const RUNS_PER_CORE = 3;
 const BUNDLE_FROM_RUNS = 10;
 /** Ends tests that hang: many times what the longest takes on a busy machine, ms. */
 const RUN_MS_MAX = (Deno.env.get("ORRERY_TESTS") === "long" ? 8 : 1) * 1_800_000;
@@ -32,7 +35,8 @@ const RUN_MS_MAX = (Deno.env.get("ORRERY_TESTS") === "long" ? 8 : 1) * 1_800_000
 const SILENCE_MS_MAX = 20_000;
 
 /** Runs one process of Deno's runner; `live`: shows its output as it comes. */
-async function run({ args }: TestRun, live: boolean): Promise<TestTotals & { output: string }> {
+async function run({ args }: TestRun, live: boolean): Promise<RunReport> {
+  const beganMs = performance.now();
   const child = new Deno.Command(Deno.execPath(), {
     args: [...args],
     env: live ? {} : { NO_COLOR: "1" },
@@ -49,57 +53,72 @@ async function run({ args }: TestRun, live: boolean): Promise<TestTotals & { out
     }
   };
   const timer = setTimeout(() => child.kill("SIGKILL"), RUN_MS_MAX);
-  await Promise.all([listen(child.stdout, Deno.stdout), listen(child.stderr, Deno.stderr)]);
+  const [processorMs] = await Promise.all([
+    child.status.then(takeChildrenMs),
+    listen(child.stdout, Deno.stdout),
+    listen(child.stderr, Deno.stderr),
+  ]);
   const { success, signal } = await child.status;
   clearTimeout(timer);
   if (signal === "SIGKILL") output += `\nended after ${RUN_MS_MAX / 1_000} s: it hangs\n`;
-  return { ...judgeRun({ success, output }), output };
+  return {
+    ...judgeRun({ success, output }),
+    output,
+    processorMs,
+    tookMs: performance.now() - beganMs,
+  };
 }
 
-/** Runs all of `plan`, several at once, in order. */
+/** Runs all of `plan`, several at once, in order. A single run shows its own output. */
 async function runAll(
   plan: readonly TestRun[],
-  runsPerCore = RUNS_PER_CORE,
 ): Promise<TestTotals[]> {
   const totals: TestTotals[] = [];
   const running = new Set<string>();
-  const queue = [...plan];
   let saidMs = performance.now();
   const say = (text: string) => {
     saidMs = performance.now();
     console.log(text);
   };
-  const lane = async () => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      running.add(next.name);
-      const beganMs = performance.now();
-      const result = await run(next, false);
-      running.delete(next.name);
-      totals.push(result);
-      say(describeRun(next.name, { ...result, tookMs: performance.now() - beganMs }));
-    }
+  const perform = async (next: TestRun) => {
+    running.add(next.name);
+    const result = await run(next, plan.length === 1);
+    running.delete(next.name);
+    totals.push(result);
+    if (plan.length > 1) say(describeRun(next.name, result));
+    for (const line of describeFailures(next.name, result)) say(line);
   };
   const reminder = setInterval(() => {
-    if (performance.now() - saidMs >= SILENCE_MS_MAX) say(`running: ${[...running].join(", ")}`);
+    if (plan.length > 1 && performance.now() - saidMs >= SILENCE_MS_MAX) {
+      say(`running: ${[...running].join(", ")}`);
+    }
   }, 1_000);
-  const length = Math.ceil(runsPerCore * navigator.hardwareConcurrency);
-  await Promise.all(Array.from({ length }, lane));
+  takeChildrenMs(); // The preparations count for no file.
+  await runInPool(plan, navigator.hardwareConcurrency, perform);
   clearInterval(reminder);
   return totals;
 }
 
-const suite = HEAVY_SUITES.find(({ name }) => Deno.args[0] === `--suite=${name}`);
-const asked = parseAsked(Deno.args.slice(suite === undefined ? 0 : 1));
+function suiteNamed(name: string): HeavySuite {
+  const suite = HEAVY_SUITES.find((one) => one.name === name);
+  if (suite !== undefined) return suite;
+  console.error(
+    `there is no suite "${name}": use ${HEAVY_SUITES.map((one) => one.name).join(", ")}`,
+  );
+  Deno.exit(2);
+}
+
+const suites = /^--suite=(.*)/.exec(Deno.args[0] ?? "")?.[1]?.split(",").map(suiteNamed) ?? [];
+const asked = parseAsked(Deno.args.slice(suites.length === 0 ? 0 : 1));
+const isInSuites = (file: string) => suites.some((suite) => suite === suiteOf(file));
 
 /** The tests to run; ends the program when a word matches nothing. */
 function plan(): readonly TestRun[] {
-  const files = testFiles().filter((file) => suite === undefined || isInSuite(file, suite));
+  const files = testFiles().filter((file) => suites.length === 0 || isInSuites(file));
   if (asked.words.length === 0) {
-    if (suite !== undefined) return planFiles(files, asked.flags);
-    const unit = writeSuites(unitTestFiles());
-    // All begin at once, also on fewer cores, so that none runs alone at the end.
-    Deno.env.set("DENO_JOBS", `${unit.length}`);
-    return planAll(files, { unit, flags: asked.flags });
+    return suites.length === 0
+      ? planQuick(writeSuites(unitTestFiles()), asked.flags)
+      : suites.flatMap((suite) => planSuite(suite, { files, flags: asked.flags }));
   }
   const { runs, unknown } = planAsked(asked, { files, textOf: Deno.readTextFileSync });
   if (unknown.length === 0) return runs;
@@ -111,12 +130,21 @@ function plan(): readonly TestRun[] {
 
 /** A line for each part that doesn't run, with the reason. CI fails on "skipped without". */
 function skipped(): string[] {
-  const lines = skippedParts(isInstalled, suite?.programs);
+  const lines = skippedParts(
+    isInstalled,
+    suites.length === 0 ? PROGRAMS : suites.flatMap(({ programs }) => programs),
+  );
   if (!IS_LINUX) {
     lines.push("skipped without Linux: terminals, full disks, --processes and others, named below");
   }
-  if (suite?.asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${suite.asRoot}`);
-  if (suite !== undefined || asked.words.length > 0) return lines;
+  for (const { asRoot } of suites) {
+    if (asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${asRoot}`);
+  }
+  if (asked.words.length > 0) return lines;
+  if (suites.length > 0) {
+    const quick = QUICK_FILES.filter(isInSuites);
+    return [...lines, ...quick.map((file) => `skipped: ${file} (deno task test runs it)`)];
+  }
   return [
     ...lines,
     ...HEAVY_SUITES.map(({ name, tests }) =>
@@ -132,12 +160,8 @@ for (const line of skipped()) console.log(line);
 const startedMs = performance.now();
 // A few chosen files gain nothing by a bundle, and their stack traces should name the source.
 if (asked.words.length === 0 || runs.length >= BUNDLE_FROM_RUNS) {
-  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suite?.name ?? "test"}`));
+  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suites[0]?.name ?? "test"}`));
 }
-const [only, ...others] = runs;
-const totals = only !== undefined && others.length === 0
-  ? [await run(only, true)]
-  : await runAll(runs, suite?.runsPerCore);
-const sum = addTotals(totals);
+const sum = addTotals(await runAll(runs));
 console.log(describeTotals(sum, performance.now() - startedMs));
 Deno.exit(sum.failed > 0 || sum.passed === 0 ? 1 : 0);

@@ -1,11 +1,12 @@
 /**
  * TestPlan: the processes and the order in which test files run.
  *
- * Intuition: unit tests share nothing but the processor, so one process runs them all, on every core. A test with real
- * processes mostly waits for them; each file has a process of its own, and several run side by side. Long ones begin
- * first, so that none of them runs alone at the end.
+ * Intuition: unit tests compute, so each of their three processes takes a core. A test with real processes mostly waits
+ * for them; each file has a process of its own, and several share a core. Long ones begin first, so that none of them
+ * runs alone at the end.
  * @module
  */
+import { basename } from "node:path";
 import {
   BROKER_PROGRAMS,
   BROWSER_PROGRAMS,
@@ -14,6 +15,7 @@ import {
   DEPLOY_PROGRAMS,
   DRILL_PROGRAMS,
   FAULT_PROGRAMS,
+  NODE_PROGRAMS,
   type Program,
   SDK_PROGRAMS,
   UPGRADE_PROGRAMS,
@@ -24,6 +26,8 @@ import { SHORT_RUN_FLAGS } from "./test_suites.ts";
 export interface HeavySuite {
   /** Its files are in `tests/NAME/`, and `deno task test:NAME` runs them. */
   readonly name: string;
+  /** How the paths of its files begin, if they are in another suite's folder. */
+  readonly prefix?: string;
   /** What it tests, for the line that says that it was skipped. */
   readonly tests: string;
   readonly programs: readonly Program[];
@@ -74,10 +78,22 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
     programs: FAULT_PROGRAMS,
   },
   {
+    name: "node",
+    tests: "the other tests of real nodes, such as sandboxes, packages, TLS, metrics and traces",
+    programs: NODE_PROGRAMS,
+  },
+  {
     name: "sdk",
     tests: "the installed packages, and the clients and workers for Node, Python and Go",
     programs: SDK_PROGRAMS,
     runsPerCore: 2,
+  },
+  {
+    name: "sim",
+    prefix: "tests/faults/sim_",
+    tests: "the simulator's long runs, and the broken builds that it must detect",
+    programs: [],
+    runsPerCore: 1,
   },
   {
     name: "upgrades",
@@ -87,8 +103,31 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
   },
 ];
 
-/** The tests with real processes that `deno task test` runs. */
-const NODE_SUITE = { name: "node" };
+/** The files with real processes that `deno task test` runs, so their suites don't. They cover the main features. */
+export const QUICK_FILES: readonly string[] = [
+  "tests/cluster/kill_test.ts",
+  "tests/node/alerts_test.ts",
+  "tests/node/behaviour/api_test.ts",
+  "tests/node/behaviour/builtins_test.ts",
+  "tests/node/behaviour/queues_test.ts",
+  "tests/node/behaviour/recovery_test.ts",
+  "tests/node/behaviour/retries_test.ts",
+  "tests/node/behaviour/stops_test.ts",
+  "tests/node/cli_test.ts",
+  "tests/node/client_test.ts",
+  "tests/node/examples_test.ts",
+  "tests/node/flow_test.ts",
+  "tests/node/graphql_test.ts",
+  "tests/node/schedule_test.ts",
+  "tests/node/unique_test.ts",
+  "tests/node/waits_test.ts",
+  "tests/node/webhooks_test.ts",
+  "tests/node/worker_library_test.ts",
+  "tests/node/workflow_guide_test.ts",
+];
+
+/** Tests with real processes mostly wait. */
+const RUNS_PER_CORE = 3;
 
 /** Long files, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
@@ -108,10 +147,14 @@ const LONG_ONES: readonly string[] = [
   "tests/sdk/git_install_test.ts",
   "tests/sdk/package_test.ts",
   "tests/sdk/wheel_test.ts",
+  "tests/sdk/conformance/libraries_test.ts",
+  "tests/sdk/reference/rerun/rerun_test.ts",
   "tests/sdk/python_workflows_test.ts",
   "tests/cluster/key_rotation_test.ts",
   "tests/browser/dashboard_test.ts",
   "tests/cluster/store_faults_test.ts",
+  "tests/node/handler_reload_test.ts",
+  "tests/node/sandboxes_test.ts",
   "tests/node/alerts_test.ts",
   "tests/node/schedule_test.ts",
   "tests/cluster/events_test.ts",
@@ -149,6 +192,8 @@ export interface TestRun {
   /** The file, or the common name of several. */
   readonly name: string;
   readonly args: readonly string[];
+  /** Its share of the machine, at most 1. */
+  readonly cores: number;
 }
 
 /** The request: parts of paths or of tests' names, and arguments of Deno's runner. */
@@ -160,9 +205,12 @@ export interface Asked {
 /** Types are checked by `deno task ok`, once for all files. */
 const RUNNER = ["test", "--allow-all", "--no-check"] as const;
 
+/** Without a limit on its heap, V8 lets gigabytes of garbage pile up in the tests of large values. */
+const UNIT_FLAGS = `${SHORT_RUN_FLAGS},--max-old-space-size=900`;
+
 /** The runner's arguments for the unit tests in these files. */
 export function unitTestArguments(files: readonly string[]): readonly string[] {
-  return [...RUNNER, SHORT_RUN_FLAGS, "--parallel", "--permit-no-files", ...files];
+  return [...RUNNER, UNIT_FLAGS, "--parallel", "--permit-no-files", ...files];
 }
 
 /** Separates words from flags. A flag keeps the value that follows it, as in `--filter SIGKILL`. */
@@ -180,20 +228,32 @@ export function parseAsked(args: readonly string[]): Asked {
   return { words, flags };
 }
 
-/** All but the heavy suites: the unit tests in `unit` together, and each of `files` in `tests/node/` by itself. */
-export function planAll(
-  files: readonly string[],
-  { unit, flags = [] }: { readonly unit: readonly string[]; readonly flags?: readonly string[] },
-): TestRun[] {
-  const real = files.filter((file) => isInSuite(file, NODE_SUITE));
-  return [
-    { name: "unit tests", args: [...unitTestArguments(unit), ...flags] },
-    ...planFiles(real, flags),
-  ];
+/** The runs of `deno task test`: the files of unit tests in `unit`, and the quick files. */
+export function planQuick(unit: readonly string[], flags: readonly string[]): TestRun[] {
+  const runs = unit.map((file) => ({
+    name: `unit tests (${basename(file, "_test.ts")})`,
+    args: [...unitTestArguments([file]), ...flags],
+    cores: 1,
+  }));
+  // The last one is the longest. It computes while the real processes wait.
+  return [...runs.slice(-1), ...planFiles(QUICK_FILES, flags), ...runs.slice(0, -1)];
 }
 
-export function isInSuite(file: string, { name }: { readonly name: string }): boolean {
-  return file.startsWith(`tests/${name}/`);
+/** The runs of those `files` that belong to this suite, without the quick ones. */
+export function planSuite(
+  suite: HeavySuite,
+  { files, flags }: { readonly files: readonly string[]; readonly flags: readonly string[] },
+): TestRun[] {
+  return planFiles(
+    files.filter((file) => suiteOf(file) === suite && !QUICK_FILES.includes(file)),
+    flags,
+  );
+}
+
+/** Undefined for a unit test. */
+export function suiteOf(file: string): HeavySuite | undefined {
+  return HEAVY_SUITES.find(({ prefix }) => prefix !== undefined && file.startsWith(prefix)) ??
+    HEAVY_SUITES.find(({ name }) => file.startsWith(`tests/${name}/`));
 }
 
 /** A run for each file, the long ones first. */
@@ -231,5 +291,6 @@ export function planAsked(
 }
 
 function runOf(file: string, flags: readonly string[]): TestRun {
-  return { name: file, args: [...RUNNER, "--permit-no-files", ...flags, file] };
+  const cores = 1 / (suiteOf(file)?.runsPerCore ?? RUNS_PER_CORE);
+  return { name: file, cores, args: [...RUNNER, "--permit-no-files", ...flags, file] };
 }

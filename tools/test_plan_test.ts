@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { testFiles, unitTestFiles } from "./test_files.ts";
-import { HEAVY_SUITES, isInSuite, parseAsked, planAll, planAsked } from "./test_plan.ts";
+import {
+  HEAVY_SUITES,
+  parseAsked,
+  planAsked,
+  planQuick,
+  planSuite,
+  QUICK_FILES,
+} from "./test_plan.ts";
 
 const FILES = ["actors/job/ending_test.ts", "tests/node/a_test.ts", "tests/node/clustered_test.ts"];
 const texts: Record<string, string> = {
@@ -10,42 +17,38 @@ const texts: Record<string, string> = {
 };
 const world = { files: FILES, textOf: (file: string) => texts[file] ?? "" };
 
-Deno.test("planAll() has one run of all unit tests, and one for each file with real processes", () => {
-  const [unit, ...real] = planAll(FILES, { unit: ["suite_test.ts"] });
-  assert.ok(unit?.args.includes("--parallel") && unit.args.includes("suite_test.ts"));
-  assert.deepEqual(real.map(({ name }) => name).sort(), [
-    "tests/node/a_test.ts",
-    "tests/node/clustered_test.ts",
-  ]);
-  for (const { name, args } of real) assert.equal(args.at(-1), name);
+Deno.test("planQuick() has one run for each file of unit tests, and one for each quick file", () => {
+  const unit = ["a_test.ts", "b_test.ts", "c_test.ts"];
+  const files = planQuick(unit, []).map(({ args }) => args.at(-1));
+  assert.deepEqual(files.sort(), [...unit, ...QUICK_FILES].sort());
 });
 
-Deno.test("planAll() leaves out the heavy suites, and each has a task", () => {
+Deno.test("each heavy suite has files and a task", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
-  for (const { name } of HEAVY_SUITES) {
-    assert.equal(planAll([`tests/${name}/a_test.ts`], { unit: [] }).length, 1);
+  const files = testFiles();
+  for (const suite of HEAVY_SUITES) {
+    const { name } = suite;
+    assert.notDeepEqual(planSuite(suite, { files, flags: [] }), []);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
   }
 });
 
 Deno.test("every suite is a part of CI: by itself, in the whole run, and on GitHub", () => {
   const wordsIn = (path: string, lines: RegExp) =>
-    Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |]+/).sort();
+    Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |,]+/).sort();
   const parts = ["gate", "test", "released", "oldest", ...HEAVY_SUITES.map(({ name }) => name)]
     .sort();
   assert.deepEqual(wordsIn(".ci/run", /(?<=^PARTS=\()[a-z ]+/gm), parts);
   assert.deepEqual(wordsIn(".ci/run", /(?<=^run_part\(\)[^}]*^ {4})[a-z |]+(?=\))/gm), parts);
-  assert.deepEqual(wordsIn(".ci/run", /(?<= run_part )[a-z ]+/g), parts);
+  assert.deepEqual(wordsIn(".ci/run", /(?<= run_part | --suite=)[a-z ,]+/g), parts);
   assert.deepEqual(wordsIn(".github/workflows/ci.yml", /(?<=^ {10}- )[a-z]+$/gm), parts);
 });
 
-Deno.test("every test file is run by the test command or by a suite", () => {
+Deno.test("every test file is run once: by the test command or by a suite", () => {
   const files = testFiles();
-  const run = [...unitTestFiles(), ...planAll(files, { unit: [] }).map(({ name }) => name)];
-  const left = files.filter((file) =>
-    !run.includes(file) && !HEAVY_SUITES.some((suite) => isInSuite(file, suite))
-  );
-  assert.deepEqual(left, [], "move these into the folder of a suite");
+  const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, { files, flags: [] }));
+  const real = [...planQuick([], []), ...heavy].map(({ name }) => name);
+  assert.deepEqual([...unitTestFiles(), ...real].sort(), files);
 });
 
 Deno.test("planAsked() matches a word with part of a path, else for part of a test's name", () => {

@@ -4,6 +4,7 @@
  * A passed file has one line, and one for each slow or skipped test; a failed one shows its output from the list of errors on.
  * @module
  */
+import { stripVTControlCharacters } from "node:util";
 import type { TestTotals } from "./test_totals.ts";
 
 /** Tests that take longer are listed with their times, s. */
@@ -13,14 +14,17 @@ const SLOW_SECONDS = 10;
 export interface RunReport extends TestTotals {
   readonly output: string;
   readonly tookMs: number;
+  /** Absent: it wasn't measured. */
+  readonly processorMs?: number | undefined;
 }
 
 /** The lines about one run. */
 export function describeRun(name: string, run: RunReport): string {
-  const { passed, failed, ignored, output, tookMs } = run;
+  const { passed, failed, ignored, output, tookMs, processorMs } = run;
   const counts = [`${passed} passed`];
   if (failed > 0) counts.push(`${failed} failed`);
   if (ignored > 0) counts.push(`${ignored} skipped`);
+  if (processorMs !== undefined) counts.push(`${seconds(processorMs)} of processor time`);
   const head = `${failed > 0 ? "FAIL" : "ok  "}  ${seconds(tookMs).padStart(6)}  ${name}: ${
     counts.join(", ")
   }`;
@@ -30,6 +34,14 @@ export function describeRun(name: string, run: RunReport): string {
     ([, name]) => `${" ".repeat(14)}skipped  ${name}`,
   );
   return [head, ...slow, ...skipped, ...(failed > 0 ? [errorsOf(output)] : [])].join("\n");
+}
+
+/** A line for each failed test of a run, or for the run itself if it names none. `.ci/run` repeats them at its end. */
+export function describeFailures(name: string, { failed, output }: RunReport): string[] {
+  if (failed === 0) return [];
+  const [, list = ""] = stripVTControlCharacters(output).split(/^ FAILURES $/m);
+  const tests = list.match(/^.+(?= => \S+$)/gm) ?? ["its process"];
+  return tests.map((test) => `FAILED: ${name}: ${test}`);
 }
 
 /** The last line. */

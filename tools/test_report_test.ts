@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { describeRun, describeTotals } from "./test_report.ts";
+import { describeFailures, describeRun, describeTotals } from "./test_report.ts";
 
 const TOTALS = { passed: 3, failed: 0, ignored: 0 };
 
@@ -21,6 +21,20 @@ Deno.test("describeRun() shows the runner's text about a failure, and the whole 
   const lines = describeRun("x", { ...failed, output: "noise\n ERRORS\nx => why\n" }).split("\n");
   assert.deepEqual(lines, ["FAIL   0.1 s  x: 3 passed, 1 failed, 2 skipped", "ERRORS", "x => why"]);
   assert.match(describeRun("x", { ...failed, output: "no such module" }), /no such module/);
+});
+
+Deno.test("describeRun() gives the processor time, if it was measured", () => {
+  const run = { ...TOTALS, output: "", tookMs: 26_000, processorMs: 1_600 };
+  assert.equal(describeRun("x", run), "ok    26.0 s  x: 3 passed, 1.6 s of processor time");
+});
+
+Deno.test("describeFailures() names each failed test and step once, or else the process", () => {
+  const output =
+    " ERRORS \n\na => ./x.ts:1:6\n\n FAILURES \n\na => ./x.ts:1:6\nb ... c => ./x.ts:2:6\n";
+  const run = { ...TOTALS, failed: 2, output, tookMs: 0 };
+  assert.deepEqual(describeFailures("x", run), ["FAILED: x: a", "FAILED: x: b ... c"]);
+  assert.deepEqual(describeFailures("x", { ...run, output: "" }), ["FAILED: x: its process"]);
+  assert.deepEqual(describeFailures("x", { ...run, failed: 0 }), []);
 });
 
 Deno.test("describeTotals() is one line", () => {

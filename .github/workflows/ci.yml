@@ -27,6 +27,8 @@ jobs:
         part:
           - gate
           - test
+          - node
+          - sim
           - browser
           - faults
           - cluster
