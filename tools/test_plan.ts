@@ -108,20 +108,15 @@ export const QUICK_FILES: readonly string[] = [
   "tests/cluster/kill_test.ts",
   "tests/node/alerts_test.ts",
   "tests/node/behaviour/api_test.ts",
-  "tests/node/behaviour/builtins_test.ts",
   "tests/node/behaviour/queues_test.ts",
   "tests/node/behaviour/recovery_test.ts",
   "tests/node/behaviour/retries_test.ts",
-  "tests/node/behaviour/stops_test.ts",
   "tests/node/cli_test.ts",
   "tests/node/client_test.ts",
   "tests/node/examples_test.ts",
   "tests/node/flow_test.ts",
-  "tests/node/graphql_test.ts",
   "tests/node/schedule_test.ts",
-  "tests/node/unique_test.ts",
   "tests/node/waits_test.ts",
-  "tests/node/webhooks_test.ts",
   "tests/node/worker_library_test.ts",
   "tests/node/workflow_guide_test.ts",
 ];
@@ -235,8 +230,12 @@ export function planQuick(unit: readonly string[], flags: readonly string[]): Te
     args: [...unitTestArguments([file]), ...flags],
     cores: 1,
   }));
-  // The last one is the longest. It computes while the real processes wait.
-  return [...runs.slice(-1), ...planFiles(QUICK_FILES, flags), ...runs.slice(0, -1)];
+  // A cluster takes as much memory as three single nodes.
+  const real = planFiles(QUICK_FILES, flags)
+    .map((run) => suiteOf(run.name)?.name === "cluster" ? { ...run, cores: 1 } : run)
+    .sort((one, other) => other.cores - one.cores);
+  // The last file of unit tests is the longest. It computes while the real processes wait.
+  return [...runs.slice(-1), ...real, ...runs.slice(0, -1)];
 }
 
 /** The runs of those `files` that belong to this suite, without the quick ones. */
