@@ -59,7 +59,10 @@ Deno.test(
         await Array.fromAsync(examine({ store, shards: SHARDS, wallMs: Date.now })),
       );
     };
-    assert.match(await findings(null), /wait for 1 of 2 replicas.*set store.replicas to 2/);
+    assert.match(
+      await findings(null),
+      /wait for 1 of 2 replicas.*set store.replicas to 2.*no job starts while any one Redis server is down/,
+    );
     assert.doesNotMatch(await findings(2), /store.replicas/);
     assert.match(await findings(3), /only 2 of 3 replicas/);
     for (let round = 1; round <= FAILOVERS; round++) {

@@ -115,7 +115,9 @@ function* checkReplicas(present: number | undefined, wanted: number): Generator<
     yield warning(
       "store.replicas",
       `writes wait for ${wanted} of ${present} replicas, so a failover to another one can lose ` +
-        `acknowledged jobs: set store.replicas to ${present}`,
+        `acknowledged jobs. To prevent that, set store.replicas to ${present}. But then submissions ` +
+        "get 504 and no job starts while any one Redis server is down, even after a failover, " +
+        "so keep the present setting if staying available matters more",
     );
   }
 }
