@@ -1,5 +1,6 @@
 /**
- * Idle: the calls to the store of a node without jobs. The versions run at the same time, each on its own store.
+ * Idle: the traffic between nodes without jobs and their store, without the overhead of TCP and TLS. The versions run
+ * at the same time, each on its own store.
  * @module
  */
 import { ProxiedStore } from "../../tests/drills/store.ts";
@@ -11,11 +12,12 @@ import type { Options } from "./options.ts";
 
 /** Longer than a node takes to reach its slowest pace, ms. */
 const SETTLE_MS = 25_000;
+const MONTH_SECONDS = 30 * 86_400;
 /** The flags of each node. */
 const SETUPS = {
-  "alone": [[]],
-  "with --peer none": [["--peer", "none"]],
-  "one of three": NODE_NAMES.map((name) => ["--id", name]),
+  "one": [[]],
+  "one with --peer none": [["--peer", "none"]],
+  "three": NODE_NAMES.map((name) => ["--id", name]),
 };
 
 export async function measureIdle({ versions, store, seconds }: Options): Promise<string[]> {
@@ -26,16 +28,24 @@ export async function measureIdle({ versions, store, seconds }: Options): Promis
       const server = cleanUp.use(await ProxiedStore.start(store));
       const workspace = cleanUp.use(await Workspace.create());
       for (const args of nodes) await workspace.start({ store: server.url, args, source });
-      sides.push({ setup, title, server, nodeSeconds: nodes.length * seconds });
+      sides.push({ setup, title, server });
     }
   }
   await pause(SETTLE_MS);
-  for (const { server } of sides) server.calls = server.bytes = 0;
+  for (const { server } of sides) server.calls = server.sentBytes = server.readBytes = 0;
   await pause(seconds * 1_000);
   return table(
-    [`an idle node on ${store}`, "version", "calls/s", "bytes/s"],
-    sides.map((
-      { setup, title, server: { calls, bytes }, nodeSeconds },
-    ) => [setup, title, short(calls / nodeSeconds), short(bytes / nodeSeconds)]),
+    [
+      `idle nodes on ${store}`,
+      "version",
+      "calls/s",
+      "bytes/s sent",
+      "bytes/s read",
+      "GB read a month",
+    ],
+    sides.map(({ setup, title, server: { calls, sentBytes, readBytes } }) => {
+      const totals = [calls, sentBytes, readBytes, readBytes * MONTH_SECONDS / 1e9];
+      return [setup, title, ...totals.map((total) => short(total / seconds))];
+    }),
   );
 }

@@ -5,9 +5,11 @@ import { Redis } from "../../runtime/deps.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
 import {
+  ALIVE_MS,
   findAll,
   insert,
   move,
+  OTHER,
   outcomes,
   own,
   read,
@@ -125,3 +127,35 @@ Deno.test("redis: damaged records and old data", { ignore: !await hasRedis() }, 
     }, { what: "the rewrite" });
   });
 });
+
+for (const later of [0, 3]) {
+  Deno.test(
+    `redis: a starting node rebuilds the deleted index of keys, which has ${later} new jobs`,
+    { ignore: !await hasRedis() },
+    async () => {
+      await using redis = await RedisProcess.start();
+      await using stack = new AsyncDisposableStack();
+      const store = await openStore(redis.url, { shards: SHARDS }, { clock: systemClock });
+      stack.defer(() => store.close());
+      await own(store);
+      const lane = "job/q/key";
+      const add = (name: string, length: number) =>
+        store.apply(
+          Array.from({ length }, (_, at) => insert(`${name}-${at}`, { lane, wakeAtMs: 5 })),
+        );
+      const start = async () => {
+        await store.leave(OTHER);
+        await store.renew(OTHER, { ttlMs: ALIVE_MS, opening: true });
+      };
+      await add("old", 50);
+      assert.equal(await redis.send("UNLINK {o0}o"), ":1");
+      await add("new", later);
+
+      await start();
+      const [due] = await store.dueInLanes({ lanes: [{ lane, limit: 100 }], untilMs: 5 });
+      assert.equal(due?.length, 50 + later);
+      await start();
+      assert.equal(await redis.send("EXISTS {o0}od"), ":0", "a complete index is not rebuilt");
+    },
+  );
+}

@@ -21,8 +21,9 @@ export class ProxiedStore implements AsyncDisposable {
   /** Chooses the machines whose connections are closed. */
   refuses: ((address: string | undefined) => boolean) | undefined;
   calls = 0;
-  /** In both directions. */
-  bytes = 0;
+  /** By the nodes. */
+  sentBytes = 0;
+  readBytes = 0;
   readonly #proxy = createServer({ noDelay: true }, (near) => this.#serve(near));
 
   private constructor(private readonly server: RedisProcess | PostgresProcess) {}
@@ -52,10 +53,12 @@ export class ProxiedStore implements AsyncDisposable {
     near.on("data", (bytes) => {
       if (this.refuses?.(near.remoteAddress)) return void near.destroy();
       this.#count(bytes, this.server instanceof RedisProcess ? COMMAND : undefined);
+      this.sentBytes += bytes.length;
       far.write(bytes);
     });
     far.on("data", (bytes) => {
       this.#count(bytes, this.server instanceof RedisProcess ? undefined : READY);
+      this.readBytes += bytes.length;
       const due = this.delayMs > 0 && pause(this.delayMs);
       passed = Promise.all([passed, due]).then(() => near.write(bytes));
     });
@@ -64,7 +67,6 @@ export class ProxiedStore implements AsyncDisposable {
   }
 
   #count(bytes: Uint8Array, call: RegExp | string | undefined): void {
-    this.bytes += bytes.length;
     if (call !== undefined) this.calls += new TextDecoder().decode(bytes).split(call).length - 1;
   }
 }

@@ -17,6 +17,8 @@ export class TcpProxy implements AsyncDisposable {
   readonly port: number;
   /** What the target sends arrives so much later. */
   delayMs = 0;
+  /** How many bytes have passed, in both directions. */
+  bytes = 0;
   readonly #listener: Deno.Listener<Deno.Conn, Deno.NetAddr>;
   readonly #open = new Set<Deno.Conn>();
   readonly #accepting: Promise<void>;
@@ -102,6 +104,7 @@ export class TcpProxy implements AsyncDisposable {
       for (let count = await from.read(buffer); count !== null; count = await from.read(buffer)) {
         await this.#passable;
         await line.dead;
+        this.bytes += count;
         const [bytes, due] = [buffer.slice(0, count), delayMs() > 0 && pause(delayMs())];
         written = Promise.all([written, due]).then(() => writeAll(to, bytes)).catch(() =>
           close(from)

@@ -17,6 +17,7 @@ import type { DueEntry, Snapshot } from "../../snapshot.ts";
 import { Turns } from "../../turns_driver.ts";
 import { checkBatch, checkFind, checkLimit, checkLoad } from "../batch.ts";
 import { decodeCursor } from "../cursor.ts";
+import { DigestCache } from "../digest_cache_driver.ts";
 import type * as Port from "../port.ts";
 import { idsIn } from "./batch_plan.ts";
 import type { Connection, Transaction } from "./connection.ts";
@@ -24,7 +25,7 @@ import { foldChanges, labelCounts, tallies } from "./counts.ts";
 import { dueBetween, dueInLane, lanes } from "./due.ts";
 import { dueInShortLanes, keyedLanes } from "./keyed.ts";
 import { FOLD_EVERY_COMMITS } from "./limits.ts";
-import { acquire, fences, leave, release, renew, sessions } from "./ownership.ts";
+import { acquire, allFences, leave, release, renew, sessions } from "./ownership.ts";
 import { journal, load } from "./reads.ts";
 import { find } from "./search.ts";
 import { applyBatch, deleteExpired, hasExpired } from "./writes.ts";
@@ -38,6 +39,8 @@ interface Pending {
 export class MongoStore implements Port.Store {
   readonly #connection: Connection;
   readonly #shards: number;
+  readonly #fences = new DigestCache<readonly Port.Fence[]>();
+  readonly #contacts = new DigestCache<string>();
   #lastWrite: Promise<unknown> | undefined;
   #lastSweep: Promise<unknown> | undefined;
   #pending: readonly Pending[] = [];
@@ -166,7 +169,7 @@ export class MongoStore implements Port.Store {
   }
 
   sessions(): Promise<readonly Port.Session[]> {
-    return this.#connection.read("sessions", sessions);
+    return this.#connection.read("sessions", (reader) => sessions(reader, this.#contacts));
   }
 
   acquire(
@@ -185,7 +188,7 @@ export class MongoStore implements Port.Store {
   }
 
   fences(): Promise<readonly Port.Fence[]> {
-    return this.#connection.read("fences", (reader) => fences(reader));
+    return this.#connection.read("fences", (reader) => allFences(reader, this.#fences));
   }
 
   close(): Promise<void> {

@@ -8,6 +8,7 @@
  */
 import { Fault } from "../../fault.ts";
 import type { ShardId } from "../../ids.ts";
+import type { DigestCache, DigestedRow } from "../digest_cache_driver.ts";
 import { FenceTable, reservedFrom, SESSION_LISTED_MS } from "../fence_table.ts";
 import type {
   AcquireOutcome,
@@ -19,6 +20,7 @@ import type {
   Session,
 } from "../port.ts";
 import type { Reader, Transaction } from "./connection.ts";
+import type { Document } from "./deps.ts";
 import type { SessionDocument } from "./documents.ts";
 
 /** See `Store.renew`. */
@@ -46,9 +48,41 @@ export async function renew(
 }
 
 /** See `Store.sessions`. */
-export async function sessions(reader: Reader): Promise<readonly Session[]> {
-  const { table, nowMs } = await readSessions(reader);
-  return table.sessions(nowMs);
+export async function sessions(
+  reader: Reader,
+  contacts: DigestCache<string>,
+): Promise<readonly Session[]> {
+  const rows = await contacts.read(async (known) => {
+    const stages = unlessKnown({ $ifNull: ["$contact", ""] }, known);
+    const { table, nowMs, stored } = await readSessions<DigestedRow<string>>(reader, stages);
+    const byNode = new Map(stored.map((row) => [row._id, row]));
+    return table.sessions(nowMs).map((session) => ({ ...byNode.get(session.node)!, session }));
+  });
+  return rows.map(({ session, value: contact }) => contact ? { ...session, contact } : session);
+}
+
+/** See `Store.fences`. */
+export async function allFences(
+  { collections, options }: Reader,
+  cache: DigestCache<readonly Fence[]>,
+): Promise<readonly Fence[]> {
+  const fence = { shard: "$_id", epoch: "$epoch", owner: "$owner", reservation: "$reservation" };
+  const rows = await cache.read((known) =>
+    collections.fences.aggregate<DigestedRow<readonly Fence[]>>([
+      { $sort: { _id: 1 } },
+      { $group: { _id: null, value: { $push: fence } } },
+      ...unlessKnown("$value", known),
+    ], options).toArray()
+  );
+  return rows.flatMap(({ value }) => value);
+}
+
+/** The stages that make each document a `DigestedRow` of the expression `value`. */
+function unlessKnown(value: Document | string, known: readonly string[]): Document[] {
+  return [
+    { $set: { digest: { $toString: { $toHashedIndexKey: value } } } },
+    { $set: { value: { $cond: [{ $in: ["$digest", known] }, null, value] } } },
+  ];
 }
 
 /** See `Store.acquire`. */
@@ -99,12 +133,12 @@ export async function leave(
   await collections.fences.updateMany(owned, { $set: { owner: null } }, options);
 }
 
-/** The fences of `shards`, or of all, in their order. */
-export async function fences(
+/** The fences of `shards`, in their order. */
+async function fences(
   { collections, options }: Reader,
-  shards?: readonly ShardId[],
+  shards: readonly ShardId[],
 ): Promise<Fence[]> {
-  const stored = await collections.fences.find(shards ? { _id: { $in: shards } } : {}, {
+  const stored = await collections.fences.find({ _id: { $in: shards } }, {
     ...options,
     sort: { _id: 1 },
     batchSize: ALL_AT_ONCE,
@@ -130,12 +164,16 @@ async function writeFences(
   );
 }
 
-/** The server's time, and a table with the stored sessions and no fences. */
-async function readSessions({ collections, options }: Reader) {
+/** The server's time, and a table with the stored sessions, without contacts or fences. `stages` add fields. */
+async function readSessions<Added>(
+  { collections, options }: Reader,
+  stages: readonly Document[] = [],
+) {
+  const pipeline = [...stages, { $unset: "contact" }];
   const [found] = await collections.settings.aggregate<
-    { nowMs: number; stored: SessionDocument[] }
+    { nowMs: number; stored: (SessionDocument & Added)[] }
   >([
-    { $lookup: { from: collections.sessions.collectionName, pipeline: [], as: "stored" } },
+    { $lookup: { from: collections.sessions.collectionName, pipeline, as: "stored" } },
     { $project: { stored: 1, nowMs: { $toDouble: "$$NOW" } } },
   ], options).toArray();
   if (found === undefined) {
@@ -145,10 +183,10 @@ async function readSessions({ collections, options }: Reader) {
   }
   const { nowMs, stored } = found;
   const table = new FenceTable();
-  for (const { _id: node, boot, leaseUntilMs, ended, contact } of stored) {
+  for (const { _id: node, boot, leaseUntilMs, ended } of stored) {
     // After a failover, the new primary's clock may be behind the one by which the session ended.
     const ttlMs = ended ? Math.min(0, leaseUntilMs - nowMs) : leaseUntilMs - nowMs;
-    table.renew({ node, boot }, { ttlMs, opening: true, contact, nowMs });
+    table.renew({ node, boot }, { ttlMs, opening: true, nowMs });
   }
   return { table, nowMs, stored };
 }

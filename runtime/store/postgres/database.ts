@@ -7,7 +7,7 @@
  */
 import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
-import { Link, type Row } from "./link/link.ts";
+import { Link, type Row, type Statement } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
 import { migrate } from "./schema.ts";
 
@@ -80,12 +80,17 @@ export class Database {
   }
 
   /** The function's result: parsed if it is JSON, otherwise as text. Rejects with a `Fault`. */
-  async call<Result>(
+  call<Result>(
     { op, on, name, writes = false }: FunctionCall,
     values: readonly unknown[] = [],
   ): Promise<Result> {
     const text = `select ${this.schema}.${name}(${values.map((_, at) => `$${at + 1}`)})`;
-    return (await this.#links[on].run({ op, text, values, writes }))[0]?.[0] as Result;
+    return this.select(on, { op, text, values, writes });
+  }
+
+  /** The same for a statement that selects one value. */
+  async select<Result>(on: Purpose, statement: Statement): Promise<Result> {
+    return (await this.#links[on].run(statement))[0]?.[0] as Result;
   }
 
   /** Runs the statement of a commit, and returns its row. Rejects with a `Fault`. */

@@ -66,6 +66,7 @@ import { Database, type FunctionCall } from "./database.ts";
 import { Folder } from "./folder.ts";
 import { PostgresInbox } from "./inbox.ts";
 import { LOAD_BYTES_MAX } from "./limits.ts";
+import { OwnershipReader } from "./ownership_reader.ts";
 
 const CALLS = {
   load: { op: "load", on: "commits", name: "store_load" },
@@ -83,10 +84,8 @@ const CALLS = {
   sweep: { op: "sweep", on: "searches", name: "store_sweep", writes: true },
   renew: { op: "renew", on: "sessions", name: "store_renew_with_contact", writes: true },
   leave: { op: "leave", on: "sessions", name: "store_leave", writes: true },
-  sessions: { op: "sessions", on: "sessions", name: "store_sessions_with_contacts" },
   acquire: { op: "acquire", on: "sessions", name: "store_acquire", writes: true },
   release: { op: "release", on: "sessions", name: "store_release", writes: true },
-  fences: { op: "fences", on: "sessions", name: "store_fences" },
 } as const satisfies Record<string, FunctionCall>;
 
 const BEFORE_ALL = { rank: RANK_MAX, wakeAtMs: 0 };
@@ -98,6 +97,7 @@ export class PostgresStore implements Store {
   readonly server: ServerWatch;
   readonly #database: Database;
   readonly #folder: Folder;
+  readonly #ownership: OwnershipReader;
   readonly #request: OpenRequest;
   /** At the last renewal: the connections so far, and when the server had started. */
   #last: { readonly connections: number; readonly server?: number };
@@ -107,6 +107,7 @@ export class PostgresStore implements Store {
     this.server = database.watch;
     this.inbox = new PostgresInbox(database);
     this.#folder = new Folder(database);
+    this.#ownership = new OwnershipReader(database);
     this.#request = request;
     this.#last = { connections: database.connections };
   }
@@ -294,7 +295,7 @@ export class PostgresStore implements Store {
   }
 
   sessions(): Promise<readonly Session[]> {
-    return this.#database.call(CALLS.sessions, [SESSION_LISTED_MS]);
+    return this.#ownership.sessions();
   }
 
   async acquire(
@@ -320,8 +321,8 @@ export class PostgresStore implements Store {
     await this.#database.call(CALLS.release, values);
   }
 
-  async fences(): Promise<readonly Fence[]> {
-    return (await this.#database.call<FenceRow[]>(CALLS.fences)).map(fenceOf);
+  fences(): Promise<readonly Fence[]> {
+    return this.#ownership.fences();
   }
 
   close(): Promise<void> {

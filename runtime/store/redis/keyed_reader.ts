@@ -89,8 +89,9 @@ export class KeyedReader {
       if (repairs < SILENT_REPAIRS_MAX || this.#hasWarned) continue;
       this.#hasWarned = true;
       this.warn(
-        "Indexing the jobs that a version before 0.7.0 has stored in Redis. Those with a " +
-          "concurrencyKey wait until that is done; other jobs go on, and you needn't do anything.",
+        "Indexing the jobs that a version before 0.7.0 has stored in Redis, or whose index was " +
+          "deleted. Those with a concurrencyKey wait until that is done; " +
+          "other jobs go on, and you needn't do anything.",
       );
     }
   }

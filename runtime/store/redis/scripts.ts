@@ -15,6 +15,7 @@ import INDEX from "./lua/index.lua" with { type: "text" };
 import INDEX_WRITE from "./lua/index_write.lua" with { type: "text" };
 import JOURNAL from "./lua/journal.lua" with { type: "text" };
 import KEYED from "./lua/keyed.lua" with { type: "text" };
+import KEYED_CHECK from "./lua/keyed_check.lua" with { type: "text" };
 import KEYED_READ from "./lua/keyed_read.lua" with { type: "text" };
 import KEYED_REPAIR from "./lua/keyed_repair.lua" with { type: "text" };
 import LABELS from "./lua/labels.lua" with { type: "text" };
@@ -23,6 +24,7 @@ import LANE from "./lua/lane.lua" with { type: "text" };
 import LIBRARIES from "./lua/libraries.lua" with { type: "text" };
 import LOAD from "./lua/load.lua" with { type: "text" };
 import NAMES from "./lua/names.lua" with { type: "text" };
+import OWNERSHIP_READ from "./lua/ownership_read.lua" with { type: "text" };
 import LAYOUT from "./lua/prelude.lua" with { type: "text" };
 import PROBE from "./lua/probe.lua" with { type: "text" };
 import SESSIONS from "./lua/sessions.lua" with { type: "text" };
@@ -50,7 +52,8 @@ export const SCRIPTS = {
   expired: PRELUDE + TIMES + EXPIRED,
   sweep: PRELUDE + INDEXING + KEYED_REPAIR + SWEEP,
   journal: PRELUDE + JOURNAL,
-  sessions: PRELUDE + SESSIONS,
+  sessions: PRELUDE + KEYED_CHECK + SESSIONS,
+  ownership: PRELUDE + OWNERSHIP_READ,
   probe: PRELUDE + PROBE,
 } as const;
 

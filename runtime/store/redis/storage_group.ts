@@ -14,6 +14,7 @@ import {
   REDIS_SHORT_LANE_MAX,
 } from "../../limits.ts";
 import { LARGE_LABEL, type Snapshot } from "../../snapshot.ts";
+import { DigestCache } from "../digest_cache_driver.ts";
 import type {
   AcquireOutcome,
   Claimant,
@@ -72,6 +73,21 @@ export interface DuePart {
 /** Numbers and texts in turn. */
 type Numbered = readonly (number | Uint8Array)[];
 type LoadAnswer = [records: readonly (Uint8Array | null)[], bodies: Numbered, shapes: Numbered];
+type SessionAnswer = [
+  node: Uint8Array,
+  boot: Uint8Array,
+  until: Uint8Array,
+  digest: Uint8Array,
+  contact: Uint8Array | null,
+];
+
+/** `fields`: shards and their packed fences in turn. */
+function fencesOf(fields: readonly Uint8Array[]): Fence[] {
+  return Array.from(
+    { length: fields.length / 2 },
+    (_, at) => fenceOf(Number(TEXT.decode(fields[2 * at])) as ShardId, fields[2 * at + 1]!),
+  );
+}
 
 function byNumber<Value>(list: Numbered, read: (text: Uint8Array) => Value): Map<number, Value> {
   const values = new Map<number, Value>();
@@ -82,6 +98,9 @@ function byNumber<Value>(list: Numbered, read: (text: Uint8Array) => Value): Map
 }
 
 export class StorageGroup implements LaneSource {
+  readonly #fences = new DigestCache<readonly Fence[]>();
+  readonly #contacts = new DigestCache<string>();
+
   /** `prefix`: see group_mapping.ts. */
   constructor(
     private readonly calls: RedisCalls,
@@ -307,19 +326,19 @@ export class StorageGroup implements LaneSource {
   }
 
   async sessions(): Promise<readonly Session[]> {
-    const answer = await this.#run("sessions", "sessions", ["list"]) as Uint8Array[];
-    const [, ...parts] = answer.map((part) => TEXT.decode(part));
-    const sessions: Session[] = [];
-    for (let at = 0; at < parts.length; at += 4) {
-      const [node, boot, until, contact] = parts.slice(at, at + 4);
-      sessions.push({
-        node: node as NodeName,
-        boot: boot as InstanceId,
-        leaseUntilMs: Number(until),
-        ...(contact && { contact }),
-      });
-    }
-    return sessions;
+    const rows = await this.#contacts.read(async (known) => {
+      const answer = await this.#run("sessions", "ownership", ["sessions", ...known]);
+      return (answer as SessionAnswer[]).map(([node, boot, until, digest, contact]) => ({
+        session: {
+          node: TEXT.decode(node) as NodeName,
+          boot: TEXT.decode(boot) as InstanceId,
+          leaseUntilMs: Number(TEXT.decode(until)),
+        },
+        digest: TEXT.decode(digest),
+        value: contact && TEXT.decode(contact),
+      }));
+    });
+    return rows.map(({ session, value: contact }) => contact ? { ...session, contact } : session);
   }
 
   async acquire({ node, boot }: Claimant, shards: readonly ShardId[]): Promise<AcquireOutcome[]> {
@@ -338,11 +357,12 @@ export class StorageGroup implements LaneSource {
   }
 
   async fences(): Promise<readonly Fence[]> {
-    const key = `${this.prefix}f`;
-    const found = await this.calls.command("fences", (redis) => redis.hgetallBuffer(key));
-    return Object.entries(found).map(([shard, packed]) =>
-      fenceOf(Number(shard) as ShardId, packed)
-    );
+    const rows = await this.#fences.read(async (known) => {
+      const answer = await this.#run("fences", "ownership", ["fences", ...known]);
+      const [digest, fields] = answer as [Uint8Array, Uint8Array[] | null];
+      return [{ digest: TEXT.decode(digest), value: fields && fencesOf(fields) }];
+    });
+    return rows.flatMap(({ value }) => value);
   }
 
   /** The stand-in of a damaged record (prelude.lua) doesn't know its shard. */

@@ -27,6 +27,8 @@ local G = KEYS[1]
 local call, type, pcall, unpack, next, find = redis.call, type, pcall, unpack, next, string.find
 -- Well below the number of values that Lua passes to a function.
 local ARGUMENTS_MAX = 4000
+-- How long a session is listed after it has lapsed, ms.
+local LISTED_MS = 600000
 local CHUNK, BUCKET = 512, 128
 local HEADER, HEADER_BYTES = '>I5I6I2', 13
 

@@ -1,5 +1,4 @@
 -- Sessions: who lives, and who may write where. ARGV: what, then its arguments. See runtime/store/fence_table.ts.
-local LISTED_MS = 600000
 local what, node, boot = ARGV[1], ARGV[2], ARGV[3]
 local now = nowMs()
 
@@ -37,7 +36,7 @@ local function noteOwner(shard, before, epoch)
   call('HSET', G .. 'oe', shard, digits(epoch))
 end
 
-if what ~= 'list' then letIn() end
+letIn()
 if what == 'renew' then
   local ttl, opening = tonumber(ARGV[4]), ARGV[5] == '1'
   if not opening and not lives(node, boot) then
@@ -45,6 +44,8 @@ if what == 'renew' then
     return { session and session[1] ~= boot and 2 or 0, tostring(now) }
   end
   if opening then
+    local previous = sessionOf(node)
+    if not previous or previous[1] ~= boot then checkKeyed() end
     local all = call('HGETALL', G .. 'e')
     for at = 1, #all, 2 do
       if cmsgpack.unpack(all[at + 1])[2] + LISTED_MS <= now then call('HDEL', G .. 'e', all[at]) end
@@ -85,15 +86,3 @@ elseif what == 'acquire' then
   end
   return outcomes
 end
-local all = call('HGETALL', G .. 'e')
-local listed = { tostring(now) }
-for at = 1, #all, 2 do
-  local session = cmsgpack.unpack(all[at + 1])
-  if session[2] + LISTED_MS > now then
-    listed[#listed + 1] = all[at]
-    listed[#listed + 1] = session[1]
-    listed[#listed + 1] = tostring(session[2])
-    listed[#listed + 1] = session[3] or ''
-  end
-end
-return listed
