@@ -26,6 +26,7 @@ import { type NodeTraces, tracesOf } from "./node/traces/node_traces.ts";
 import { type RunningNode, startNode } from "./node.ts";
 import { builtinModule } from "./runtime/builtin_module_driver.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
+import { isCaughtBug } from "./runtime/caught_bug.ts";
 import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
 import { configureLog, log, type LogOptions, takeConsole } from "./runtime/telemetry/log.ts";
 import { VERSION } from "./runtime/version.ts";
@@ -88,6 +89,17 @@ function fail(error: unknown): never {
   Deno.exit(EXIT_FAILED);
 }
 
+/** The operation that a bug has hit may be repeated many times a second. */
+const BUG_LOGGED_EVERY_MS = 10_000;
+let bugLoggedMs = -Infinity;
+
+function logBug({ message, cause }: Error): void {
+  const nowMs = systemClock.monotonicMs();
+  if (nowMs - bugLoggedMs < BUG_LOGGED_EVERY_MS) return;
+  bugLoggedMs = nowMs;
+  log("error", message, { event: "node.bug", error: cause });
+}
+
 /** Logs uncaught errors like any others, and ends the process. */
 function catchTheRest(): void {
   globalThis.addEventListener("error", (event) => {
@@ -96,6 +108,7 @@ function catchTheRest(): void {
   });
   globalThis.addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
+    if (isCaughtBug(event.reason)) return logBug(event.reason);
     // That is an inline handler's branch, which was stopped at its attempt's end.
     if (!comesFromEnd(event.reason)) fail(event.reason);
   });

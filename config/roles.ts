@@ -20,5 +20,7 @@ export function slotsOf(config: Pick<Config, "node">): number {
 
 /** How many nodes the command starts. */
 export function processCount({ processes }: Config["node"]): number {
-  return processes === "auto" ? Math.min(navigator.hardwareConcurrency, PROCESSES_MAX) : processes;
+  if (processes !== "auto") return processes;
+  // A test node in Node.js 20 has no `navigator`, and is one process anyway.
+  return Math.min(globalThis.navigator?.hardwareConcurrency ?? 1, PROCESSES_MAX);
 }

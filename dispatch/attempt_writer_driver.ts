@@ -15,6 +15,7 @@
  *     themselves; never both.
  * @module
  */
+import { fallBackTo } from "../runtime/caught_bug.ts";
 import { delay } from "../runtime/async.ts";
 import { exponentialBackoff } from "../runtime/backoff.ts";
 import type { MessageOutcome } from "../runtime/actor/envelope.ts";
@@ -333,7 +334,7 @@ export class AttemptWriter {
     const id = actorId(this.key.jobId);
     const query = { id, stream: LOG_STREAM, after: 0, limit: JOURNAL_LINES_MAX };
     // If the log can't be read, a repeated line is better than a late one.
-    const log = await this.#options.system.journal(query).catch(() => []);
+    const log = await this.#options.system.journal(query).catch(fallBackTo([]));
     const known = new Set(log.map(({ text }) => withoutTime(text)));
     this.#backlog = this.#backlog.filter((batch) =>
       !batch.mayRepeat || !known.has(withoutTime(batch.lines[0]!))

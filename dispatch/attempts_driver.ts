@@ -22,6 +22,7 @@
  */
 import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
 import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
+import { reportIfBug } from "../runtime/caught_bug.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
@@ -560,7 +561,8 @@ export class Attempts implements AttemptReports {
           this.ended(key, { kind: "error", error, retryable: false });
         },
       });
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       const again = () => void this.#runWithSteps(attempt, order);
       if (isWanted()) this.#options.clock.after(STORE_RETRY_MIN_MS, again);
       return;

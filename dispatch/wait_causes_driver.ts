@@ -5,6 +5,7 @@
  */
 import { handlerOfLane } from "../actors/job/codec.ts";
 import type { Refusal } from "../actors/limiter/limits.ts";
+import { reportIfBug } from "../runtime/caught_bug.ts";
 import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { ActorId } from "../runtime/ids.ts";
 import { baseLane, type DueEntry } from "../runtime/snapshot.ts";
@@ -70,7 +71,7 @@ export class WaitCauses {
     const others = this.#nodes.others();
     const areAllAsked = others.length === this.options.nodes.others().length;
     const answers = await Promise.all(
-      others.map(({ boot }) => this.#questions.ask(boot, jobs, OWNER_WAIT).catch(() => undefined)),
+      others.map(({ boot }) => this.#questions.ask(boot, jobs, OWNER_WAIT).catch(reportIfBug)),
     );
     const silent = others.filter((_, at) => answers[at] === undefined).map(({ name }) => name);
     return new Map(jobs.map((job, at): [string, WaitCause] => {

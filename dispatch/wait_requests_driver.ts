@@ -2,6 +2,7 @@
  * WaitRequests: answers what one running attempt asks about its waits, from its job and from that job's journals.
  * @module
  */
+import { reportIfBug } from "../runtime/caught_bug.ts";
 import { invariant } from "../runtime/fault.ts";
 import { utf8Bytes } from "../runtime/json/text.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
@@ -83,7 +84,7 @@ export class WaitRequests {
       // What an earlier attempt has stored must not take the room for itself.
       if (await this.#lastLineOf(itemsStream(batch, page)) === line) return {};
       // If the count fails, the previous one is used.
-      await quotas.count().catch(() => {});
+      await quotas.count().catch(reportIfBug);
       const full = quotas.takeItems(queue, utf8Bytes(line));
       if (full !== null) noRoom = `the items of the fan-out can't be stored: ${full.detail}`;
     }

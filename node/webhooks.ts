@@ -3,7 +3,7 @@
  * @module
  */
 import type { ActorHost } from "../actors/host_driver.ts";
-import type { SecretStore } from "../runtime/secrets/secrets_driver.ts";
+import { SECRET_STORE, type SecretStore } from "../runtime/secrets/secrets_driver.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
 import { WebhookDeliveryDriver } from "../actors/webhook/delivery/delivery_driver.ts";
 import { webhookBehaviour, type WebhookOptions } from "../actors/webhook/behaviour.ts";
@@ -100,7 +100,7 @@ export class NodeWebhooks {
 /** Webhooks name files in one folder, and variables; where there is no folder there are no files. */
 function secretsIn(dir: string | null): SecretStore {
   return {
-    env: (name) => Deno.env.get(name),
+    env: SECRET_STORE.env,
     readFile: (name) =>
       dir === null
         ? Promise.reject(new Error("no secrets folder is configured"))

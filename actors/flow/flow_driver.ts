@@ -11,6 +11,7 @@
  * flow.D6. Of all flows with large jobs, `LARGE_RECIPIENTS_MAX` jobs are being cancelled at a time: each is read for it.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { unreachable } from "../../runtime/fault.ts";
@@ -209,7 +210,8 @@ export class FlowDriver {
     let answer: FlowMessage;
     try {
       answer = await this.#see(query);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       this.options.clock.after(STORE_RETRY_MIN_MS, () => void this.#answer(query)); // (flow.D3)
       return;
     }

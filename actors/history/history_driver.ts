@@ -5,6 +5,7 @@
  * store refuses a whole batch for one insert (store.S9), and what fails is tried again at the next turn.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { groupBy } from "../../runtime/group_by.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -56,8 +57,8 @@ export class HistoryDriver {
 
   start(): void {
     this.#timer = this.options.clock.after(FLUSH_EVERY_MS, async () => {
-      await this.flush().catch(ignoreFault);
-      if (this.#turns++ % FLUSHES_PER_COMPACTION === 0) await this.compact().catch(ignoreFault);
+      await this.flush().catch(reportIfBug);
+      if (this.#turns++ % FLUSHES_PER_COMPACTION === 0) await this.compact().catch(reportIfBug);
       if (this.#timer !== undefined) this.start();
     });
   }
@@ -66,7 +67,7 @@ export class HistoryDriver {
   async close(): Promise<void> {
     this.#timer?.cancel();
     this.#timer = undefined;
-    await this.flush().catch(ignoreFault);
+    await this.flush().catch(reportIfBug);
   }
 
   /** Stores what was counted until now, in order (history.H2). */
@@ -123,6 +124,3 @@ export class HistoryDriver {
     throw new Fault("history.compact", "unavailable", { message: `${id} did not answer` });
   }
 }
-
-/** The node's session reports a store that fails (history.H3). */
-function ignoreFault(): void {}

@@ -6,6 +6,7 @@
  * between saves its key a commit, and needs no outbox entry (order.T5).
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -61,7 +62,7 @@ export class OrderDriver implements JobSubscriber {
           page,
           places: found ? decodePage(found).places : [],
         })
-      ).catch(() => {});
+      ).catch(reportIfBug);
     }
     this.#send({ kind: PAGE_KIND, id: page }, { kind: "delete" }, (got) => {
       if (isAnswer(got)) this.#tellKey(key, { kind: "page-deleted", page });

@@ -6,6 +6,7 @@
  * ended, and is not cancelled (ownership.J20): its id may have been open in an earlier schedule of another team.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
@@ -115,7 +116,8 @@ export class ScheduleDriver {
       const jobIds = looks.flatMap((query) => query.jobIds);
       if (looks.some(({ quotas }) => quotas)) await this.options.refreshQuotas?.();
       snapshots = jobIds.length === 0 ? [] : await this.options.read(jobIds);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       this.options.clock.after(STORE_RETRY_MIN_MS, () => void this.#answer(looks)); // (schedule.D1)
       return;
     }

@@ -5,6 +5,7 @@
  * Intuition: this driver has no state. An effect that fails is requested again.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
@@ -42,7 +43,7 @@ export function performUniqueKeys(
       if (isNamedAfterKey(jobId, hash)) return sendToJob(job, message, settle);
       readOwn(job, hash)
         .then((found) => found ? sendToJob(job, message, settle) : settle({ kind: "missing" }))
-        .catch(() => {});
+        .catch(reportIfBug);
     };
     switch (effect.kind) {
       case "look":
@@ -51,7 +52,7 @@ export function performUniqueKeys(
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
           send(id, { kind: "looked", jobId, over: isOver(found), ...started, ...deleted });
-        }).catch(() => {});
+        }).catch(reportIfBug);
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {
           // A job that refuses has ended, and so has a missing one. The others will report their end.

@@ -10,6 +10,7 @@
  * the next heartbeat: an earlier supervisor may not have noticed yet that it was replaced.
  * @module
  */
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -92,15 +93,15 @@ export class Heartbeats {
       Promise.all(Array.from(nodes, async (node) => {
         if (answers.has(node)) return;
         const answer = this.#beats.ask(node, { sender, heartbeat }, PEER_WAIT);
-        answers.set(node, await answer.catch(() => NO_ANSWER));
+        answers.set(node, await answer.catch(fallBackTo(NO_ANSWER)));
       }));
     await ask(this.#receiversOf(sender.id, heartbeat));
     const found = new Set(
-      answers.values().flatMap(({ known, ended = [] }) => [...known, ...ended]),
+      [...answers.values()].flatMap(({ known, ended = [] }) => [...known, ...ended]),
     );
     if (!heartbeat.held.every((token) => found.has(token))) await ask(this.#options.peers.all()); // (worker.HB1)
     this.#noteMoves(sender.id, answers);
-    const by = new Set(answers.keys().filter((node) => answers.get(node) === NO_ANSWER));
+    const by = new Set([...answers.keys()].filter((node) => answers.get(node) === NO_ANSWER));
     if (by.size === 0 || heartbeat.state === "stopped") this.#unanswered.delete(sender.id);
     else this.#unanswered.set(sender.id, { beat: { sender, heartbeat }, atMs, by });
     return [...answers.values()];

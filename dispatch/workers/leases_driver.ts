@@ -10,6 +10,7 @@
  */
 import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
+import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Timer } from "../../runtime/clock.ts";
@@ -161,7 +162,7 @@ export class Leases {
     let lease = find();
     if (lease?.state === "taking-over") return;
     if (lease === undefined) {
-      const { promise: ordered, resolve: ready } = Promise.withResolvers<unknown>();
+      const { promise: ordered, resolve: ready } = withResolvers<unknown>();
       const terms = { worker, lane, queue: queueOfLane(lane) ?? "", takeId: undefined, ready };
       slots.force(lane);
       lease = this.start({ order, repeated: true }, terms);
@@ -328,9 +329,9 @@ export class Leases {
   }
 
   #openIn(process: string): Lease[] {
-    return this.#byWorker.entries()
+    return [...this.#byWorker]
       .filter(([id]) => id.endsWith(process) && processOf(id) === process)
-      .flatMap(([, leases]) => leases.values().filter(({ state }) => state !== "ending")).toArray();
+      .flatMap(([, leases]) => [...leases.values()].filter(({ state }) => state !== "ending"));
   }
 
   #remove({ token, terms: { worker, queue } }: Lease, answer: EndAnswer | undefined): void {

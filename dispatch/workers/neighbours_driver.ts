@@ -7,6 +7,7 @@
  * Invariant: worker.N1. An attempt was alone only if every node that could have given that process another one says so.
  * @module
  */
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { PEER_WAIT } from "./limits.ts";
@@ -64,7 +65,10 @@ export class Neighbours {
     if (this.#knowsOther(attempt)) return false;
     const nodes = new Set([...nodesThen, ...this.#options.nodes.all()]);
     const answers = await Promise.all(
-      Array.from(nodes, (node) => this.#questions.ask(node, attempt, PEER_WAIT).catch(() => true)),
+      Array.from(
+        nodes,
+        (node) => this.#questions.ask(node, attempt, PEER_WAIT).catch(fallBackTo(true)),
+      ),
     );
     return !answers.includes(true);
   }

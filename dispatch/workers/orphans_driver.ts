@@ -10,6 +10,7 @@
  * worker.O3. A job that can't be taken over, because its record is unreadable, holds up others for `PATIENCE_MS`.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -88,7 +89,7 @@ export class Orphans {
   async #untilNone(isOrphan: (label: string) => boolean): Promise<void> {
     const { clock, system } = this.#options;
     for (let waitedMs = 0; waitedMs < PATIENCE_MS;) {
-      const labels = await this.#labels().catch(() => undefined);
+      const labels = await this.#labels().catch(reportIfBug);
       if (labels?.some(isOrphan) === false) return;
       if (labels !== undefined && system.mayWork) waitedMs += READ_EVERY_MS;
       await delay(READ_EVERY_MS, { clock });

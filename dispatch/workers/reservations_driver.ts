@@ -13,6 +13,7 @@
  * unless one is delivered at most once: a process with a long one of those is let go (exemptions_driver.ts).
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Timer } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -181,7 +182,8 @@ export class Reservations {
     const workers = registry.all()
       .filter(({ worker }) => takes(worker, jobs) && !registry.isPaused(worker.id));
     const able = new Set(workers.map(({ worker }) => processOf(worker.id)));
-    return able.intersection(this.#held).size < Math.max(1, Math.floor(able.size / 2));
+    const reserved = [...able].filter((process) => this.#held.has(process));
+    return reserved.length < Math.max(1, Math.floor(able.size / 2));
   }
 
   /** Tells all nodes of a new reservation; true: the process is ready. */
@@ -222,7 +224,7 @@ export class Reservations {
     if (this.#own.get(own.process) !== own) return undefined;
     const answers = await Promise.all(
       this.#options.nodes.all()
-        .map((node) => this.#claims.ask(node, own.process, PEER_WAIT).catch(() => {})),
+        .map((node) => this.#claims.ask(node, own.process, PEER_WAIT).catch(reportIfBug)),
     );
     if (answers.includes(null)) this.#release(own); // (worker.RS2)
     return this.#own.get(own.process) === own ? answers.filter((one) => one != null) : undefined;

@@ -5,6 +5,7 @@
  * Invariant: worker.T3. Every attempt that is started for a take is in its answer, or is given back as never begun.
  * @module
  */
+import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
 import { NOT_READY, SURPLUS } from "./lease_driver.ts";
@@ -66,7 +67,7 @@ export class Take {
   woken = 0;
   wokenUnder: Map<string, number> | undefined;
   readonly #parts: TakeParts;
-  readonly #answer = Promise.withResolvers<HandedAttempt[]>();
+  readonly #answer = withResolvers<HandedAttempt[]>();
   #timer: Timer | undefined;
   /** Null once it is answered. */
   #attempts: HandedAttempt[] | null = [];

@@ -152,10 +152,11 @@ function openToAdditions(schema: JsonSchema): JsonSchema {
  * as nil once a field is added.
  */
 function commonPart(named: NamedSchemas): Rule {
-  const fieldsOf = (one: JsonSchema) => new Set(resolved(one, named).required);
+  const fieldsOf = (one: JsonSchema) => resolved(one, named).required ?? [];
   return (schema) => {
     const common = schema.anyOf?.find((one, _, all) =>
-      fieldsOf(one).size > 0 && all.every((other) => fieldsOf(one).isSubsetOf(fieldsOf(other)))
+      fieldsOf(one).length > 0 &&
+      all.every((other) => fieldsOf(one).every((field) => fieldsOf(other).includes(field)))
     );
     return common === undefined ? schema : { ...without(schema, "anyOf"), ...common };
   };

@@ -3,6 +3,7 @@
  * other shards.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { InlineRun } from "../../handler/inline_runner.ts";
 import { laneOf } from "../../actors/job/codec.ts";
@@ -73,7 +74,9 @@ export function submissionsOf(
     handlers: new Map([[RELAY_HANDLER, relayHandler({ ...deps, versions })]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.
-      if (submitter !== undefined && quotas.holds(submitter)) void quotas.count().catch(() => {});
+      if (submitter !== undefined && quotas.holds(submitter)) {
+        void quotas.count().catch(reportIfBug);
+      }
     },
   };
 }

@@ -9,6 +9,7 @@ import type { SandboxNeed } from "../../actors/job/attempt/attempt.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import type { Executor, Sandboxes } from "../../dispatch/executor.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { type DueEntry, kindOfLane, type Snapshot } from "../../runtime/snapshot.ts";
@@ -48,7 +49,7 @@ export function watchUpcomingJobs({ clock, store, system, executor }: UpcomingJo
 
   async function announce(ids: readonly ActorId[], several: boolean): Promise<void> {
     // If the store fails, the jobs start their sandboxes themselves.
-    for (const snapshot of await store.load(ids).catch(() => [])) {
+    for (const snapshot of await store.load(ids).catch(fallBackTo([]))) {
       const need = snapshot && needOf(snapshot);
       if (need) executor.sandboxes?.expect(need, { several });
     }

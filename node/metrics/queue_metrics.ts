@@ -11,6 +11,7 @@
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
@@ -55,7 +56,7 @@ export class QueueMetrics {
     const { registry, isPaused, hasCooldown } = this.#options;
     const oneWhere = (holds: (queue: string) => boolean) => async () => {
       // The store may have queues that this node doesn't know yet.
-      await this.#read().catch(() => {});
+      await this.#read().catch(reportIfBug);
       return registry.queues().map((queue) => ({ labels: { queue }, value: holds(queue) ? 1 : 0 }));
     };
     return [

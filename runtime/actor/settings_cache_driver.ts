@@ -8,6 +8,7 @@
  * settings.SE2. A read forgets only what was known before it began.
  * @module
  */
+import { fallBackTo } from "../caught_bug.ts";
 import { delay } from "../async.ts";
 import type { Clock } from "../clock.ts";
 import type { Channel, Nodes } from "../cluster/nodes_driver.ts";
@@ -191,7 +192,7 @@ export class SettingsCache<Setting> {
         const [isOnly, nowMs] = [nodes.isOnlyNode && !nodes.isAlone, clock.monotonicMs()];
         if (isOnly && nowMs < freshUntilMs) return void again(everyMs);
         // The session reports an unreachable store.
-        const wasRead = await this.load(source).then(() => true, () => false);
+        const wasRead = await this.load(source).then(() => true, fallBackTo(false));
         freshUntilMs = isOnly && wasRead
           ? nowMs + (rereadMs.alone ?? ONLY_NODE_REREAD_MS)
           : -Infinity;

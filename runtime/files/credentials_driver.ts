@@ -7,7 +7,7 @@
 import type { X509Certificate } from "node:crypto";
 import { builtinModule } from "../builtin_module_driver.ts";
 import { TextError, trimmed } from "./text.ts";
-import { readTextFileSync } from "./text_file_driver.ts";
+import { isNotFound, readTextFileSync } from "./text_file_driver.ts";
 import { RSA_BITS_MAX } from "../certificate_signature_driver.ts";
 
 /** Where a certificate, with its chain, and its private key are. */
@@ -33,7 +33,7 @@ export function readCredential(path: string): string {
     text = trimmed(readTextFileSync(path));
   } catch (error) {
     if (error instanceof TextError) throw new Error(`${path} is not text`);
-    const why = error instanceof Deno.errors.NotFound ? "there is no such file" : String(error);
+    const why = isNotFound(error) ? "there is no such file" : String(error);
     throw new Error(`${path} can't be read: ${why}`);
   }
   if (text === "") throw new Error(`${path} is empty`);

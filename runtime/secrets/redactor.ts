@@ -25,7 +25,8 @@ export class Redactor {
     if (secret === "") return;
     const forms = new Set([...this.#forms, ...formsOf(secret)]);
     this.#forms = [...forms].sort((one, other) => other.length - one.length);
-    this.#pattern = new RegExp(this.#forms.map(RegExp.escape).join("|"), "g");
+    const literals = this.#forms.map((form) => form.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+    this.#pattern = new RegExp(literals.join("|"), "g");
   }
 
   /** Characters of the longest form; 0: there is none. */
@@ -99,6 +100,7 @@ function formsOf(secret: string): readonly string[] {
     text,
     JSON.stringify(text).slice(1, -1),
     encodeURIComponent(text),
-    new TextEncoder().encode(text).toBase64({ omitPadding: true }),
+    btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""))
+      .replaceAll("=", ""),
   ]);
 }

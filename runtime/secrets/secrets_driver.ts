@@ -4,8 +4,9 @@
  * Invariant: secret.SC1. A secret is in no error, log line or job: it is removed from every receiver's answer.
  * @module
  */
+import { builtinModule } from "../builtin_module_driver.ts";
 import { TextError, trimmed } from "../files/text.ts";
-import { readTextFile } from "../files/text_file_driver.ts";
+import { isNotFound, readTextFile } from "../files/text_file_driver.ts";
 import { Redactor } from "./redactor.ts";
 import type { AddressSource, ChannelSecret } from "./source.ts";
 
@@ -17,7 +18,11 @@ export interface SecretStore {
 
 /** Files and variables of this process. */
 export const SECRET_STORE: SecretStore = {
-  env: (name) => Deno.env.get(name),
+  env: (name) => {
+    const value = builtinModule("node:process").env[name];
+    // A name such as `toString` finds a method.
+    return typeof value === "string" ? value : undefined;
+  },
   readFile: readTextFile,
 };
 
@@ -118,7 +123,7 @@ export class Secrets {
       if (error instanceof TextError) {
         throw new SecretMissingError(`the file ${path} ${error.message}`, false);
       }
-      const isThere = !(error instanceof Deno.errors.NotFound);
+      const isThere = !isNotFound(error);
       const why = isThere ? "" : ": it does not exist";
       throw new SecretMissingError(`the file ${path} cannot be read${why}`, !isThere);
     }

@@ -23,6 +23,7 @@
  * Not here: whether the node takes part (roster/), which shards should be ours (the ring), their actors (the directory).
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import type { Clock, Timer } from "../clock.ts";
 import type { SessionsReading } from "../cluster/ownership_view.ts";
 import { Fault } from "../fault.ts";
@@ -144,7 +145,7 @@ export class ShardOwnership {
    */
   async stop(withinMs?: number): Promise<void> {
     const { clock, store, claimant } = this.#options;
-    const endSession = () => void (this.#closed || store.leave(claimant).catch(() => {}));
+    const endSession = () => void (this.#closed || store.leave(claimant).catch(reportIfBug));
     const limit = withinMs === undefined ? undefined : clock.after(withinMs, endSession);
     this.#stopped = true;
     this.#timer?.cancel();
@@ -162,7 +163,7 @@ export class ShardOwnership {
 
   /** Renews another session than this node's, whose answer may still tell of lost writes. False after a fault. */
   async renewOther(claimant: Claimant, options: RenewOptions): Promise<boolean> {
-    const renewal = await this.#options.store.renew(claimant, options).catch(() => undefined);
+    const renewal = await this.#options.store.renew(claimant, options).catch(reportIfBug);
     this.#forgetful ||= renewal?.forgetful === true;
     return renewal !== undefined;
   }
@@ -254,7 +255,8 @@ export class ShardOwnership {
     try {
       await store.leave(claimant);
       if (shards.length > 0) released?.(shards, null);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The session lapses by itself.
     }
   }
@@ -317,7 +319,7 @@ export class ShardOwnership {
       this.#prolongLater();
       if (!this.hasValidLease) return;
       const beganMs = clock.monotonicMs();
-      const renewal = await this.#renewSession({ opening: false }).catch(() => undefined);
+      const renewal = await this.#renewSession({ opening: false }).catch(reportIfBug);
       if (renewal?.kind === "live" && this.#open && !this.#forgetful) this.#lease.renewed(beganMs);
     });
   }

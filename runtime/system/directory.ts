@@ -11,6 +11,7 @@
  * actor of a shard that retires is activated or gets a message, until the shard is lost: then it may come back.
  * @module
  */
+import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import { retry } from "../async.ts";
 import { ChurnMap } from "../memory/churn_map.ts";
 import type { Behaviour, ReducerContext } from "../actor/behaviour.ts";
@@ -275,7 +276,8 @@ export class Directory {
     try {
       if (!await this.#reacquire(actor.shard)) return done(undefined);
       [snapshot] = await this.#options.store.load([actor.id]);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       this.#options.clock.after(
         STORE_RETRY_MIN_MS,
         () => void this.#readBehindFence(actor, done),
@@ -291,6 +293,7 @@ export class Directory {
       clock: this.#options.clock,
       minTimeout: STORE_RETRY_MIN_MS,
       maxTimeout: STORE_RETRY_MIN_MS,
+      isRetriable: fallBackTo(true),
     });
   }
 

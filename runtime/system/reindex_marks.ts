@@ -8,6 +8,7 @@
  * that can't be read or written costs one more search.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
 import { type ActorId, actorId, type ShardId, shardOf } from "../ids.ts";
 import { BATCH_WRITES_MAX, LOAD_IDS_MAX } from "../limits.ts";
@@ -86,7 +87,7 @@ export class ReindexMarks {
     const writes = marks.filter(({ epoch, stored }) => stored?.head !== `${epoch}`)
       .map((mark) => this.#writeOf(mark));
     for (let at = 0; at < writes.length; at += MARKS_AT_ONCE) {
-      await this.options.store.apply(writes.slice(at, at + MARKS_AT_ONCE)).catch(() => {});
+      await this.options.store.apply(writes.slice(at, at + MARKS_AT_ONCE)).catch(reportIfBug);
     }
   }
 

@@ -9,6 +9,7 @@
  * While it neither writes nor finds anything, the leader's pause doubles, up to `IDLE_PAUSE_MAX_MS`.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import type { Clock, Timer } from "../clock.ts";
 import { BATCHES_IN_FLIGHT_MAX, SWEEP_ACTORS_MAX, SWEEP_EVERY_MS } from "../limits.ts";
 import type { Store } from "../store/port.ts";
@@ -89,7 +90,8 @@ export class Sweeper {
       this.#last = { atMs, writes, pauseMs: wasInVain ? longerMs : 0 };
       this.#swept += count;
       return count;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return 0; // The session reports an unreachable store; expired actors can wait.
     }
   }

@@ -12,6 +12,7 @@
  *   system.UR4. Except for busy kinds, nothing is committed that can't be read back.
  * @module
  */
+import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import { Fault, InvariantError } from "../fault.ts";
@@ -61,7 +62,7 @@ export class UnreadableRecords {
     const nowMs = this.options.clock.wallMs();
     if (index.wakeAtMs !== null && index.wakeAtMs < nowMs + QUARANTINE_MS / 2) {
       const later = { ...index, wakeAtMs: nowMs + QUARANTINE_MS };
-      await this.#write(snapshot, { head: snapshot.head, index: later }).catch(() => {});
+      await this.#write(snapshot, { head: snapshot.head, index: later }).catch(reportIfBug);
     }
     return false;
   }
@@ -108,7 +109,7 @@ export class UnreadableRecords {
       report(snapshot, error);
     }
     if (!kinds[kind]?.disposable) return false;
-    return await this.repair(id).then((outcome) => outcome !== "readable", () => false);
+    return await this.repair(id).then((outcome) => outcome !== "readable", fallBackTo(false));
   }
 
   /** False: the record or the owner of its shard has changed meanwhile. */

@@ -15,6 +15,7 @@
  * wakeups.K5. A provisional entry that gets capacity is woken by `wakeUnstored`, or keeps it until its insert is answered.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import { invariant } from "../fault.ts";
 import { ChurnMap } from "../memory/churn_map.ts";
 import type { Clock, Timer } from "../clock.ts";
@@ -340,7 +341,8 @@ export class WakeupsDriver {
       if (event === null) return this.#readAgain(read);
       this.#note(event);
       this.#feed(event);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The store's health is checked by the session; here the read only has to be repeated (wakeups.K1).
       this.#readAgain(read);
     }

@@ -23,6 +23,7 @@ import {
 } from "../../actors/alert/settings/behaviour.ts";
 import { channelOfStored, type StoredChannel } from "../../actors/alert/settings/stored_channel.ts";
 import { openGroupOf } from "../../actors/job/failure/group.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import {
   type Committed,
   recordsOf,
@@ -226,7 +227,7 @@ export class AlertSettingsService {
     const { system } = this.deps;
     const labels = [statusLabel("firing"), `rule=${rule}`];
     const query = { kind: INCIDENT_KIND, labels, order: "newest", limit: FIND_LIMIT_MAX } as const;
-    const { snapshots } = await system.find(query).catch(() => ({ snapshots: [] }));
+    const { snapshots } = await system.find(query).catch(fallBackTo({ snapshots: [] }));
     await Promise.allSettled(
       snapshots.map(({ id }) => system.ref(INCIDENT_KIND, id).ask({ kind: "wake" })),
     );

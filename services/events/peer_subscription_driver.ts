@@ -10,6 +10,7 @@
  * events.O2. Nothing is asked before the node noted what is wanted, nor after `close`.
  * @module
  */
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel } from "../../runtime/cluster/nodes_driver.ts";
@@ -125,7 +126,8 @@ export class PeerSubscription {
   ): Promise<Answer | undefined> {
     try {
       return await channel.ask(this.#options.peer.boot, body);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // Whether it lives is membership's to say.
       await delay(POLL_RETRY_MS, { clock: this.#options.clock });
       return undefined;

@@ -18,7 +18,8 @@ import type { JobRecord, JobWaitReason } from "./requests.ts";
 /** A due job that has waited this long for a slot says so, ms: shorter waits are nobody's worry. */
 const SLOT_WAIT_SHOWN_MS = 1_000;
 const NO_PERMIT_YET =
-  "its permit has not come yet: the store is slow, or the node that keeps the limit doesn't answer";
+  "its permit has not come yet: the store is slow, or the node that keeps the limit doesn't answer, " +
+  "unless the log has an error with the event node.bug";
 
 /** What a record is seen with. */
 export interface RecordContext {

@@ -8,6 +8,7 @@
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { WarningSource } from "../../dispatch/attempts_driver.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
@@ -71,7 +72,7 @@ export class ReplayWarnings {
   async list(namespaces: Namespaces): Promise<readonly ReplayWarning[]> {
     const answers = await Promise.all(
       this.#nodes.all().map((boot) =>
-        this.#lists.ask(boot, { namespaces }, LIST_WAIT).catch(() => [])
+        this.#lists.ask(boot, { namespaces }, LIST_WAIT).catch(fallBackTo([]))
       ),
     );
     const oldestFirst = answers.flat().reverse().sort((a, b) => a.seenAtMs - b.seenAtMs);

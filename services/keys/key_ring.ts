@@ -8,6 +8,7 @@
  * all hashes are compared, without a branch on the outcome.
  * @module
  */
+import { Buffer } from "node:buffer";
 import { builtinModule, sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { RequestRate } from "../rates/token_bucket.ts";
 import type { Principal, Scope } from "../access/permissions.ts";
@@ -63,7 +64,7 @@ export class KeyRing {
   ) {
     this.#hashes = new Int32Array(entries.length * WORDS);
     for (const [at, { sha256 }] of entries.entries()) {
-      this.#hashes.set(wordsOf(Uint8Array.fromHex(sha256)), at * WORDS);
+      this.#hashes.set(wordsOf(Uint8Array.from(Buffer.from(sha256, "hex"))), at * WORDS);
     }
     this.#principals = entries.map(holderOf);
   }

@@ -6,6 +6,7 @@
  * @module
  */
 import type { WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
 import type { JobService } from "../jobs/service.ts";
@@ -39,7 +40,7 @@ export function endPausesOfGoneWorkers(
       const pauseChange = { kind: "worker", name: id, sinceMs: null } as const;
       for (const pattern of patterns) {
         // The session reports an unreachable store, and the next look tries again.
-        jobs.setQueue({ ...queues.settings(pattern), pauseChange }).catch(() => {});
+        jobs.setQueue({ ...queues.settings(pattern), pauseChange }).catch(reportIfBug);
       }
     }
     isLooking = false;

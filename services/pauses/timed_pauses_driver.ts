@@ -28,6 +28,7 @@ import {
   type TimedTarget,
 } from "../../actors/timed_pause/state.ts";
 import type { CooldownRequest } from "../../dispatch/attempts_driver.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import {
   type Committed,
   recordsOf,
@@ -209,7 +210,7 @@ export class TimedPauses {
   /** Gives up when the cooldown has ended, or another has replaced it. The session reports an unreachable store. */
   async #storeEventually(change: TimedChange): Promise<void> {
     do {
-      const published = await this.#store(change).catch(() => undefined);
+      const published = await this.#store(change).catch(reportIfBug);
       if (published !== undefined) return await published.everywhere();
       await delay(STORE_MS, { clock: this.#options.clock });
     } while (this.#unstored.get(keyOf(change))?.untilMs === change.untilMs);

@@ -16,6 +16,7 @@
  * Not here: who the caller is (auth/).
  * @module
  */
+import { fallBackTo, reportIfBug } from "../../runtime/caught_bug.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
@@ -160,13 +161,13 @@ export class RateLimiter {
     const plea: BorrowRequest = { caller, rate, wanted: needed + ahead };
     let given = 0;
     const asked = others.map(async ({ boot }) => {
-      const lent = await this.#loans?.ask(boot, plea).catch(() => 0);
+      const lent = await this.#loans?.ask(boot, plea).catch(fallBackTo(0));
       if (typeof lent !== "number" || !(lent > 0)) return;
       given += lent;
       // Late answers count as well (rates.L1).
       bucket.tokens = Math.min(rate.burst + plea.wanted, bucket.tokens + lent);
     });
-    await deadline(Promise.all(asked), RATE_BORROW_MS, { clock: this.#clock }).catch(() => {});
+    await deadline(Promise.all(asked), RATE_BORROW_MS, { clock: this.#clock }).catch(reportIfBug);
     return given >= needed;
   }
 

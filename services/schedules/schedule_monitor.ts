@@ -23,6 +23,7 @@ import {
   type Undeclared,
   UNDECLARED_PAUSE_NOTE,
 } from "../../actors/schedule/state.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Timer } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -65,7 +66,7 @@ export class ScheduleMonitor {
   start(): void {
     this.#timer = this.deps.clock.after(CHECK_EVERY_MS, async () => {
       // The store logs its own outages, and the next check tries again.
-      await this.#check().catch(() => {});
+      await this.#check().catch(reportIfBug);
       if (this.#timer !== undefined) this.start();
     });
   }

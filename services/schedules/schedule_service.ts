@@ -32,6 +32,7 @@ import type { Recurrences } from "../../actors/schedule/recurrence/recurrences.t
 import { jobsOf, runId } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -198,7 +199,7 @@ class Schedules implements ScheduleService {
     const { spec: { overlap }, open } = decodeSchedule(snapshot);
     const others = overlap === "allow" ? [] : open.filter((one) => !jobIds.includes(one));
     // The run exists, so a failed read must not make the caller trigger another.
-    const over = await runsOver(this.deps.system, snapshot, others).catch(() => others);
+    const over = await runsOver(this.deps.system, snapshot, others).catch(fallBackTo(others));
     const runIds = others.filter((one) => !over.includes(one));
     return {
       kind: "fired",

@@ -16,6 +16,7 @@ import {
   SETTINGS_KIND,
   type SettingsMessage,
 } from "../../actors/alert/settings/behaviour.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Keyring } from "../../runtime/secrets/keyring_driver.ts";
 import {
   type Convert,
@@ -99,7 +100,7 @@ export class Encryption implements Sealing {
     const check = async () => {
       if (this.#haveKeysChanged()) keysChanged();
       // The session reports a store that fails.
-      if (this.#pending) this.#pending = !await this.#rewriteAll().catch(() => false);
+      if (this.#pending) this.#pending = !await this.#rewriteAll().catch(fallBackTo(false));
       if (this.#pending || this.deps.mode !== "none") this.deps.clock.after(CHECK_EVERY_MS, check);
     };
     this.deps.clock.after(0, check);

@@ -8,6 +8,8 @@
  * unanswered copies have `COPIES_CHARS_MAX` at most.
  * @module
  */
+import { withResolvers } from "../../runtime/with_resolvers.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
 import type { Report } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -29,14 +31,14 @@ export class HedgedReports {
   /** `ask` sends the reports. Resolves with the first answer, and rejects if the first call does. */
   send(reports: readonly Report[], ask: () => Promise<LocalVerdict[]>): Promise<LocalVerdict[]> {
     if (!mayCopy(reports)) return ask();
-    const { promise, resolve, reject } = Promise.withResolvers<LocalVerdict[]>();
+    const { promise, resolve, reject } = withResolvers<LocalVerdict[]>();
     let knownChars: number | undefined;
     const again = () => {
       timer = this.#resends.set(again);
       const chars = knownChars ??= JSON.stringify(reports).length;
       if (this.#copiesChars + chars > COPIES_CHARS_MAX) return; // (workers.HR2)
       this.#copiesChars += chars;
-      void ask().then(resolve, () => {}).then(() => this.#copiesChars -= chars);
+      void ask().then(resolve, reportIfBug).then(() => this.#copiesChars -= chars);
     };
     let timer = this.#resends.set(again);
     ask().then(resolve, reject);

@@ -7,6 +7,8 @@
  * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
  */
+import { groupBy } from "../../runtime/group_by.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
@@ -110,8 +112,8 @@ export class ReportRouter {
   #ask(node: InstanceId, sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
     const { nodes, reports: channel } = this.#deps.workers;
     const ask = () => channel.ask(node, { sender, reports });
-    return (node === nodes.self ? ask() : this.#hedged.send(reports, ask)).catch(() =>
-      reports.map(() => null)
+    return (node === nodes.self ? ask() : this.#hedged.send(reports, ask)).catch(
+      fallBackTo(reports.map(() => null)),
     );
   }
 
@@ -122,7 +124,7 @@ export class ReportRouter {
   ): Promise<Map<string, InstanceId | null>> {
     const { system, clock } = this.#deps;
     const supervisors = new Map<string, InstanceId | null>();
-    const tokensOf = Map.groupBy(tokens, (token) => parseWorkerToken(token).jobId);
+    const tokensOf = groupBy(tokens, (token) => parseWorkerToken(token).jobId);
     const note = (id: string, snapshot?: Snapshot) => {
       const job = snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
       const { running, spec } = job ?? {};
@@ -139,7 +141,7 @@ export class ReportRouter {
     while (unread.length > 0) {
       const [ids, leftMs] = [unread.splice(0, pace.count), untilMs - clock.monotonicMs()];
       const read = leftMs > 0 &&
-        await deadline(system.readAll(ids), leftMs, { clock }).catch(() => null);
+        await deadline(system.readAll(ids), leftMs, { clock }).catch(fallBackTo(null));
       if (!read) break;
       pace.loaded(read);
       ids.forEach((id, at) => note(id, read[at]));
@@ -155,7 +157,7 @@ async function byNode<Node, Answer>(
   ask: (node: Node, part: readonly Report[]) => Answer[] | Promise<Answer[]>,
 ): Promise<Answer[]> {
   const all = new Array<Answer>(reports.length);
-  const groups = Map.groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
+  const groups = groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
   await Promise.all(Array.from(groups, async ([node, places]) => {
     const answers = await ask(node, places.map((at) => reports[at]!));
     answers.forEach((answer, at) => all[places[at]!] = answer);

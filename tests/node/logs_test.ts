@@ -4,6 +4,7 @@ import { parse } from "yaml";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { ecsProblems } from "../support/ecs.ts";
+import { eventually } from "../support/eventually.ts";
 import { readPipeline } from "../support/logstash.ts";
 import type { NodeProcess } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -144,6 +145,23 @@ Deno.test("an uncaught error is a line in the schema, and the node's last", asyn
     assert.equal(node.lines.at(-1)?.event, "node.failed");
     assert.equal(node.lines.at(-1)?.["error.type"], "TypeError");
   }
+});
+
+Deno.test("a bug that the node has caught is a line in the schema, and the node goes on", async () => {
+  await using workspace = await Workspace.create();
+  const bug = 'Object.assign(new Error("bug", { cause: new TypeError() }), { name: "CaughtBug" })';
+  await workspace.writeHandler(
+    "bug",
+    `export default { name: "bug", isolation: "inline", run() { void Promise.reject(${bug}); } };`,
+  );
+  const { node, client } = await workspace.serve();
+  await client.post({ name: "bug" });
+  const line = await eventually(() => node.lines.find(({ event }) => event === "node.bug"), {
+    what: "the line of the bug",
+  });
+  assert.equal(line["error.type"], "TypeError");
+  assert.equal((await node.end()).code, 0);
+  assertEcs(node, 3);
 });
 
 Deno.test("a node with an unreachable store reports it in the schema, without the store's password", async () => {

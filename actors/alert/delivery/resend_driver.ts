@@ -10,6 +10,7 @@
  * Source: prometheus.io, "Alertmanager: clients".
  * @module
  */
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -74,7 +75,7 @@ export class ResendDriver {
     this.#timer = this.options.clock.after(
       RESEND_EVERY_MS,
       // The store is away: the next one reads it again.
-      () => void this.resend().catch(() => {}).then(again),
+      () => void this.resend().catch(reportIfBug).then(again),
     );
   }
 

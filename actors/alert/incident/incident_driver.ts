@@ -6,6 +6,7 @@
  * accord. Nothing is remembered here: an incident that gets no answer asks again.
  * @module
  */
+import { fallBackTo } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -54,7 +55,7 @@ export class IncidentDriver {
     };
     const events: AlertEvent[] = [];
     for (const subject of subjects) {
-      const ending = await RECHECKS[kind]?.(subject, context).catch(() => null);
+      const ending = await RECHECKS[kind]?.(subject, context).catch(fallBackTo(null));
       if (!ending) continue;
       const id = `recheck/${subject}/${nowMs}`;
       events.push({ id, kind, status: "resolved", subject, labels: {}, atMs: nowMs, ...ending });

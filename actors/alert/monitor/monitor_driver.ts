@@ -7,6 +7,7 @@
  * because incidents live in it.
  * @module
  */
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import { parseTally } from "../../job/codec.ts";
 import type { OldestDueQuery } from "../../job/oldest_due_driver.ts";
@@ -126,7 +127,7 @@ export class MonitorDriver {
     this.#nextQueuesMs = clock.monotonicMs() + CHECK_QUEUES_EVERY_MS;
     this.#checking = true;
     this.#queues(nowMs)
-      .then((seen) => this.#raiseForRules(this.#backlog.check(seen)), () => {})
+      .then((seen) => this.#raiseForRules(this.#backlog.check(seen)), reportIfBug)
       .finally(() => this.#checking = false);
   }
 

@@ -5,6 +5,7 @@
  * A node that is well keeps one too, when it hears that a channel was told: the affected node may never come back.
  * @module
  */
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { deadline } from "../../../runtime/async.ts";
 import type { Channel, Nodes } from "../../../runtime/cluster/nodes_driver.ts";
 import type { Fault } from "../../../runtime/fault.ts";
@@ -95,7 +96,7 @@ export class StoreMonitor {
     const event = { kind: "store.down", labels: { node } } as const;
     for (const rule of rules().filter((rule) => concerns(rule, event))) {
       const id = incidentId(subjectOf(rule, event));
-      silenceOf(id).then((untilMs) => this.#silences.set(id, untilMs), () => {});
+      silenceOf(id).then((untilMs) => this.#silences.set(id, untilMs), reportIfBug);
     }
   }
 

@@ -4,6 +4,7 @@
  * Nothing is retried here: the flow repeats its effects, and the outbox its entries.
  * @module
  */
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { Fault } from "../../../runtime/fault.ts";
@@ -46,11 +47,11 @@ export class UpfrontDriver {
   make(snapshot: Snapshot): void {
     if (this.#making.has(snapshot.id)) return;
     this.#making.add(snapshot.id);
-    this.#make(snapshot).catch(() => {}).finally(() => this.#making.delete(snapshot.id));
+    this.#make(snapshot).catch(reportIfBug).finally(() => this.#making.delete(snapshot.id));
   }
 
   release(flow: ActorId, jobs: readonly Release[]): void {
-    this.#release(flow, jobs).catch(() => {});
+    this.#release(flow, jobs).catch(reportIfBug);
   }
 
   async #make(snapshot: Snapshot): Promise<void> {

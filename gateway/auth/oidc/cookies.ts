@@ -10,6 +10,7 @@
  * Source: RFC 6265bis §4.1.3, §5.4.
  * @module
  */
+import { Buffer } from "node:buffer";
 import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { cookieText, parseCookie } from "../../../deps.ts";
 import { crossSiteProblem } from "../../http/request_headers.ts";
@@ -97,7 +98,7 @@ export class Cookies {
 
 /** A new session's token. */
 export function newSessionToken(randomBytes: (count: number) => Uint8Array): string {
-  return randomBytes(TOKEN_BYTES).toBase64({ alphabet: "base64url", omitPadding: true });
+  return Buffer.from(randomBytes(TOKEN_BYTES)).toString("base64url");
 }
 
 /** The key for what only the token's holder may read. */

@@ -10,6 +10,7 @@
  *   by the actor itself when it leaves.
  * @module
  */
+import { fallBackTo, reportIfBug } from "../../caught_bug.ts";
 import type { ActorId } from "../../ids.ts";
 import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
 import { ChurnMap } from "../../memory/churn_map.ts";
@@ -123,7 +124,8 @@ export class SnapshotLoader {
     let snapshots: readonly (Snapshot | undefined)[];
     try {
       snapshots = await this.store.load(cells.map((cell) => cell.id));
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       for (const cell of cells) cell.loadFailed();
       return;
     }
@@ -156,7 +158,7 @@ export class SnapshotLoader {
   async #cache(ids: readonly ActorId[]): Promise<void> {
     if (ids.length === 0) return;
     // After a failure each is loaded when it is woken.
-    const snapshots = await this.store.load(ids).catch(() => []);
+    const snapshots = await this.store.load(ids).catch(fallBackTo([]));
     for (const [at, id] of ids.entries()) {
       if (this.#expected.get(id) !== ids) continue; // (system.L2)
       this.#expected.delete(id);

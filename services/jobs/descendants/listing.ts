@@ -53,7 +53,8 @@ export class Listing {
     }
     const offset = typeof start === "number" ? start : 0;
     const ids = this.#idsFrom(offset);
-    const snapshots = await Array.fromAsync(readEach(this.system, ids.slice(0, PAGE_JOBS)));
+    const snapshots: Snapshot[] = [];
+    for await (const one of readEach(this.system, ids.slice(0, PAGE_JOBS))) snapshots.push(one);
     const hasGaps = snapshots.length < Math.min(ids.length, PAGE_JOBS);
     return { start, snapshots, hasGaps, next: ids.length > PAGE_JOBS ? offset + PAGE_JOBS : null };
   }

@@ -9,6 +9,7 @@ import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply, RetryTime } from "../../../actors/flow/messages.ts";
 import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
@@ -119,7 +120,7 @@ async function onceRetried(
   for (const pauseMs of PAUSES_MS) {
     if (pauseMs > 0) await delay(pauseMs, { clock });
     // The flow has been resumed, so a failed read must not fail the request.
-    const record = await read().catch(() => undefined);
+    const record = await read().catch(reportIfBug);
     if (record !== undefined && record.version !== before.version) return record;
   }
   return before;

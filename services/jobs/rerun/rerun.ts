@@ -14,6 +14,7 @@ import { type JobState, LOG_STREAM } from "../../../actors/job/state.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing, type JobWaits, NO_WAITS } from "../../../actors/job/waits/state.ts";
 import { whyUndoInDoubt } from "../../../actors/job/waits/undo.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
@@ -254,5 +255,5 @@ async function logRerun(
 ): Promise<void> {
   const line = `${new Date(clock.wallMs()).toISOString()} the job is rerun from the step ` +
     JSON.stringify(step) + (turn > 1 ? ` #${turn}` : "");
-  await system.append({ id: actorId(id), stream: LOG_STREAM, lines: [line] }).catch(() => {});
+  await system.append({ id: actorId(id), stream: LOG_STREAM, lines: [line] }).catch(reportIfBug);
 }

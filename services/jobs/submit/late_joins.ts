@@ -7,6 +7,7 @@
  */
 import { type AddressedNews, draftOfNews, ORDER_OUTBOX } from "../../../actors/order/outbox.ts";
 import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { SubmissionDeps } from "./needs.ts";
 
@@ -45,7 +46,7 @@ export class LateJoins {
     return (haveAllJoined) => {
       if (haveAllJoined) end();
       // If that fails too, the shared entry stays.
-      else if (entry.news.length > 1) insert(deps, [news], `${ticket}-own`).then(end, () => {});
+      else if (entry.news.length > 1) insert(deps, [news], `${ticket}-own`).then(end, reportIfBug);
     };
   }
 
