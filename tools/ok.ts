@@ -16,6 +16,7 @@ import { unitTestFiles } from "./test_files.ts";
 import { SHORT_RUN_FLAGS, writeSuites } from "./test_suites.ts";
 import { readTotals } from "./test_totals.ts";
 import { checkDashboard } from "./compiler/dashboard_check.ts";
+import { checkForNode } from "./compiler/node_check.ts";
 import { checkTypes } from "./compiler/type_check.ts";
 import { checkExports, checkPackages, checkPatterns } from "./rules/unused.ts";
 import { checkWords } from "./rules/words.ts";
@@ -106,6 +107,11 @@ function steps(): Step[] {
     { name: "unit", remedy: "deno task test <file> --filter <name>", run: unitTests },
     { name: "types", remedy: "repair it; deno check FILE checks one file", run: checkTypes },
     { name: "dashboard", remedy: "repair the module or its JSDoc", run: checkDashboard },
+    {
+      name: "node20",
+      remedy: "use what Node.js 20 has: arrays, runtime/group_by.ts, runtime/with_resolvers.ts",
+      run: checkForNode,
+    },
     { name: "format", remedy: "deno fmt", run: () => quiet(["fmt", "--check", "--quiet"]) },
     {
       name: "lint",

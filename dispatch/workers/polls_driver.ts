@@ -12,6 +12,8 @@
  * the job goes to the poll that follows it. worker.P4. Not every worker has room for suspects, so every new poll asks for them once.
  * @module
  */
+import { withResolvers } from "../../runtime/with_resolvers.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, invariant } from "../../runtime/fault.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -116,7 +118,7 @@ export class Polls {
   }
 
   open({ worker, number, free, waits }: PollRequest): OpenPoll {
-    const { promise: attempts, resolve: answer } = Promise.withResolvers<
+    const { promise: attempts, resolve: answer } = withResolvers<
       readonly HandedAttempt[]
     >();
     const poll: Poll = {
@@ -197,6 +199,7 @@ export class Polls {
       if (fleet) this.#balancerOf(fleet).count(attempts.length, clock.monotonicMs());
       if (attempts.length > 0) return poll.answer(attempts);
     } catch (error) {
+      reportIfBug(error);
       this.#offers.drop(({ from }) => from === take.from);
       // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
       const isLost = error instanceof Fault && error.ambiguous;
@@ -220,9 +223,12 @@ export class Polls {
     const { clock, self } = this.#options;
     const received = this.#offers.add(offer, { from, nowMs: clock.monotonicMs() });
     const fleets = this.#waiting.fleets().filter(({ worker }) => takes(worker, offer));
-    const followers = this.#waiting.ofFleets(fleets)
-      .filter((poll) => (from !== self || poll.isOld) && this.#isFor(poll, received))
-      .take(Math.min(received.polls, POLLS_MAX)).toArray();
+    const followers: Poll[] = [];
+    const wanted = Math.min(received.polls, POLLS_MAX);
+    for (const poll of this.#waiting.ofFleets(fleets)) {
+      if (followers.length >= wanted) break;
+      if ((from !== self || poll.isOld) && this.#isFor(poll, received)) followers.push(poll);
+    }
     for (const poll of followers) {
       if (offer.needsNewPoll && poll.isOld) this.end(poll);
       else this.#follow(poll, from);

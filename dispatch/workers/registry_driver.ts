@@ -388,7 +388,7 @@ export class WorkerRegistry {
     this.#informed.delete(boot);
     this.#informed.set(boot, nowMs);
     const span = { sinceMs, nowMs };
-    const entries = this.#entries.values().filter((one) => this.#isDue(one, boot, span)).toArray();
+    const entries = [...this.#entries.values()].filter((one) => this.#isDue(one, boot, span));
     if (this.#hasOlderNodes) return this.#send(entries, [boot]);
     for (let at = 0; at < entries.length; at += SHORT_SIGHTINGS_MAX) {
       const batch = entries.slice(at, at + SHORT_SIGHTINGS_MAX).map((entry) => {

@@ -2,6 +2,7 @@
  * WorkerRoutes: `POST /work`, which is all that remote workers need, and `GET /workers`.
  * @module
  */
+import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { z } from "../../deps.ts";
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
 import type { Report, SlowRequest, Verdict, WorkerInfo } from "../../dispatch/workers/protocol.ts";
@@ -162,7 +163,7 @@ function workAnswerer({ clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
     const mayWait = isPollOnly || readsEarly && reports.length === sent.length;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
     const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
-    const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
+    const response = withResolvers<AnswerView | LateAnswer<AnswerView>>();
     let late: LateAnswer<AnswerView> | undefined;
     const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
       response.resolve(

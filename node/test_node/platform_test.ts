@@ -6,7 +6,7 @@ import { createTestNode } from "../../testing.ts";
 Deno.test("a test node purges a job with its descendants", async () => {
   const parent = defineJob({ name: "parent", run: (ctx) => ctx.call("echo", "child") });
   const { client } = createTestNode({ handlers: [parent] });
-  const job = await client.submit("parent");
+  const job = await client.submit("parent", null);
   await job.result();
   assert.equal((await client.jobs()).jobs.length, 2);
   await job.purge({ descendants: true });

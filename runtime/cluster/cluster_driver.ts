@@ -10,6 +10,7 @@
  * to check it again.
  * @module
  */
+import { fallBackTo } from "../caught_bug.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
 import { type InstanceId, type NodeName, type ShardId, versionOfInstance } from "../ids.ts";
@@ -217,7 +218,7 @@ export class Cluster implements RemoteNodes {
   }
 
   async renewThrough({ boot }: ListedNode, contact: string): Promise<boolean> {
-    return await this.calls.ask(boot, RENEW, contact).catch(() => false) === true;
+    return await this.calls.ask(boot, RENEW, contact).catch(fallBackTo(false)) === true;
   }
 
   hasLeft(boot: InstanceId): boolean {

@@ -8,6 +8,7 @@
  * cluster.PC2. `askUntilHandled` ends when the message was handled, or when the instance has ended.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import type { InstanceId } from "../ids.ts";
@@ -77,7 +78,8 @@ export class InstanceCalls {
     const { clock, isAlive: lives } = this.#options;
     try {
       await this.ask(to, channel, body, { deadlineMs: RETRY_ASK_MS });
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       if (!lives(to)) return;
       clock.after(RETRY_PAUSE_MS, () => void this.askUntilHandled(to, channel, body));
     }

@@ -129,7 +129,7 @@ export class Links {
 
   get delays(): Delays["links"] {
     return Object.fromEntries(
-      this.#links.entries().map(([boot, { pings }]) => [boot, pings.delay] as const)
+      Array.from(this.#links, ([boot, { pings }]) => [boot, pings.delay] as const)
         .filter(([, { usualMs, worstMs }]) => worstMs >= SLOW_MS || usualMs >= SLOW_MS / 2),
     );
   }

@@ -11,6 +11,7 @@
  * attempts go on, it relays requests, and it gets the work that no other node can take.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import type { Timer } from "../clock.ts";
 import type { SessionsReading } from "../cluster/ownership_view.ts";
 import { Fault } from "../fault.ts";
@@ -269,7 +270,7 @@ export class Participation implements SessionHooks {
   /** Until its next look. */
   async #showOnStandby(): Promise<void> {
     this.#timer = this.#options.clock.after(SESSION_RENEW_MS, () => void this.#showOnStandby());
-    await this.#renewStandbySession().catch(() => {});
+    await this.#renewStandbySession().catch(reportIfBug);
   }
 
   #exclude(exclusion: Exclusion | undefined): void {
@@ -368,7 +369,7 @@ export class Participation implements SessionHooks {
   async #endStandbySession(): Promise<void> {
     if (!this.#hasStandbySession) return;
     this.#hasStandbySession = false;
-    await this.#options.store.leave(standbyOf(this.#options.claimant)).catch(() => {});
+    await this.#options.store.leave(standbyOf(this.#options.claimant)).catch(reportIfBug);
   }
 }
 

@@ -16,6 +16,7 @@
  *     hands over all at once, because each round takes it long, and its shards are late as long as it has them.
  * @module
  */
+import { reportIfBug } from "../caught_bug.ts";
 import { deadline } from "../async.ts";
 import type { Clock } from "../clock.ts";
 import type { NodeName, ShardId } from "../ids.ts";
@@ -75,7 +76,8 @@ export class Handover {
     try {
       await this.rest(shards);
       done = await this.#release(shards);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The renewals report the store's health; the next one tries again (shards.HA2).
     }
     this.#busy = false;
@@ -93,7 +95,7 @@ export class Handover {
     const endMs = isSlow?.() ? clock.monotonicMs() + SLOW_STOP_MS : Infinity;
     const waitFor = async (work: Promise<void>, limitMs: number) => {
       const leftMs = Math.min(limitMs, endMs - clock.monotonicMs());
-      if (leftMs > 0) await deadline(work, leftMs, { clock }).catch(() => {});
+      if (leftMs > 0) await deadline(work, leftMs, { clock }).catch(reportIfBug);
     };
     owned.beginRelease(shards);
     const present = shards.filter((shard) => owned.epochOf(shard) !== undefined);

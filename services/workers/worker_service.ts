@@ -2,6 +2,8 @@
  * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
  * @module
  */
+import { groupBy } from "../../runtime/group_by.ts";
+import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
 import { stepStream } from "../../actors/job/attempt/step_journal.ts";
@@ -188,7 +190,7 @@ export class WorkerService {
         loads.ask(boot, { namespaces }, LIST_WAIT).catch(() => (unreachable.push(name), []))
       ),
     ]);
-    const loadsOf = Map.groupBy(answers.flat(), ({ workerId }) => workerId);
+    const loadsOf = groupBy(answers.flat(), ({ workerId }) => workerId);
     const all = sumOf(answers.flat().flatMap(({ recent }) => recent ?? []));
     const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
       .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {
@@ -318,10 +320,10 @@ export class WorkerService {
     // Their leases run already, and heartbeats can't renew them before the worker has them. A verdict from a node that
     // can't be reached may take longer than a whole lease.
     const halfMs = worker.leaseMs / 2;
-    const both = Promise.all([completing.catch(() => null), applied]);
+    const both = Promise.all([completing.catch(fallBackTo(null)), applied]);
     const [complete] = waits || workers.nodes.isOnlyNode
       ? await both
-      : await deadline(both, halfMs, { clock }).catch(() => [null]);
+      : await deadline(both, halfMs, { clock }).catch(fallBackTo([null]));
     if (complete && clock.monotonicMs() - takenMs < halfMs) return complete;
     open.abandon();
     return [];

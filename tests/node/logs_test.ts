@@ -149,7 +149,8 @@ Deno.test("an uncaught error is a line in the schema, and the node's last", asyn
 
 Deno.test("a bug that the node has caught is a line in the schema, and the node goes on", async () => {
   await using workspace = await Workspace.create();
-  const bug = 'Object.assign(new Error("bug", { cause: new TypeError() }), { name: "CaughtBug" })';
+  const bug =
+    'Object.assign(new Error("bug", { cause: new TypeError("why") }), { name: "CaughtBug" })';
   await workspace.writeHandler(
     "bug",
     `export default { name: "bug", isolation: "inline", run() { void Promise.reject(${bug}); } };`,

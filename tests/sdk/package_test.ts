@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../bench/harness/redis.ts";
 import { isInstalled } from "../../tools/programs.ts";
+import { findRuntime, RUNTIMES } from "../../tools/runtimes.ts";
 import { VERSION } from "../../runtime/version.ts";
 import {
   checkBundles,
@@ -17,6 +18,7 @@ import { brokenLinks, readPages } from "../../tools/manual_links.ts";
 import { checkNestjs } from "./bullmq/nestjs.ts";
 import { BUILD, NewMachine, readyUrl } from "./new_machine.ts";
 import { checkNextjs, NEXT_PACKAGES } from "./nextjs.ts";
+import { checkTestNode } from "./packaged_test_node.ts";
 import { checkSentry, SENTRY_PACKAGE } from "./sentry.ts";
 import { assertSmokePassed, javaScriptSmoke, onEachRuntime } from "./smoke.ts";
 
@@ -292,6 +294,15 @@ Deno.test({
         );
         assert.equal(await run(app, "node", "common.cjs"), "true\n");
       });
+      const oldestNode = findRuntime(RUNTIMES.find(({ command }) => command === "node")!);
+      for (const [name, cwd] of [["orrery", dir], ["orrery-sdk", `${dir}/application`]] as const) {
+        await test.step({
+          name: `the test node of ${name} passes its own tests on the oldest Node.js`,
+          ignore: oldestNode === undefined,
+          fn: () =>
+            checkTestNode({ dir: cwd, name, node: (...args) => run(cwd, oldestNode!, ...args) }),
+        });
+      }
       await onEachRuntime(test, ["node", "bun"], async (runtime, program) => {
         // The command starts Deno in another way from Node.js 22.15 on.
         await using node = new Deno.Command(runtime.command === "node" ? program : "node", {

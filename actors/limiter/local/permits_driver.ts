@@ -7,6 +7,8 @@
  * follow: the limiter answers in order, so if one of them is answered first, the claim or its answer was lost.
  * @module
  */
+import { withResolvers } from "../../../runtime/with_resolvers.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { ActorRef, AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
@@ -167,7 +169,8 @@ export class PermitsDriver implements Admission {
     let reply: LimiterReply | undefined;
     try {
       reply = await this.#ask(claim);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The session reports the store's health; here only the next claim matters (limiter.PD1).
     }
     if (reply?.kind !== "granted") this.#permits.failed(limiter, this.#nowMs);
@@ -199,7 +202,7 @@ export class PermitsDriver implements Admission {
     message: LimiterMessage,
   ): Promise<AskOutcome<LimiterReply>> {
     const { clock } = this.#options;
-    const { promise, resolve, reject } = Promise.withResolvers<AskOutcome<LimiterReply>>();
+    const { promise, resolve, reject } = withResolvers<AskOutcome<LimiterReply>>();
     const giveUp = () => clock.after(OVERTAKING_MS, () => resolve({ kind: "deadline" }));
     const probe = () => {
       if (this.#closed) return;
