@@ -19,8 +19,17 @@ function assertKept(now: unknown, then: unknown, where: string): void {
   if (Array.isArray(then)) assert.equal((now as unknown[] | undefined)?.length, then.length, where);
   for (const [name, value] of Object.entries(then)) {
     if (name === "detail" || name === "version") continue;
-    assertKept((now as Fields | undefined)?.[name], value, `${where} ${name}`);
+    const found = (now as Fields | undefined)?.[name];
+    if (name === "warnings") assertKept(timeless(found), timeless(value), `${where} ${name}`);
+    else assertKept(found, value, `${where} ${name}`);
   }
+}
+
+/** Leaves out the warning that schedules get once the last date of the calendar `free` has passed. */
+function timeless(warnings: unknown): string[] | undefined {
+  return (warnings as string[] | undefined)?.filter((text) =>
+    !/calendar free .*2027-12-26/.test(text)
+  );
 }
 
 /** Fails unless a message has every field of another one; the values are from other events. */
