@@ -3,7 +3,7 @@
  * the working tree. Only the failures in differences.ts are allowed.
  *
  *     deno task test:released [WORD…]       only the files with such a word in their path
- *     deno task test:released --short       the part that CI runs
+ *     deno task test:released --short       the part that CI runs, without the files that equal today's
  *     deno task test:released --list        names the runs, and the files that are left out
  *     deno task test:released --release 0.4.0 --against COMMIT
  *
@@ -18,9 +18,9 @@ import { describeRun, describeTotals } from "../../tools/test_report.ts";
 import { addTotals, type TestTotals } from "../../tools/test_totals.ts";
 import { hasRelease, type Release, RELEASES } from "../support/previous_release.ts";
 import { DIFFERENCES } from "./differences.ts";
-import { perform, type Run, runsOf } from "./runs.ts";
+import { duplicatesOf, perform, type Run, runsOf } from "./runs.ts";
 import { privateTests } from "./selection.ts";
-import { stageOf } from "./stage.ts";
+import { linkReleasesBefore, stageOf } from "./stage.ts";
 
 const RUNS_PER_CORE = 2;
 
@@ -56,15 +56,22 @@ if (!RELEASES.includes(release)) {
 if (!await hasRelease(release)) refuse(`this clone lacks ${release}: run git fetch --unshallow`);
 
 using stage = await stageOf(release, against).catch(({ message }) => refuse(message));
-const runs = await runsOf(stage, { words, isShort });
+const duplicates = isShort && words.length === 0 && against === undefined
+  ? duplicatesOf(stage)
+  : [];
+const runs = await runsOf(stage, { words, isShort, without: duplicates });
 if (runs.length === 0) refuse(`no public test of ${release} has ${words.join(" or ")} in its path`);
 const leftOut = privateTests(stage);
 if (list) {
   for (const { name } of runs) console.log(name);
   for (const path of leftOut) console.log(`skipped: ${path}`);
+  for (const path of duplicates) console.log(`the same as today's: ${path}`);
   Deno.exit(0);
 }
 console.log(`skipped: ${leftOut.length} files that import private modules (--list names them)`);
+if (duplicates.length > 0) {
+  console.log(`skipped: ${duplicates.length} files that are the same in today's suites`);
+}
 
 const allowed = DIFFERENCES.filter(({ releases }) => releases.includes(release));
 const unseen = new Set(allowed.filter(({ isOccasional }) => !isOccasional));
@@ -89,6 +96,7 @@ async function judge(run: Run): Promise<TestTotals> {
   return totals;
 }
 
+if (!isShort) await linkReleasesBefore(release, stage);
 await provideRedis();
 for (const line of skippedParts(isInstalled, UPGRADE_PROGRAMS)) console.log(line);
 Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`${stage.folder}.cache/node`, stage.folder));

@@ -3,13 +3,16 @@
  * @module
  */
 import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { isInstalled } from "../../tools/programs.ts";
 import { matchesAny } from "../../tools/rules/layers.ts";
 import { planFiles } from "../../tools/test_plan.ts";
 import { pythonWithTools } from "../sdk/conformance/languages.ts";
+import { ROOT } from "../support/node_process.ts";
 import { type Case, casesOf } from "./cases.ts";
 import { privatePythonTests, publicTests } from "./selection.ts";
-import type { Stage } from "./stage.ts";
+import { shareFolder, type Stage } from "./stage.ts";
+import { unchangedTests } from "./unchanged.ts";
 
 export interface Run {
   /** The path of its tests. */
@@ -37,13 +40,27 @@ const SHORT: readonly string[] = [
   ...["tests/node/cli_test.ts", "tests/node/behaviour/api_test.ts"],
 ];
 
-/** The runs of the files that have one of `words` in their path, or of all. */
-export async function runsOf(
-  stage: Stage,
-  { words, isShort }: { readonly words: readonly string[]; readonly isShort: boolean },
-): Promise<Run[]> {
+interface Choice {
+  /** Only the files with one of these in their path run, unless there is none. */
+  readonly words: readonly string[];
+  readonly isShort: boolean;
+  /** These files don't run. */
+  readonly without: readonly string[];
+}
+
+/** The files of the short form that today's suites run too. */
+export function duplicatesOf(stage: Stage): string[] {
+  const hidden = privatePythonTests(stage);
+  const python = stage.files.filter((path) =>
+    matchesAny(path, ["**/test_*.py", "**/type_claims.py"]) && !hidden.includes(path)
+  );
+  return [...publicTests(stage), ...python].filter((path) => matchesAny(path, SHORT))
+    .filter(unchangedTests(stage, ROOT));
+}
+
+export async function runsOf(stage: Stage, { words, isShort, without }: Choice): Promise<Run[]> {
   const isAsked = (path: string) =>
-    (!isShort || matchesAny(path, SHORT)) &&
+    !without.includes(path) && (!isShort || matchesAny(path, SHORT)) &&
     (words.length === 0 || words.some((word) => path.includes(word)));
   const groups = Map.groupBy(
     publicTests(stage).filter(isAsked),
@@ -57,6 +74,7 @@ export async function runsOf(
   });
   const ignored = [
     ...privatePythonTests(stage),
+    ...without.filter((path) => path.endsWith(".py")),
     ...stage.files.filter((path) =>
       isShort && matchesAny(path, ["**/test_*.py"]) && !matchesAny(path, SHORT)
     ),
@@ -66,14 +84,18 @@ export async function runsOf(
       name,
       command: [Deno.execPath(), ...args],
     })),
-    ...(await pythonRuns()).filter(({ name }) => isAsked(name) && existsSync(stage.folder + name)),
+    ...(await pythonRuns(stage)).filter(({ name }) =>
+      isAsked(name) && existsSync(stage.folder + name)
+    ),
   ].map((run) => ({ ...run, ignored }));
 }
 
 /** Those that need no node. */
-async function pythonRuns(): Promise<Run[]> {
+async function pythonRuns(stage: Stage): Promise<Run[]> {
   if (!isInstalled("python3")) return [];
   const [python, cwd] = [await pythonWithTools(), "sdk/python"];
+  // The release's tests with a node would install the same tools again.
+  shareFolder(dirname(dirname(python)), stage);
   return [["pytest", "tests/"], ["mypy", "tests/type_claims.py"]].map((args) => ({
     name: `${cwd}/${args[1]}`,
     command: [python, "-m", ...args],

@@ -89,7 +89,7 @@ function isCandidate(path: string): boolean {
 }
 
 /** The files of the repository that it loads. Imports of types load nothing. */
-function importsOf(path: string, folder: string): string[] {
+export function importsOf(path: string, folder: string): string[] {
   const text = Deno.readTextFileSync(folder + path).replaceAll(/^import type [^;]*;/gm, "");
   return ts.preProcessFile(text).importedFiles.map(({ fileName }) => fileName)
     .filter((name) => name.startsWith(".")).map((name) => posix.join(path, "..", name));

@@ -4,7 +4,8 @@
  * None of the release's own product is there, so no test can pass by running it.
  * @module
  */
-import { cpSync, existsSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { dirname, relative } from "node:path";
 import { matchesAny } from "../../tools/rules/layers.ts";
 import { run } from "../sdk/conformance/languages.ts";
 import { ROOT } from "../support/node_process.ts";
@@ -45,18 +46,22 @@ export async function stageOf(release: Release, against: string | undefined): Pr
   await copy(against, folder, (path) => !matchesAny(path, TEST_SIDE));
   const files = await copy(COMMITS[release], folder, (path) => matchesAny(path, TEST_SIDE));
   await run([Deno.execPath(), "install", "--quiet", "--frozen"], { cwd: folder });
-  await linkReleaseBefore(release, folder);
   return { folder, files, [Symbol.dispose]: () => lock.close() };
 }
 
-/** Some tests run it, but can't get it from git on a stage. */
-async function linkReleaseBefore(release: Release, folder: string): Promise<void> {
-  const before = RELEASES[RELEASES.indexOf(release) + 1];
-  if (before === undefined) return;
-  const link = `${folder}.cache/releases/${COMMITS[before]}`;
-  await Deno.mkdir(`${folder}.cache/releases`, { recursive: true });
+/** Some tests of `release` run earlier releases, but can't get them from git on a stage. */
+export async function linkReleasesBefore(release: Release, stage: Stage): Promise<void> {
+  for (const before of RELEASES.slice(RELEASES.indexOf(release) + 1)) {
+    shareFolder(await folderOfRelease(before), stage);
+  }
+}
+
+/** Links a folder of the working tree to the same place on the stage. */
+export function shareFolder(path: string, { folder }: Stage): void {
+  const link = folder + relative(ROOT, path);
+  mkdirSync(dirname(link), { recursive: true });
   rmSync(link, { recursive: true, force: true });
-  symlinkSync(await folderOfRelease(before), link);
+  symlinkSync(path, link);
 }
 
 /** Copies some files of a commit or of the working tree, and returns their paths. */
