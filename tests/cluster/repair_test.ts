@@ -10,7 +10,8 @@ import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { commandsOf } from "../support/manual_shell.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 import { Workspace } from "../support/workspace.ts";
 
 const [ORDERS, CHAINS] = [300, 200];
@@ -109,7 +110,7 @@ Deno.test(
 );
 
 Deno.test("the recipe does the same beside a node of 0.6.0", {
-  ignore: ignore || !await hasRelease("0.6.0"),
+  ignore: ignore || !await startsRelease("0.6.0"),
 }, async () => await repairOrders(await folderOfRelease("0.6.0")));
 
 Deno.test(

@@ -11,6 +11,7 @@
 import { fileURLToPath } from "node:url";
 import { HANGS_AFTER_MS } from "./eventually.ts";
 import { findProcesses } from "./processes.ts";
+import { bundleOfRelease } from "./release_bundle.ts";
 
 /**
  * One line of the node's log: `event`, `level`, `message`, `error` and all other fields by their own names; a line that
@@ -210,7 +211,7 @@ function nodeCommand(asked: string | undefined): string[] {
   const installed = asked === undefined && Deno.env.get("TEST_NODE_COMMAND");
   if (installed) return JSON.parse(installed);
   const source = asked ?? ROOT;
-  const bundle = asked === undefined ? Deno.env.get("TEST_NODE_BUNDLE") : undefined;
+  const bundle = asked === undefined ? Deno.env.get("TEST_NODE_BUNDLE") : bundleOfRelease(asked);
   const manifest = Deno.readTextFileSync(`${source}deno.json`);
   const { tasks } = JSON.parse(manifest) as { readonly tasks: { readonly node: string } };
   const [program, command, ...flags] = tasks.node.split(" ");

@@ -3,6 +3,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
+import { bundleRelease } from "./release_bundle.ts";
 
 /** The commit of each released version, the latest first. */
 export const COMMITS = {
@@ -38,11 +39,13 @@ export async function folderOfRelease(version: Release): Promise<string> {
   // Other test files may want it at the same time.
   using lock = await Deno.open(`${folder}lock`, { create: true, write: true });
   await lock.lock(true);
-  if (await Deno.stat(installed).catch(() => false)) return folder;
-  await run("git", ["archive", `--output=${folder}source.tar`, commit], ROOT);
-  await run("tar", ["-xf", "source.tar", "--exclude=*_test.ts", "--exclude=*.md"], folder);
-  await run(Deno.execPath(), ["install", "--quiet", "--frozen"], folder);
-  await Deno.writeTextFile(installed, "");
+  if (!await Deno.stat(installed).catch(() => false)) {
+    await run("git", ["archive", `--output=${folder}source.tar`, commit], ROOT);
+    await run("tar", ["-xf", "source.tar", "--exclude=*_test.ts", "--exclude=*.md"], folder);
+    await run(Deno.execPath(), ["install", "--quiet", "--frozen"], folder);
+    await Deno.writeTextFile(installed, "");
+  }
+  await bundleRelease(folder);
   return folder;
 }
 

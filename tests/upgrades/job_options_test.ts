@@ -5,7 +5,8 @@ import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 const report = defineJob({
   name: "report",
@@ -15,7 +16,7 @@ const report = defineJob({
 });
 
 Deno.test("job options wait for the upgrade of a node of 0.5.0, which the library names", {
-  ignore: !await hasRelease("0.5.0") || !await hasRedis(),
+  ignore: !await startsRelease("0.5.0") || !await hasRedis(),
 }, async () => {
   let source: string | undefined = await folderOfRelease("0.5.0");
   await using rig = await ClusterRig.start(["old", "new"], {

@@ -5,7 +5,8 @@ import { hasRedis } from "../../tools/redis.ts";
 import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
 import { KEYS, say, Scene, UNTIL_STOPPED } from "../sdk/conformance/scene.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 /** No token comes back during the test. */
 const RATE = { requests: 1, per: "1d", burst: 100 };
@@ -33,7 +34,7 @@ async function pollUntilRefused(url: string, key: string): Promise<void> {
 }
 
 Deno.test("heartbeats and reports get through when polls have used up the rate (worker.RR1)", {
-  ignore: !await hasRelease("0.7.0") || !await hasRedis(),
+  ignore: !await startsRelease("0.7.0") || !await hasRedis(),
 }, async (test) => {
   const previous = await folderOfRelease("0.7.0");
   const keys = [

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 const KEYS = 20;
 
 Deno.test("keys hold their jobs and their order, whichever version is asked and owns them", {
-  ignore: !await hasRelease("0.6.0") || !await hasRedis(),
+  ignore: !await startsRelease("0.6.0") || !await hasRedis(),
 }, async () => {
   const source = await folderOfRelease("0.6.0");
   await using rig = await ClusterRig.start(["old", "new"], {

@@ -5,12 +5,13 @@ import { createWorker } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 const LARGE = "x".repeat(400_000);
 
 Deno.test("large values are refused until the last node of 0.5.0 has left", {
-  ignore: !await hasRedis() || !await hasRelease("0.5.0"),
+  ignore: !await hasRedis() || !await startsRelease("0.5.0"),
 }, async () => {
   const old = await folderOfRelease("0.5.0");
   await using rig = await ClusterRig.start(["a", "b"], {

@@ -5,7 +5,6 @@
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../runtime/version.ts";
-import { isOlder } from "../../runtime/version_order.ts";
 import { Balancer } from "../sdk/conformance/balancer.ts";
 import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
 import type { Program } from "../sdk/conformance/program.ts";
@@ -13,13 +12,8 @@ import { AWKWARD, say, Scene, step, UNTIL_STOPPED, value } from "../sdk/conforma
 import { STORES } from "../stored/stores.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import {
-  folderOfRelease,
-  hasRelease,
-  type Release,
-  RELEASES,
-} from "../support/previous_release.ts";
-import { LONG } from "../support/test_length.ts";
+import { isTestedInFull, releasesSince, startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { LeftJobs } from "./left_jobs.ts";
 import { leftScripts } from "./left_scripts.ts";
 
@@ -260,15 +254,17 @@ async function upgrade(
   await Promise.all(holders.map((check) => check()));
 }
 
-// Earlier releases had no workers.
-for (const version of RELEASES.filter((one) => !isOlder(one, "0.3.0"))) {
+/** Earlier releases had no workers. */
+const OLDEST = "0.3.0";
+
+for (const version of releasesSince(OLDEST)) {
   Deno.test(`clients and workers of ${version} go on through a rolling upgrade`, {
-    ignore: !await hasRelease(version),
+    ignore: !await startsRelease(version, OLDEST),
   }, async (test) => {
     const built = await buildAll(await folderOfRelease(version));
     for (const kind of ["redis", "postgres", "mongodb"] as const) {
-      // The libraries don't see the store, and users upgrade nodes from the latest release.
-      if (!LONG && version !== RELEASES[0] && kind !== "redis") continue;
+      // The libraries don't see the store, and users upgrade nodes from recent releases.
+      if (!isTestedInFull(version) && kind !== "redis") continue;
       await test.step({
         name: `on ${kind}`,
         ignore: !STORES[kind].isInstalled,

@@ -7,7 +7,8 @@ import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { Nginx } from "../support/nginx.ts";
 import { ROOT } from "../support/node_process.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 import { freePort } from "../../bench/harness/redis.ts";
 import { Workspace } from "../support/workspace.ts";
 
@@ -90,10 +91,11 @@ async function assertResults(client: Client, expected: object): Promise<void> {
   assert.deepEqual(Object.fromEntries(results), expected);
 }
 
-const ignore = !await hasRelease("0.5.0") ||
-  !["python3", "go", "nginx"].every((one) => isInstalled(one));
+const ignore = !["python3", "go", "nginx"].every((one) => isInstalled(one));
 
-Deno.test("the programs have these results on 0.5.0", { ignore }, async () => {
+Deno.test("the programs have these results on 0.5.0", {
+  ignore: ignore || !await startsRelease("0.5.0"),
+}, async () => {
   await using owned = new AsyncDisposableStack();
   await assertResults(await deploy(owned, await folderOfRelease("0.5.0"), ""), OF_0_5);
 });

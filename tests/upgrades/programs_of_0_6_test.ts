@@ -6,7 +6,8 @@ import { isInstalled } from "../../tools/programs.ts";
 import { Scene } from "../sdk/bullmq/scene.ts";
 import { PYTHON, pythonWithTools, run } from "../sdk/conformance/languages.ts";
 import { ROOT } from "../support/node_process.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 import { Workspace } from "../support/workspace.ts";
 import { PROGRAMS } from "./bullmq_programs_of_0_6.ts";
 
@@ -24,7 +25,7 @@ const SETUPS = [
 
 for (const { release, compat, results } of SETUPS) {
   Deno.test(`programs of 0.6.0 on ${release ?? "this version"}, with ORRERY_COMPAT="${compat}"`, {
-    ignore: release !== undefined && !await hasRelease(release),
+    ignore: release !== undefined && !await startsRelease(release),
   }, async (test) => {
     const source = release && await folderOfRelease(release);
     const root = source ?? ROOT;

@@ -1,15 +1,17 @@
 /** The paths of Python classes are stored in step errors and pickles, which other versions must read. */
-import { isOlder } from "../../runtime/version_order.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { PYTHON, run } from "../sdk/conformance/languages.ts";
+import { releasesSince, startsRelease } from "../support/live_releases.ts";
 import { ROOT } from "../support/node_process.ts";
-import { folderOfRelease, hasRelease, RELEASES } from "../support/previous_release.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 import { Workspace } from "../support/workspace.ts";
 
-// Earlier releases had no tasks.
-for (const version of RELEASES.filter((one) => !isOlder(one, "0.4.0"))) {
+/** Earlier releases had no tasks. */
+const OLDEST = "0.4.0";
+
+for (const version of releasesSince(OLDEST)) {
   Deno.test(`the Python libraries of ${version} and of this version find each other's classes`, {
-    ignore: !isInstalled("python3") || !await hasRelease(version),
+    ignore: !isInstalled("python3") || !await startsRelease(version, OLDEST),
   }, async () => {
     await using workspace = await Workspace.create();
     const node = workspace.launch();

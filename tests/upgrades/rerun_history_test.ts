@@ -7,10 +7,11 @@ import { reportOf, runRerunTrial } from "../sdk/reference/rerun/trial.ts";
 import { untilAvailable } from "../support/client.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 const release = "0.6.0";
-const ignore = !await hasRelease(release);
+const ignore = !await startsRelease(release);
 
 Deno.test(
   "random workflows that 0.6.0 has run and rerun end as fresh runs would",

@@ -1,19 +1,29 @@
-/** Orders that 0.5.0 began are rerun and erased after a rolling upgrade, while a node freezes and Redis dies. */
+/** Orders that a release began are rerun and erased after a rolling upgrade, while a node freezes and Redis dies. */
 import assert from "node:assert/strict";
 import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { runCli } from "../support/cli.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease, type Release, RELEASES } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
 
 const ORDERS = LONG ? 600 : 60;
+const LAST_WITHOUT_RERUNS = "0.5.0";
 
-Deno.test("reruns, statuses and purges outlast an upgrade, a frozen node and a dead Redis", {
-  ignore: !await hasRelease("0.5.0") || !await hasRedis(),
-}, async () => {
-  const [release, old] = [await folderOfRelease("0.5.0"), new Set(["b"])];
+for (const version of [RELEASES[0]!, LAST_WITHOUT_RERUNS] as const) {
+  Deno.test(
+    `reruns, statuses and purges outlast an upgrade from ${version}, a frozen node and a dead Redis`,
+    {
+      ignore: !await startsRelease(version) || !await hasRedis(),
+    },
+    () => rerunAfterUpgrade(version),
+  );
+}
+
+async function rerunAfterUpgrade(version: Release): Promise<void> {
+  const [release, old] = [await folderOfRelease(version), new Set(["b"])];
   await using rig = await ClusterRig.start(["a", "b"], {
     sourceOf: (name) => old.has(name) ? release : undefined,
   });
@@ -71,8 +81,10 @@ Deno.test("reruns, statuses and purges outlast an upgrade, a frozen node and a d
   await client.submitAll(ids.map((id) => ({ id, name: "order" })));
   await Promise.all(ids.slice(0, ORDERS / 2).map(approve));
   await until(1.5 * ORDERS, ORDERS / 2);
-  const early = await command("retry-all", "--from-step", "tax");
-  assert.match(early.out + early.err, /upgrade these nodes/);
+  if (version === LAST_WITHOUT_RERUNS) {
+    const early = await command("retry-all", "--from-step", "tax");
+    assert.match(early.out + early.err, /upgrade these nodes/);
+  }
 
   await other.process.end();
   old.clear();
@@ -98,4 +110,4 @@ Deno.test("reruns, statuses and purges outlast an upgrade, a frozen node and a d
   );
   await Promise.all([repeated("purge-all", "--descendants"), firstPurge.then(breakCluster)]);
   assert.deepEqual(await client.list(), []);
-});
+}

@@ -1,18 +1,19 @@
 import { hasRedis } from "../../tools/redis.ts";
 import { THERE_AND_BACK, upgrade } from "../scenarios/upgrade.ts";
-import { hasRelease, RELEASES } from "../support/previous_release.ts";
+import { isTestedInFull, startsRelease } from "../support/live_releases.ts";
+import { RELEASES } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
 
 const SIZE = LONG
   ? { ...THERE_AND_BACK, jobsPerSecond: 500 }
   : { names: ["a", "b"], upgraded: ["a"], turns: ["b"], jobsPerSecond: 5 };
-/** With the latest release, a node also goes back, so that only old nodes have what it wrote. */
-const LATEST_SIZE = LONG ? SIZE : { ...SIZE, turns: ["a", "a", "b"] };
+/** A node also goes back, so that only old nodes have what it wrote. */
+const FULL_SIZE = LONG ? SIZE : { ...SIZE, turns: ["a", "a", "b"] };
 
 for (const from of RELEASES) {
   Deno.test(
     `nodes of ${from} and of this version are one cluster while they replace each other`,
-    { ignore: !await hasRedis() || !await hasRelease(from) },
-    async () => void await upgrade({ ...from === RELEASES[0] ? LATEST_SIZE : SIZE, from }),
+    { ignore: !await hasRedis() || !await startsRelease(from) },
+    async () => void await upgrade({ ...isTestedInFull(from) ? FULL_SIZE : SIZE, from }),
   );
 }

@@ -5,10 +5,11 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import { createWorker } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 Deno.test("no pause with an end becomes endless on 0.6.0", {
-  ignore: !await hasRelease("0.6.0") || !await hasRedis(),
+  ignore: !await startsRelease("0.6.0") || !await hasRedis(),
 }, async () => {
   const source = await folderOfRelease("0.6.0");
   await using rig = await ClusterRig.start(["new"], {

@@ -4,10 +4,11 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 
 Deno.test("upfront flows are refused until the last node of 0.6.0 has left", {
-  ignore: !await hasRelease("0.6.0") || !await hasRedis(),
+  ignore: !await startsRelease("0.6.0") || !await hasRedis(),
 }, async () => {
   const source = await folderOfRelease("0.6.0");
   await using rig = await ClusterRig.start(["old", "new"], {
