@@ -3,7 +3,8 @@
  * `deno run -A tests/surface/surface.ts` records its additions.
  */
 import assert from "node:assert/strict";
-import { readAllKept } from "../tests/surface/kept.ts";
+import { releasesSince } from "../tests/support/live_releases.ts";
+import { readAllKept, readKept } from "../tests/surface/kept.ts";
 import { lost, newlyRequired, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
 
@@ -61,9 +62,11 @@ for (const [kind, read] of Object.entries(SURFACE)) {
   });
 }
 
-Deno.test("new fields of answers are optional, because a node of the last release may answer", async () => {
-  const [latest] = await readAllKept("routes");
-  assert.deepEqual(newlyRequired(latest!, await SURFACE["routes"]!()), []);
+Deno.test("new fields of answers are optional, because a node of 0.6.0 or later may answer", async () => {
+  const now = await SURFACE["routes"]!();
+  for (const version of releasesSince("0.6.0")) {
+    assert.deepEqual(newlyRequired(await readKept(version, "routes"), now), [], version);
+  }
   const job = { id: "string", run: "integer", note: "string | nothing" };
   assert.deepEqual(newlyRequired({ job: { id: "string" } }, { job }), ["job › run"]);
 });

@@ -56,7 +56,7 @@ export async function readAllKept(kind: string): Promise<Shape[]> {
   return await Promise.all(versions.map((version) => readKept(version, kind)));
 }
 
-async function readKept(version: string, kind: string): Promise<Shape> {
+export async function readKept(version: string, kind: string): Promise<Shape> {
   const { shape, shared } = await readRecording<Kept>(fileOf(version, kind));
   const read: Shape[] = [];
   const whole = (one: Shape): Shape => {
