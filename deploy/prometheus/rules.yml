@@ -132,6 +132,13 @@ groups:
         annotations:
           summary: Attempts of {{ $labels.name }} in {{ $labels.queue }} are lost
           description: Nodes crashed, or the handler crashes its worker (memory, an endless loop, Deno.exit).
+      - alert: OrreryWorkerOnProbation
+        expr: max by (name) (orrery_handler_workers_on_probation) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Workers are on probation because they keep failing the jobs {{ $labels.name }}
+          description: Run `orrery workers` to see their errors. Repair or pause a broken worker, because it gets all jobs while no other worker succeeds.
       - alert: OrrerySlaBreached
         expr: sum by (queue, name, level) (increase(orrery_job_sla_breaches_total[10m])) > 0
         labels: { severity: warning }

@@ -294,6 +294,10 @@ tests:
         values: 0x60 1x60
       - series: orrery_job_sla_breaches_total{instance="a",queue="q",name="bad",level="finish"}
         values: 5x120
+      - series: orrery_handler_workers_on_probation{instance="a",name="bad"}
+        values: _x60 1x60
+      - series: orrery_handler_workers_on_probation{instance="b",name="bad"}
+        values: _x60 1x60
     alert_rule_test:
       - eval_time: 29m
         alertname: OrreryJobsFailing
@@ -311,6 +315,15 @@ tests:
             exp_annotations:
               summary: Attempts of bad in q are lost
               description: Nodes crashed, or the handler crashes its worker (memory, an endless loop, Deno.exit).
+      - eval_time: 19m
+        alertname: OrreryWorkerOnProbation
+      - eval_time: 22m
+        alertname: OrreryWorkerOnProbation
+        exp_alerts:
+          - exp_labels: { severity: warning, name: bad }
+            exp_annotations:
+              summary: Workers are on probation because they keep failing the jobs bad
+              description: Run `orrery workers` to see their errors. Repair or pause a broken worker, because it gets all jobs while no other worker succeeds.
       - eval_time: 14m
         alertname: OrrerySlaBreached
       - eval_time: 18m

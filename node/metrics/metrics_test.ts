@@ -35,7 +35,10 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     dispatcher: { isMissing: () => false },
     listWorkers: () => {
       const worker = { name: "billing", concurrency: 5, handlers: [{ name: "send" }] };
-      const workers = [{ worker, running: 2 }, { worker, running: 1 }] as never;
+      const workers = [
+        { worker, running: 2, probation: [] },
+        { worker, running: 1, probation: ["send"] },
+      ] as never;
       const unserved = ["a", "b"].map((queue) => ({ name: "resize", queue, waiting: 4 }));
       return Promise.resolve({ workers, unserved, unreachable: [] });
     },
@@ -224,5 +227,6 @@ Deno.test("the metrics of workers add up those of one name, and jobs of one hand
   assert.deepEqual(value("orrery_worker_slots"), [10]);
   assert.deepEqual(value("orrery_worker_running"), [3]);
   assert.deepEqual(value("orrery_handler_workers"), [2]);
+  assert.deepEqual(value("orrery_handler_workers_on_probation"), [1]);
   assert.deepEqual(value("orrery_handler_unserved_jobs"), [8]);
 });

@@ -42,6 +42,15 @@ export function workerMetrics(list: () => Promise<WorkerList>, clock: Clock): Me
     },
     {
       kind: "gauge",
+      name: "orrery_handler_workers_on_probation",
+      help: "Connected workers that are on probation with this handler.",
+      read: async () => {
+        const names = (await read()).workers.flatMap(({ probation }) => probation);
+        return sums("name", names.map((name) => [name, 1]));
+      },
+    },
+    {
+      kind: "gauge",
       name: "orrery_handler_unserved_jobs",
       help: "Due jobs that wait because no worker or node has their handler.",
       read: async () =>
