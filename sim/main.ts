@@ -7,6 +7,7 @@
  *     deno task sim --fleet [--cluster] …                                  fleets of workers: fairness and progress
  *     deno task sim --partial …                                            broken links, stray nodes, wrong clocks, a slow store
  *     deno task sim --sick …                                               a sick node, compared with a killed one
+ *     deno task sim --probation …                                          failing workers, with probation and without
  *     deno task sim --backlog …                                            more keys than a node holds: progress and cost
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *

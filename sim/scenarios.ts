@@ -4,6 +4,7 @@
  */
 import { backlogPlanOf } from "./backlog/plan.ts";
 import { partialPlanOf } from "./partial/plan.ts";
+import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
 import type { ScenarioName, Verdict } from "./verdict.ts";
 
@@ -21,6 +22,10 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   partial: {
     characterOf: (seed) => partialPlanOf(seed).fault,
     run: async (seed, lines) => (await import("./partial/run.ts")).runPartial(seed, lines),
+  },
+  probation: {
+    characterOf: (seed) => textOfProbationPlan(probationPlanOf(seed)),
+    run: async (seed, lines) => (await import("./probation/run.ts")).runProbation(seed, lines),
   },
   sick: {
     characterOf: (seed) => textOfPlan(sickPlanOf(seed)),

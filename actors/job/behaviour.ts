@@ -41,7 +41,7 @@ import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts"
 import { copyHistory, rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
-import { handlerKnown, isRetry, overdue, type SandboxAnswer, start } from "./start.ts";
+import { handlerKnown, isRefusedRetry, overdue, type SandboxAnswer, start } from "./start.ts";
 import { type JobStep, refused, unchanged, withSkipped, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
@@ -207,7 +207,9 @@ function receive(
   switch (message.kind) {
     case "start": {
       if (isExpired(job, Math.max(context.nowMs, job.runAtMs))) return expire(job, context.nowMs);
-      if (message.refusesRetry && isRetry(job)) return refused(job, "its worker is on probation");
+      if (isRefusedRetry(job, message.refusedRetries)) {
+        return refused(job, "its worker is on probation");
+      }
       const { lane, executor, worker } = message;
       const terms = {
         lane,

@@ -39,9 +39,12 @@ export interface StartMessage {
   readonly executor?: ExecutorPlace;
   /** The remote worker that gets the attempt. */
   readonly worker?: AssignedWorker;
-  /** That worker gets no retry of a job or of a step (worker.PB1). */
-  readonly refusesRetry?: boolean;
+  /** Present if that worker is on probation (worker.PB1). */
+  readonly refusedRetries?: RefusedRetries;
 }
+
+/** The retries of jobs and steps that a start refuses. `last` stands for those whose failure may be final. */
+export type RefusedRetries = "all" | "last" | "none";
 
 /** A message without its sender. */
 type JobOrder =

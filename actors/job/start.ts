@@ -19,7 +19,7 @@ import { baseLane } from "../../runtime/snapshot.ts";
 import type { AttemptOrder, StartingJob } from "./attempt/attempt.ts";
 import type { SubmissionScope } from "./submitting/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
-import type { ExecutorPlace, RunEffect } from "./messages.ts";
+import type { ExecutorPlace, RefusedRetries, RunEffect } from "./messages.ts";
 import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf } from "./retry_policy.ts";
@@ -40,9 +40,11 @@ export function isWaiting(state: JobState["state"]): boolean {
   return state === "pending" || state === "scheduled" || state === "retrying";
 }
 
-/** Tells whether a waiting job runs next because it has failed, or a step of it has. */
-export function isRetry(job: JobState): boolean {
-  return job.counted > 0 || isInStepBackoff(job);
+/** Tells whether a waiting job's next attempt is one of these retries. Only its handler knows how many a step has left. */
+export function isRefusedRetry(job: JobState, retries: RefusedRetries = "none"): boolean {
+  if (retries === "none") return false;
+  if (isInStepBackoff(job)) return true;
+  return job.counted > 0 && (retries === "all" || job.counted + 1 >= job.maxAttempts);
 }
 
 /** Tells whether no attempt of a job was ever ordered. */

@@ -8,10 +8,12 @@
  * in many lanes counts for all keys of their queues once another worker succeeds in one, or they are too many to keep.
  * worker.FS2. A broken worker fails a backlog before a sound one ends its first job. So workers without a streak
  * are presumed to do better if they are at least half of all; fewer must have succeeded since the streak began.
+ * worker.FS3. An attempt that reaches a wait ends a streak only if it has got further than one of the streak's failures.
  * Not here: what follows from it (probations_driver.ts).
  * @module
  */
 import { laneWithoutKey } from "../../runtime/snapshot.ts";
+import { hasPassed, type LaneEnd } from "./worker_ends.ts";
 
 /** Failures in a lane from which a streak counts there, and lanes from which their failures count together. */
 const STREAK_MIN = 5;
@@ -26,16 +28,13 @@ const SHARE_MIN = 0.15;
 /** Bounds the cost of a judgement. Streaks that would need further comparisons don't count. */
 const COMPARISONS_MAX = 64;
 
-export interface LaneEnd {
-  readonly lane: string;
-  readonly failed: boolean;
-}
-
 /** The lanes in which a worker does worse than the others. */
 export interface Blame {
   readonly lanes: ReadonlySet<string>;
   /** They have no keys, and stand for their whole queues (worker.FS1). */
   readonly hasAllKeys: boolean;
+  /** The fewest waits after which it has failed (worker.FS3). */
+  readonly waits: number;
 }
 
 /** The ids of the workers that take a lane's jobs now; the same array for the same workers. */
@@ -50,6 +49,8 @@ interface History {
   streakSince: number;
   /** The number of the latest success of another worker in a lane of its streak. */
   outdoneAt: number;
+  /** As in {@link Blame}. */
+  waits: number;
 }
 
 /** How the workers without a streak do. */
@@ -64,6 +65,8 @@ export class FailureStreaks {
   readonly #histories = new Map<string, History>();
   /** Those whose last end is a failure. */
   readonly #failing = new Map<string, History>();
+  /** Sound workers that have stopped, but still count in comparisons. */
+  readonly #absent = new Map<string, History>();
   #ends = 0;
   #keptFailures = 0;
 
@@ -80,27 +83,38 @@ export class FailureStreaks {
     return this.#keptFailures > 0;
   }
 
-  add(workerId: string, { lane, failed }: LaneEnd): void {
+  add(workerId: string, end: LaneEnd): void {
+    const { lane, failed, waits = 0 } = end;
     let history = this.#histories.get(workerId);
     if (history === undefined) {
-      history = { ends: [], streak: new Map(), streakSince: 0, outdoneAt: 0 };
+      history = { ends: [], streak: new Map(), streakSince: 0, outdoneAt: 0, waits: 0 };
       this.#histories.set(workerId, history);
     }
     const { ends, streak } = history;
+    if (!failed && streak.size > 0 && !hasPassed(end, history.waits)) return; // (worker.FS3)
     ends.push({ lane, failed, number: ++this.#ends });
     if (ends.length > KEPT_MAX && ends.shift()!.failed) this.#keptFailures--;
     if (!failed) {
       if (this.#failing.delete(workerId)) streak.clear();
       for (const other of this.#failing.values()) {
-        if (other.streak.has(lane)) other.outdoneAt = this.#ends;
+        if (other.streak.has(lane) && hasPassed(end, other.waits)) other.outdoneAt = this.#ends;
       }
       return;
     }
     this.#keptFailures++;
     this.#failing.set(workerId, history);
     if (streak.size === 0) history.streakSince = this.#ends;
+    history.waits = streak.size === 0 ? waits : Math.min(history.waits, waits);
     streak.set(lane, Math.min(KEPT_MAX, (streak.get(lane) ?? 0) + 1));
     if (streak.size > LANES_MAX) streak.delete(streak.keys().next().value!);
+  }
+
+  /** Lets a stopping worker count where it has succeeded, until it is forgotten. Returns false if it has no such record. */
+  keepAbsent(workerId: string): boolean {
+    const history = this.#histories.get(workerId);
+    if (!history?.ends.some(({ failed }) => !failed)) return false;
+    this.#absent.set(workerId, history);
+    return true;
   }
 
   forget(workerId: string): void {
@@ -108,13 +122,14 @@ export class FailureStreaks {
     this.#keptFailures -= ends.filter(({ failed }) => failed).length;
     this.#histories.delete(workerId);
     this.#failing.delete(workerId);
+    this.#absent.delete(workerId);
   }
 
   /** The workers that are to blame for their streaks, by id. */
   judge(takersOf: TakersOf): Map<string, Blame> {
     const compare = this.#comparer();
     const blames = new Map<string, Blame>();
-    for (const [id, { streak, streakSince, outdoneAt }] of this.#failing) {
+    for (const [id, { streak, streakSince, outdoneAt, waits }] of this.#failing) {
       const isWide = streak.size >= STREAK_MIN;
       const hasAllKeys = isWide && outdoneAt > streakSince || streak.size === LANES_MAX;
       const lanes = new Set<string>();
@@ -127,7 +142,7 @@ export class FailureStreaks {
         chanceOfAll *= chance;
         if (isWide || chance < CHANCE_MAX) lanes.add(hasAllKeys ? laneWithoutKey(lane) : lane);
       }
-      if (lanes.size > 0 && chanceOfAll < CHANCE_MAX) blames.set(id, { lanes, hasAllKeys });
+      if (lanes.size > 0 && chanceOfAll < CHANCE_MAX) blames.set(id, { lanes, hasAllKeys, waits });
     }
     return blames;
   }
@@ -146,14 +161,17 @@ export class FailureStreaks {
   }
 
   /** For streaks in the lane `only`, or without one, for those in many lanes. */
-  #compare(takers: readonly string[], only: string | undefined): Comparison {
+  #compare(present: readonly string[], only: string | undefined): Comparison {
+    const isSuccess = ({ lane, failed }: LaneEnd) => !failed && lane === (only ?? lane);
+    const absent = [...this.#absent].filter(([, { ends }]) => ends.some(isSuccess));
+    const takers = [...present, ...absent.map(([id]) => id)];
     const sound = takers.filter((id) => {
       const streak = this.#failing.get(id)?.streak;
       return !streak || streak.size < STREAK_MIN && (streak.get(only ?? "") ?? 0) < STREAK_MIN;
     });
     const ends = sound.flatMap((id) => this.#histories.get(id)?.ends ?? []);
     const provenAt = sound.length > 0 && 2 * sound.length >= takers.length ? Infinity : ends
-      .filter(({ lane, failed }) => !failed && lane === (only ?? lane))
+      .filter(isSuccess)
       .reduce((latest, { number }) => Math.max(latest, number), 0);
     return { provenAt, failureShareIn: failureShares(ends) };
   }

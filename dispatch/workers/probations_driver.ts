@@ -5,23 +5,25 @@
  * failure on, nodes note how its attempts end, and tell each other. Each judges for itself (failure_streaks.ts), and
  * decides only about its own jobs, so they need not agree: one that has missed a message learns from its next jobs.
  *
- * Not here: the pools that leave those workers out (worker_pools.ts), and the pace of their probes (probation.ts).
+ * Not here: the pools that leave those workers out (worker_pools.ts), the pace of their probes (probation.ts), and how
+ * long jobs may wait for the other workers (probation_limits_driver.ts).
  * @module
  */
-import { WAITING } from "../../actors/job/attempt/suspension.ts";
-import { laneOf, queueOfLane } from "../../actors/job/codec.ts";
+import { queueOfLane } from "../../actors/job/codec.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
-import type { JobState } from "../../actors/job/state.ts";
-import { isInStepBackoff } from "../../actors/job/waits/step_backoff.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import type { Reservation } from "../runner.ts";
-import { type Blame, FailureStreaks, type LaneEnd } from "./failure_streaks.ts";
+import { DELAY_MS_MAX } from "./delay_budget_driver.ts";
+import { type Blame, FailureStreaks } from "./failure_streaks.ts";
 import { Probation } from "./probation.ts";
+import { ProbationLimits } from "./probation_limits_driver.ts";
 import { ProbeSearch } from "./probe_search_driver.ts";
+import { takes, type WorkerInfo } from "./protocol.ts";
 import type { ConnectedWorker, WorkerRegistry } from "./registry_driver.ts";
+import { hasPassed, type WorkerEnd, workerEndOf } from "./worker_ends.ts";
 import type { WorkerPool, WorkerPools } from "./worker_pools.ts";
 
 /** Pairs of worker and handler whose ends are kept. Beyond it, the handlers that failed longest ago are forgotten. */
@@ -30,13 +32,8 @@ const HISTORIES_MAX = 5_000;
 const REVIEW_MS = 20;
 /** They are gathered for this long for each other node before those hear of them, ms; and only so many. */
 const SHARE = { gatherMs: 50, endsMax: 128 } as const;
-/** Pools whose last takes are remembered. */
-const POOLS_MAX = 1_000;
-
-interface WorkerEnd extends LaneEnd {
-  readonly workerId: string;
-  readonly name: string;
-}
+/** A sound worker that has stopped keeps probations going for as long as jobs may wait for its successor, ms. */
+const ABSENCE_MS = 2 * DELAY_MS_MAX;
 
 export interface ProbationsOptions {
   readonly clock: Clock;
@@ -67,11 +64,11 @@ export class Probations {
   #haveWorkersChanged = false;
   readonly #unshared: WorkerEnd[] = [];
   readonly #ends: Channel<readonly WorkerEnd[], void>;
-  /** By the name of a pool with probations: when another worker last took from it (monotonic, ms). */
-  readonly #takenMs = new Map<string, number>();
+  readonly #limits: ProbationLimits;
 
   constructor(options: ProbationsOptions) {
     this.#options = options;
+    this.#limits = new ProbationLimits(options.clock, (name) => this.#reviewSoon(name));
     this.#ends = options.nodes.channel("workers/ends", (ends: readonly WorkerEnd[]) => {
       for (const end of ends) this.#note(end);
     });
@@ -79,15 +76,16 @@ export class Probations {
   }
 
   changed(events: readonly JobEvent[]): void {
-    for (const { before, after } of events) {
-      const { running, attempts } = before;
-      if (running?.worker === undefined || after.attempts === attempts) continue;
-      const { name, queue, concurrencyKey } = after.spec;
-      const failed = running.cancelling ? undefined : hasHandlerFailed(after, before);
-      if (failed === undefined || !failed && !this.#streaks.has(name)) continue;
-      const lane = laneOf(queue, concurrencyKey);
-      const end = { workerId: running.worker.id, name, lane, failed };
+    for (const event of events) {
+      const end = workerEndOf(event);
+      if (end === undefined) continue;
+      const { workerId, name, lane, failed } = end;
+      if (!failed && !this.#streaks.has(name) && !this.#limits.has(name)) continue;
       if (this.#note(end)) this.#share(end);
+      const probation = this.#probations.get(name)?.get(workerId);
+      if (!failed && probation?.covers(lane) && !hasPassed(end, probation.blame.waits)) {
+        probation.probeShowedNothing();
+      }
     }
   }
 
@@ -99,30 +97,29 @@ export class Probations {
       .map(([name]) => name);
   }
 
-  /** `room` was reserved in a pool with probations. For a worker that has one, it becomes a probe (worker.PB1). */
-  admit(
-    room: Reservation,
-    { workerId, pool, job }: { workerId: string; pool: WorkerPool; job: DueEntry },
-  ): Reservation {
+  /** Makes a probe of the room that was reserved for this job at a worker on probation (worker.PB1). */
+  admit(room: Reservation, probation: Probation, job: DueEntry): Reservation {
     const { clock } = this.#options;
-    const probation = pool.probations?.get(workerId);
-    if (probation === undefined) {
-      if (this.#takenMs.size >= POOLS_MAX) this.#takenMs.clear();
-      this.#takenMs.set(pool.name, clock.monotonicMs());
-      return room;
-    }
-    const untakenMs = clock.monotonicMs() - (this.#takenMs.get(pool.name) ?? -Infinity);
-    const leftForMs = Math.min(untakenMs, clock.wallMs() - job.wakeAtMs);
     const search = this.#searches.get(probation) ?? new ProbeSearch(probation, clock);
     this.#searches.set(probation, search);
-    return search.probe(room, { leftForMs });
+    return search.probe(room, { dueForMs: clock.wallMs() - job.wakeAtMs });
+  }
+
+  /** A match has ended, and has left jobs in these pools that wait only for a worker. */
+  matched(pools: Iterable<WorkerPool>): void {
+    if (this.#probations.size === 0) return;
+    this.#limits.setWithholding([...pools].flatMap((pool) => [...pool.probations?.values() ?? []]));
   }
 
   /** True: it may change a judgement. */
   #note(end: WorkerEnd): boolean {
     const { registry, isEnabled } = this.#options;
     const { workerId, name, failed } = end;
-    if (!isEnabled || registry.get(workerId)?.state !== "working") return false;
+    if (!isEnabled) return false;
+    const probations = this.#probations.get(name);
+    if (failed) probations?.get(workerId)?.failed();
+    else this.#limits.succeeded(end, probations);
+    if (registry.get(workerId)?.state !== "working") return !failed && probations !== undefined;
     const streaks = this.#streaks.get(name) ?? new FailureStreaks();
     const matters = failed || streaks.hasStreaks;
     if (failed) {
@@ -163,13 +160,38 @@ export class Probations {
 
   #workerChanged({ worker, state }: ConnectedWorker): void {
     this.#haveWorkersChanged ||= this.#probations.size > 0;
+    if (state === "working") this.#waitFor(worker);
+    else this.#limits.forget(worker.id);
     for (const [name, streaks] of this.#streaks) {
       if (streaks.hasStreaks) this.#reviewSoon(name);
       if (state === "working") continue;
-      this.#histories -= streaks.workerCount;
-      streaks.forget(worker.id);
-      this.#keep(name, streaks);
+      const isMissed = this.#probations.get(name)?.has(worker.id) === false &&
+        streaks.keepAbsent(worker.id);
+      if (!isMissed) this.#forget(worker.id, name);
+      else if (state === "stopped") {
+        this.#options.clock.after(ABSENCE_MS, () => this.#forget(worker.id, name));
+      }
     }
+  }
+
+  /** Gives a worker that has connected the time to succeed with the jobs that probations withhold. */
+  #waitFor(worker: WorkerInfo): void {
+    for (const [name, probations] of this.#probations) {
+      if (probations.has(worker.id)) continue;
+      const isTaken = (lane: string) => takes(worker, { name, queue: queueOfLane(lane) ?? "" });
+      for (const probation of probations.values()) {
+        if ([...probation.blame.lanes].some(isTaken)) this.#limits.otherConnected(probation);
+      }
+    }
+  }
+
+  #forget(workerId: string, name: string): void {
+    const streaks = this.#streaks.get(name);
+    if (streaks === undefined) return;
+    if (streaks.hasStreaks) this.#reviewSoon(name);
+    this.#histories -= streaks.workerCount;
+    streaks.forget(workerId);
+    this.#keep(name, streaks);
   }
 
   #reviewSoon(name: string): void {
@@ -182,7 +204,7 @@ export class Probations {
 
   #review(): void {
     const { pools, regroup } = this.#options;
-    let hasChanged = this.#haveWorkersChanged; // (worker.PB2)
+    let hasChanged = this.#haveWorkersChanged; // Pools know the slots that are on probation.
     for (const name of this.#unreviewed) {
       const blames = this.#streaks.get(name)?.judge(pools.takersOf(name)) ?? new Map();
       if (this.#apply(name, blames)) hasChanged = true;
@@ -199,9 +221,10 @@ export class Probations {
     const { clock, log, registry } = this.#options;
     const probations = this.#probations.get(name) ?? new Map<string, Probation>();
     const before = coverageOf(probations);
-    for (const worker of probations.keys()) {
+    for (const [worker, probation] of probations) {
       if (blames.has(worker)) continue;
       probations.delete(worker);
+      this.#limits.ended(probation);
       const fields = { event: "worker.probation-ended", worker, handler: name };
       log("info", "a worker's probation has ended", fields);
     }
@@ -211,7 +234,10 @@ export class Probations {
         known.blame = blame;
         continue;
       }
-      probations.set(worker, new Probation(blame, () => clock.monotonicMs()));
+      probations.set(
+        worker,
+        new Probation({ workerId: worker, name }, blame, () => clock.monotonicMs()),
+      );
       const host = registry.get(worker)?.worker.host ?? null;
       log(
         "warn",
@@ -219,24 +245,25 @@ export class Probations {
         { event: "worker.probation", worker, host, handler: name },
       );
     }
+    for (const probation of probations.values()) this.#applyLimit(probation);
     if (probations.size > 0) this.#probations.set(name, probations);
     else this.#probations.delete(name);
     return coverageOf(probations) !== before;
   }
+
+  #applyLimit(probation: Probation): void {
+    const wasSuspended = probation.isSuspended;
+    probation.isSuspended = this.#limits.isSuspended(probation);
+    if (wasSuspended || !probation.isSuspended) return;
+    this.#options.log(
+      "warn",
+      "a worker on probation gets all jobs until another worker succeeds with one; pause it if it is broken",
+      { event: "worker.probation-suspended", worker: probation.workerId, handler: probation.name },
+    );
+  }
 }
 
 function coverageOf(probations: ReadonlyMap<string, Probation>): string {
-  return JSON.stringify(
-    Array.from(probations, ([id, { blame }]) => [id, blame.hasAllKeys, ...blame.lanes]),
-  );
-}
-
-/** Of the attempt that has just ended. Undefined: it shows neither, as when it was lost, postponed or held. */
-function hasHandlerFailed(job: JobState, before: JobState): boolean | undefined {
-  const { outcome, error } = job.attempts.at(-1) ?? {};
-  if (outcome === "ok") return false;
-  if (outcome === "error" || outcome === "timeout") return true;
-  if (outcome !== "interrupted") return undefined;
-  if (error?.name === WAITING.name) return isInStepBackoff(job);
-  return job.run === before.run ? undefined : false; // It continues as new.
+  const inForce = [...probations].filter(([, { isSuspended }]) => !isSuspended);
+  return JSON.stringify(inForce.map(([id, { blame }]) => [id, blame.hasAllKeys, ...blame.lanes]));
 }

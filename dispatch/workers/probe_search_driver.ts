@@ -1,5 +1,5 @@
 /**
- * ProbeSearch: finds a first attempt for a worker on probation among the due jobs.
+ * ProbeSearch: finds a due job that a worker on probation may have (worker.PB1).
  *
  * Intuition: only a job that is woken knows whether it is a retry. One that refuses to start stays out of its lane for a
  * moment, so that the worker's poll is matched with the job behind it.
@@ -23,14 +23,14 @@ export class ProbeSearch {
 
   constructor(private readonly probation: Probation, private readonly clock: Clock) {}
 
-  /** Makes a probe of the room for one job, which the other workers have left for so long. */
-  probe(room: Reservation, job: { readonly leftForMs: number }): Reservation {
-    const mayBeRetry = this.probation.reserveProbe(job);
+  /** Makes a probe of the room for one job, which has been due for so long. */
+  probe(room: Reservation, job: { readonly dueForMs: number }): Reservation {
+    const refusedRetries = this.probation.reserveProbe(job);
     let isPassed = false;
     this.#timer?.cancel();
     return {
       ...room,
-      start: { ...room.start, refusesRetry: !mayBeRetry },
+      start: { ...room.start, refusedRetries },
       // Only a job that has not started gets here.
       afterWake: (entry) =>
         new Promise((decide) => {
@@ -40,7 +40,7 @@ export class ProbeSearch {
         }),
       run: (effect) => {
         this.#end();
-        this.probation.probeStarted({ isRetry: mayBeRetry && effect.repeated });
+        this.probation.probeStarted();
         room.run(effect);
       },
       release: (entry) => {

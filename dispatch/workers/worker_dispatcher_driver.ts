@@ -54,7 +54,7 @@ export interface WorkerDispatcherOptions extends RemotePollsOptions {
   readonly polls: Polls;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
   readonly trials: Trials;
-  readonly probations: Pick<Probations, "admit">;
+  readonly probations: Pick<Probations, "admit" | "matched">;
   readonly leases: Pick<
     Leases,
     "start" | "handOut" | "giveBack" | "giveBackUnready" | "storeTimeouts"
@@ -154,7 +154,7 @@ export class WorkerDispatcher {
   }
 
   beginMatch(due: Matching): MatchedPolls {
-    const { self, polls } = this.#options;
+    const { self, polls, probations } = this.#options;
     const arrived = this.#arrived.splice(0);
     for (const { take, from } of arrived) {
       this.#polled(take, due, { from, isOld: take.request.isOld });
@@ -172,6 +172,7 @@ export class WorkerDispatcher {
         this.#endOwnTakes(match);
         polls.afterMatch();
         this.#offer(match, due);
+        probations.matched(match.surplus.keys());
       },
     };
   }
@@ -332,7 +333,7 @@ export class WorkerDispatcher {
     take.expect(run, { count: hold.count, chars });
     this.#suspects.delete(pool);
     const room = this.#reservation(run[0].lane, { take, jobs, hold });
-    return pool.probations ? probations.admit(room, { workerId, pool, job: run[0] }) : room;
+    return probation ? probations.admit(room, probation, run[0]) : room;
   }
 
   #reservation(

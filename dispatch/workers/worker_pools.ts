@@ -4,8 +4,6 @@
  * Intuition: the workers of a deployment have the same handlers and queues, and form a fleet. Lanes that the same fleets
  * take are one pool, so a worker has few pools however many handlers it has. Jobs that not every poll may get have pools
  * of their own: at-most-once jobs, suspects by their level, and those with which a worker is on probation.
- *
- * Invariant: worker.PB2. Probations apply to a lane only if a worker without one takes it.
  * @module
  */
 import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
@@ -146,12 +144,13 @@ export class WorkerPools {
     const probations = new Map<string, Probation>();
     let slotsOnProbation = 0;
     for (const [id, probation] of this.#probations.get(of.name) ?? []) {
+      if (probation.isSuspended) continue;
       const member = this.#members.get(id);
       if (!member || !pool.fleets.has(member.fleet) || !probation.covers(lane)) continue;
       probations.set(id, probation);
       slotsOnProbation += member.slots;
     }
-    if (probations.size === 0 || slotsOnProbation === slotsOf(pool.fleets)) return pool; // (worker.PB2)
+    if (probations.size === 0) return pool;
     const name = `${pool.name} ${of.name} without ${[...probations.keys()]}`;
     if (!this.#pools.has(name)) {
       this.#pools.set(name, { ...pool, name, probations, slotsOnProbation });

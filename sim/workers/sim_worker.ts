@@ -12,8 +12,14 @@ import { HANDLER, type WorkerCluster } from "./worker_cluster.ts";
 const POLL_WAIT_MS = 5_000;
 /** The share of workers that don't ask for early verdicts. */
 const OLD_SHARE = 0.2;
-const RETURNED = { kind: "ok", result: "null" } as const;
-const THROWN = { kind: "error", error: { name: "Error", message: "no" }, retryable: true } as const;
+export const RETURNED = { kind: "ok", result: "null" } as const;
+export const THROWN = {
+  kind: "error",
+  error: { name: "Error", message: "no" },
+  retryable: true,
+} as const;
+
+export type Outcome = Extract<Report, { kind: "end" }>["outcome"];
 
 type OnVerdicts = (verdicts: WorkAnswer["verdicts"]) => void;
 
@@ -21,8 +27,8 @@ type OnVerdicts = (verdicts: WorkAnswer["verdicts"]) => void;
 export interface SimHandlers {
   /** A handler begins; returns how long it runs, ms. */
   began(jobId: string, worker: SimWorker): number;
-  /** Tells whether it throws then; absent: never. */
-  fails?(jobId: string): boolean;
+  /** How it ends then; absent: it returns. */
+  outcomeOf?(jobId: string): Outcome;
   /** A handler has returned, or died with its worker. */
   ended(jobId: string): void;
   /** A worker has the last verdict for a job that it completed. */
@@ -37,6 +43,7 @@ export interface SimWorkerOptions extends Pick<WorkerInfo, "id" | "leaseMs"> {
   readonly machine?: Machine | undefined;
   /** Its polls end with the verdicts of their requests, as up to 0.5.0. Absent: by chance. */
   readonly isOld?: boolean;
+  readonly isPaused?: boolean;
 }
 
 export class SimWorker {
@@ -52,14 +59,17 @@ export class SimWorker {
   #finishedPoll = 0;
   #mustBeat = false;
   #isDead = false;
+  #isPaused: boolean;
+  #isStopping = false;
 
   constructor(
-    { names = [HANDLER], machine, isOld, ...declared }: SimWorkerOptions,
+    { names = [HANDLER], machine, isOld, isPaused = false, ...declared }: SimWorkerOptions,
     { cluster, handlers }: { readonly cluster: WorkerCluster; readonly handlers: SimHandlers },
   ) {
     this.#cluster = cluster;
     this.#handlers = handlers;
     this.#machine = machine;
+    this.#isPaused = isPaused;
     this.#isOld = isOld ?? cluster.random.chance(OLD_SHARE);
     this.#worker = {
       ...declared,
@@ -87,6 +97,25 @@ export class SimWorker {
     }
   }
 
+  /** It sends no further polls, but goes on with its jobs and heartbeats. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  /** It tells the nodes that it takes no more jobs, and leaves when it has finished those that it has. */
+  stop(): void {
+    this.pause();
+    this.#isStopping = true;
+    void this.#announceStop();
+  }
+
+  async #announceStop(): Promise<void> {
+    const held = [...this.#held.keys()];
+    const state = held.length > 0 || this.#isPolling ? "stopping" : "stopped";
+    await this.#send({ heartbeat: { held, finishedPoll: this.#finishedPoll, state } }, 2_000);
+    if (state === "stopped") this.kill();
+  }
+
   #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.#cluster.time.after(ms, () => this.#isDead || resolve()));
   }
@@ -109,7 +138,7 @@ export class SimWorker {
     reports: readonly Report[],
     onVerdicts?: OnVerdicts,
   ): Promise<WorkAnswer | undefined> {
-    const free = this.#isPolling ? 0 : this.#worker.concurrency - this.#running;
+    const free = this.#isPolling || this.#isPaused ? 0 : this.#worker.concurrency - this.#running;
     if (free === 0) return reports.length === 0 ? undefined : await this.#send({ reports }, 6_000);
     const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
     this.#isPolling = true;
@@ -119,6 +148,7 @@ export class SimWorker {
     this.#mustBeat ||= answer === undefined;
     if (answer === undefined) await this.#sleep(100);
     this.#isPolling = false;
+    if (this.#isStopping) void this.#announceStop();
     void this.#exchange([]);
     return answer;
   }
@@ -140,17 +170,18 @@ export class SimWorker {
     this.#running--;
     attempt.isRunning = false;
     this.#handlers.ended(jobId);
-    const outcome = this.#handlers.fails?.(jobId) ? THROWN : RETURNED;
+    const outcome = this.#handlers.outcomeOf?.(jobId) ?? RETURNED;
     const end: Report = { kind: "end", token, outcome };
     while (((await this.#report(end))[0]?.verdict ?? "retry") === "retry") await this.#sleep(250);
     this.#held.delete(token);
     this.#handlers.settled(jobId);
+    if (this.#isStopping) await this.#announceStop();
   }
 
   async #beat(): Promise<void> {
     const everyMs = heartbeatMsOf(this.#worker.leaseMs);
     for (;;) {
-      if (this.#held.size === 0 && !this.#mustBeat) {
+      if (this.#held.size === 0 && !this.#mustBeat && !this.#isPaused) {
         await this.#sleep(everyMs);
         continue;
       }

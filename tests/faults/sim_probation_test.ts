@@ -1,8 +1,11 @@
-/** Four simulated workers with two slots each, of which some are broken, or for which some jobs are. */
+/** Simulated workers, of which some are broken, or for which some jobs are. */
 import assert from "node:assert/strict";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { UNLIMITED } from "../../actors/limiter/limits.ts";
-import { SimWorker } from "../../sim/workers/sim_worker.ts";
+import type { ProbationPlan } from "../../sim/probation/plan.ts";
+import { runProbation } from "../../sim/probation/run.ts";
+import { textOfFailure } from "../../sim/verdict.ts";
+import { RETURNED, SimWorker, THROWN } from "../../sim/workers/sim_worker.ts";
 import { WorkerCluster } from "../../sim/workers/worker_cluster.ts";
 import { LONG } from "../support/test_length.ts";
 
@@ -30,7 +33,7 @@ async function run({ seed, nodes, roams }: typeof SITES[number], { fails, specOf
   for (let at = 0; at < 4; at++) {
     const handlers = {
       began: (id: string) => fails(Number(id), at) ? 0 : JOB_MS,
-      fails: (id: string) => fails(Number(id), at),
+      outcomeOf: (id: string) => fails(Number(id), at) ? THROWN : RETURNED,
       ended: () => {},
       settled: () => {},
     };
@@ -102,7 +105,7 @@ Deno.test("a sound worker is back within seconds of a run of bad jobs, while the
     const passUntil = (ms: number) => time.runUntil(() => time.nowMs >= ms);
     const handlers = {
       began: (id: string) => id.startsWith("long") ? 600_000 : 100,
-      fails: (id: string) => id.startsWith("bad"),
+      outcomeOf: (id: string) => id.startsWith("bad") ? THROWN : RETURNED,
       ended: () => {},
       settled: () => {},
     };
@@ -126,5 +129,61 @@ Deno.test("a sound worker is back within seconds of a run of bad jobs, while the
     await passUntil(26_000);
     const left = (await cluster.stored(ids)).filter((job) => job?.state !== "completed");
     assert.deepEqual([left.length, cluster.failures], [0, []], `seed ${seed}, ${nodes} nodes`);
+  }
+});
+
+const TWO_WORKERS: ProbationPlan = {
+  nodes: 1,
+  hasBalancer: false,
+  trouble: { kind: "bad payloads", streaks: 1, length: 30 },
+  subjectSlots: 1,
+  otherSlots: [1],
+  others: "working",
+  goodJobs: 100,
+  everyMs: 1,
+  runMs: 100,
+  failMs: 5,
+  sleep: "never",
+  attempts: 3,
+  limit: null,
+};
+const OUTAGE = { kind: "outage", ms: 3_000 } as const;
+const UNEQUAL = { trouble: OUTAGE, subjectSlots: 50, goodJobs: 50, runMs: 2_000, failMs: 2_000 };
+const BROKEN = { trouble: { kind: "broken worker" }, subjectSlots: 4, otherSlots: [4] } as const;
+
+const COMPARED: Record<string, Partial<ProbationPlan>> = {
+  "bad jobs come first, and the other worker is busy": { others: "busy" },
+  "bad jobs come first, and the other worker is paused": { others: "paused" },
+  "bad jobs keep coming, and the other worker is busy": {
+    trouble: { kind: "bad payloads", streaks: 3, length: 7 },
+    others: "busy",
+  },
+  "an outage leaves a large worker only retries": UNEQUAL,
+  "an outage leaves a large worker only last attempts": { ...UNEQUAL, attempts: 2 },
+  "an outage leaves retries beside a busy worker": {
+    trouble: OUTAGE,
+    subjectSlots: 10,
+    goodJobs: 10,
+    others: "busy",
+  },
+  "the only sound worker restarts": { ...BROKEN, others: "restarting", goodJobs: 50, runMs: 2_000 },
+  "jobs sleep before a worker fails them": {
+    ...BROKEN,
+    sleep: "before",
+    everyMs: 400,
+  },
+};
+
+for (const [name, plan] of Object.entries(COMPARED)) {
+  Deno.test(`probation protects and does no harm when ${name}`, async () => {
+    const verdict = await runProbation(1, 20, { ...TWO_WORKERS, ...plan });
+    assert.ok(verdict.failure === null, textOfFailure(verdict));
+  });
+}
+
+Deno.test("probation protects and does no harm with random workers and jobs", async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const verdict = await runProbation(seed, 20);
+    assert.ok(verdict.failure === null, textOfFailure(verdict));
   }
 });

@@ -7,6 +7,13 @@ const FAILED = { kind: "failed", error: ERROR };
 const DONE = { kind: "completed" };
 const DECLARED = { leaseMs: 3_600_000, handlers: [{ name: "greet" }, { name: "other" }] };
 
+const sleep = (name: string) => ({
+  kind: "waiting",
+  known: 0,
+  begin: [{ kind: "sleep", name, turn: 1, delayMs: 1_000 }],
+  awaited: [`sleep:1:${name}`],
+});
+
 /** `broken` has ended five such jobs with these reports. */
 async function setup(
   { config = {}, job = {}, rival = {}, reports = [FAILED] }: {
@@ -29,16 +36,30 @@ async function setup(
   return { ...node, broken, sound, probations };
 }
 
+/** Gives `sound` so many further jobs. Each call of the result completes one. */
+async function keptBusy(
+  { sound, submit }: Pick<Awaited<ReturnType<typeof setup>>, "sound" | "submit">,
+  count: number,
+) {
+  for (let at = 0; at < count; at++) await submit({ priority: 9 });
+  const attempts = await sound.poll(count);
+  return () => sound.report(attempts.pop()!, DONE);
+}
+
 Deno.test("a worker on probation gets no retries, and ever fewer new jobs, until one succeeds", async () => {
   const { broken, sound, submit, job, pass, probations } = await setup();
   assert.deepEqual(await probations(), ["broken: greet"]);
-  assert.deepEqual(await broken.poll(5, 10_000), []);
+  assert.deepEqual(await broken.poll(5, 4_000), []);
   assert.match(JSON.stringify((await job("a")).waiting), /no-free-slot.*busy, or on probation/);
   assert.equal((await sound.poll(5)).length, 5);
+  const succeed = await keptBusy({ sound, submit }, 8);
   for (const id of "fghijkl") await submit({ id, retry: { attempts: 1 } });
   for (const pauseMs of [2_000, 4_000, 8_000, 8_000]) {
     await broken.report(only(await broken.poll(5, 3_000)), FAILED);
-    assert.deepEqual(await broken.poll(5, pauseMs - 100), []);
+    for (const waitMs of [pauseMs / 2, pauseMs / 2 - 100]) {
+      assert.deepEqual(await broken.poll(5, waitMs), []);
+      await succeed();
+    }
   }
   await broken.report(only(await broken.poll(5, 3_000)), DONE);
   await pass(100);
@@ -76,7 +97,7 @@ Deno.test("there is no probation without another worker for the queue, or if it 
 Deno.test("a probe finds the first attempt behind retries, which keep their places (worker.PB3)", async () => {
   for (const job of [{}, { concurrencyKey: "acme" }]) {
     const { broken, submit, pass, probations } = await setup({ job });
-    assert.deepEqual(await broken.poll(1, 10_000), []);
+    assert.deepEqual(await broken.poll(1, 1_000), []);
     for (const id of "fg") await submit({ id, ...job });
     const probe = only(await broken.poll(1, 3_000));
     assert.equal(probe.jobId, "f");
@@ -128,28 +149,74 @@ Deno.test("failures in too many keys to remember count for their queue (worker.F
   assert.deepEqual(await openQueues(), ["shop.mail"]);
 });
 
-Deno.test("retries that no other worker takes go to the one on probation, ever more rarely (worker.PB1)", async () => {
-  const { broken, pass } = await setup();
-  for (const patienceMs of [60_000, 120_000, 240_000, 240_000]) {
-    await pass(patienceMs - 10_000);
-    assert.deepEqual(await broken.poll(5, 5_000), []);
-    await broken.report(only(await broken.poll(5, 10_000)), FAILED);
-  }
+Deno.test("retries that a slow worker leaves waiting become probes, and last attempts ever more rarely (worker.PB1)", async () => {
+  /** In which of 26 periods of 5 s the broken worker gets a retry. */
+  const probesWith = async (attempts: number) => {
+    const node = await setup({ job: { retry: { attempts, jitter: 0 } } });
+    const succeed = await keptBusy(node, 26);
+    const periods: number[] = [];
+    for (let period = 1; period <= 26; period++) {
+      await succeed();
+      await node.pass(5_000);
+      for (const attempt of await node.broken.poll(5)) {
+        periods.push(period);
+        await node.broken.report(attempt, FAILED);
+      }
+    }
+    return periods;
+  };
+  const last = await probesWith(2);
+  assert.deepEqual([last[0], last.length], [1, 3]);
+  assert.ok(last.slice(1).every((period, at) => period >= 3 * last[at]!), `${last}`);
+  assert.deepEqual((await probesWith(10)).slice(0, 5), [1, 3, 5, 7, 9]);
 });
 
-Deno.test("retries wait for a slow worker as long as it takes some", async () => {
-  const { broken, sound, pass } = await setup();
-  for (let round = 0; round < 3; round++) {
-    only(await sound.poll());
-    await pass(40_000);
-    assert.deepEqual(await broken.poll(5), []);
+Deno.test("a probation is suspended while no other worker succeeds with the waiting jobs (worker.PB2)", async () => {
+  const { broken, sound, pass, probations } = await setup({ job: { retry: { attempts: 9 } } });
+  const attempt = only(await sound.poll());
+  await pass(8_000);
+  const retries = await broken.poll(5);
+  assert.deepEqual([retries.length, await probations()], [4, ["broken: greet"]]);
+  for (const retry of retries) await broken.report(retry, FAILED);
+  await sound.report(attempt, DONE);
+  assert.deepEqual(await broken.poll(5, 4_000), []);
+});
+
+Deno.test("jobs that wait for their queue don't suspend a probation (worker.PB2)", async () => {
+  const { broken, sound, ask, pass } = await setup();
+  await ask("PUT /queue/default", { concurrency: 1 });
+  only(await sound.poll(5));
+  await pass(60_000);
+  await ask("PUT /queue/default", { concurrency: 100 });
+  only(await broken.poll(5));
+});
+
+Deno.test("workers that keep connecting put off a suspension only once (worker.PB2)", async () => {
+  const { broken, workerOf, pass } = await setup();
+  for (const id of ["first", "second"]) {
+    await pass(5_000);
+    await workerOf(id, DECLARED).beat([]);
   }
+  only(await broken.poll(5));
+  await pass(3_500);
+  assert.equal((await broken.poll(5)).length, 4);
+});
+
+Deno.test("a probation outlasts a worker that has succeeded, but only briefly", async () => {
+  const { broken, sound, pass, probations } = await setup();
+  await sound.report(only(await sound.poll()), DONE);
+  await sound.beat([], { state: "stopped" });
+  assert.deepEqual(await broken.poll(5, 3_000), []);
+  await pass(5_500);
+  assert.equal((await broken.poll(5)).length, 4);
+  await pass(8_000);
+  assert.deepEqual(await probations(), []);
 });
 
 Deno.test("a retry that was woken for a worker on probation keeps its place and its rate", async () => {
   const { broken, sound, ask } = await setup();
   await ask("PUT /queue/default", { rate: { limit: 5, per: "hour" } });
-  assert.deepEqual(await broken.poll(5, 10_000), []);
+  assert.deepEqual(await broken.poll(5, 4_000), []);
   for (let at = 0; at < 5; at++) only(await sound.poll(1, 100));
 });
 
@@ -163,12 +230,6 @@ Deno.test("the retries of ordered keys go to the other worker, before their late
 });
 
 Deno.test("the retries of steps count like those of jobs, and a plain sleep is no failure", async () => {
-  const sleep = (name: string) => ({
-    kind: "waiting",
-    known: 0,
-    begin: [{ kind: "sleep", name, turn: 1, delayMs: 1_000 }],
-    awaited: [`sleep:1:${name}`],
-  });
   const step = {
     kind: "step",
     name: "pay",
@@ -182,4 +243,28 @@ Deno.test("the retries of steps count like those of jobs, and a plain sleep is n
   assert.deepEqual((await sound.poll(5)).map(({ attempt }) => attempt), [1, 1, 1, 1, 1]);
   const sleeping = await setup({ reports: [sleep("rest")] });
   assert.equal((await sleeping.broken.poll(5)).length, 5);
+});
+
+Deno.test("a wait before the place of the failures ends no streak, and is no probe (worker.FS3)", async () => {
+  const { broken, submit, pass, probations } = await setup({ reports: [sleep("rest")] });
+  for (const attempt of await broken.poll(5)) {
+    await submit({});
+    await broken.report(only(await broken.poll()), sleep("rest"));
+    await broken.report(attempt, FAILED);
+  }
+  await pass(1_500);
+  for (const id of "fg") {
+    await submit({ id, priority: 9 });
+    await broken.report(only(await broken.poll(5)), sleep("rest"));
+    await pass(100);
+    assert.deepEqual(await probations(), ["broken: greet"]);
+  }
+});
+
+Deno.test("a wait after the place of the failures ends a probation (worker.FS3)", async () => {
+  const { broken, submit, pass, probations } = await setup();
+  await submit({});
+  await broken.report(only(await broken.poll(1, 3_000)), sleep("rest"));
+  await pass(100);
+  assert.deepEqual(await probations(), []);
 });

@@ -65,7 +65,7 @@ export class PollMatch {
       this.ownTakes.set(poll, take);
       yield this.#demandOf(take);
     }
-    if (remoteOf(pool).mayExist || pool.jobs.level) {
+    if (remoteOf(pool).mayExist || pool.jobs.level || pool.probations) {
       yield this.due.demand({ pools: [name], count: 1 }, (run) => this.#noteSurplus(run, pool));
     }
   }

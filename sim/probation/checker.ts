@@ -1,0 +1,58 @@
+/**
+ * Checker: compares a run with probation with the same run without it.
+ *
+ * Invariants: sim.PR1. No more jobs fail. sim.PR2. No more attempts fail, and so have to be repeated. sim.PR3. All jobs
+ * end, and the last at most `LATER_MS` later. Single jobs are not compared, since any delay changes their order.
+ * sim.PR4. While sound workers take the jobs, a broken one fails hardly any for good. It is quicker to fail a backlog
+ * than to run it, so beside a broken worker, the end may also be later by the time for which sound ones have worked.
+ * @module
+ */
+import type { Failure } from "../run.ts";
+import type { ProbationPlan } from "./plan.ts";
+
+const LATER_MS = 10_000;
+const LOST_TO_BROKEN_MAX = 3;
+
+/** What has become of the jobs of one run. */
+export interface Result {
+  /** When each job ended, ms. Infinity stands for a job that didn't. */
+  readonly endsMs: readonly number[];
+  readonly failedJobs: number;
+  readonly failedAttempts: number;
+  /** From the first job to the last success of another worker than the subject, ms. */
+  readonly workedMs: number;
+}
+
+/** Returns every way in which probation did harm, or gave no protection. */
+export function compare(plan: ProbationPlan, on: Result, off: Result): Failure[] {
+  const failures: Failure[] = [];
+  const expect = (checker: string, holds: boolean, message: string) => {
+    if (!holds) failures.push({ checker, job: null, message });
+  };
+  const unfinished = [on, off].map(({ endsMs }) => endsMs.filter((ms) => ms === Infinity).length);
+  expect(
+    "progress",
+    unfinished.every((count) => count === 0),
+    `${unfinished[0]} jobs never ended with probation, and ${unfinished[1]} without`,
+  );
+  const failed = `${on.failedJobs} jobs failed with probation, and ${off.failedJobs} without`;
+  expect("failures", on.failedJobs <= off.failedJobs, failed);
+  // A few milliseconds decide whether a worker begins one more attempt before an outage ends.
+  const byChance = "ms" in plan.trouble ? 1 + plan.otherSlots.length : 0;
+  expect(
+    "repeats",
+    on.failedAttempts <= off.failedAttempts + byChance,
+    `${on.failedAttempts} attempts failed with probation, and ${off.failedAttempts} without`,
+  );
+  const isBroken = plan.trouble.kind === "broken worker";
+  if (isBroken && ["working", "restarting"].includes(plan.others)) {
+    expect("protection", on.failedJobs <= LOST_TO_BROKEN_MAX, failed);
+  }
+  const laterMs = Math.max(...on.endsMs) - Math.max(...off.endsMs);
+  expect(
+    "standstill",
+    laterMs <= LATER_MS + (isBroken ? on.workedMs : 0),
+    `the last job ended ${laterMs} ms later with probation`,
+  );
+  return failures;
+}
