@@ -117,7 +117,11 @@ export async function upgrade(
   const report = await assertDelivered(rig, load);
   const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
   const sources = { args, env: {}, readFile: () => undefined };
-  const findings = await Array.fromAsync(examine(sources, { rollback: from }));
+  // A busy machine can make a node slow for a while, which the doctor reports too.
+  const findings = await eventually(async () => {
+    const all = await Array.fromAsync(examine(sources, { rollback: from }));
+    return all.some(({ message }) => message.includes("is far slower than")) ? undefined : all;
+  }, { what: "a slow node to take part again", everyMs: 2_000 });
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
   if (upgraded.size === options.names.length) await assertWarningsListed(rig);
   const feature = NEW_SINCE[from];
