@@ -88,6 +88,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     instance: claimant.boot,
     taken: (name) => slots.takenIn(name),
     trusted: () => system.hasValidLease,
+    hasLostStore: () => system.participation.exclusion?.reason === "store",
     gatesMax: options.permitGatesMax,
     isOnlyNode: () => nodes.isOnlyNode,
     crowded: limitWarning(

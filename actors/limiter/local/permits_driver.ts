@@ -5,6 +5,8 @@
  * timer. limiter.PD3. Rates go by the wall clock, so when that jumps ahead, the limiters are asked again.
  * limiter.PD4. A slow answer is waited for, and a lost one is not. To tell them apart, empty claims of the same turn
  * follow: the limiter answers in order, so if one of them is answered first, the claim or its answer was lost.
+ * limiter.PD5. A node that has lost the store sends no claims, so its permits lapse with its session. It would otherwise
+ * keep them for starts that it can't store, and for attempts that others have taken over.
  * @module
  */
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
@@ -40,6 +42,8 @@ export interface PermitsOptions extends LocalPermitsOptions {
   readonly taken: (name: string) => number;
   /** True while this node's lease is valid. */
   readonly trusted: () => boolean;
+  /** True while the other nodes go on without this one, which can't reach the store (limiter.PD5). */
+  readonly hasLostStore?: () => boolean;
   /** There may be capacity in this queue or lane. */
   readonly capacityFreed: (name: string) => void;
   /** Called with a queue whose limiters are slow because of their many keys. */
@@ -185,7 +189,8 @@ export class PermitsDriver implements Admission {
   async #ask(
     { limiter, queue, ...claim }: Claim,
   ): Promise<LimiterReply | undefined> {
-    const { instance: boot, system, clock } = this.#options;
+    const { instance: boot, system, clock, hasLostStore } = this.#options;
+    if (hasLostStore?.()) return undefined; // (limiter.PD5)
     const message: LimiterMessage = { kind: "claim", boot, ...claim };
     const ref: ActorRef<LimiterMessage, LimiterReply> = system.ref(LIMITER_KIND, limiter);
     let outcome = await this.#askUnlessLost(ref, message);
