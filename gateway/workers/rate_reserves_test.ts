@@ -17,7 +17,14 @@ const EMPTY_HEARTBEAT = { heartbeat: { held: [], finishedPoll: 1 } };
 function setup() {
   const clock = new VirtualClock();
   const keys = new KeyRing((["work", "read"] as const).map((name) => (
-    { name, sha256: hashOfKey(name), scopes: [name], namespaces: null, expiresMs: null, rate: RATE }
+    {
+      name,
+      sha256: hashOfKey(name),
+      scopes: [name],
+      namespaces: ["shop"],
+      expiresMs: null,
+      rate: RATE,
+    }
   )));
   const security = { keys, limiter: new RateLimiter({ clock }) };
   const admitted: WorkRequest[] = [];
@@ -96,4 +103,21 @@ Deno.test("polls wait longer once a key has more workers than requests a second"
     assert.equal(pollWaitMs, count <= 5 ? 3_000 : 10_000);
     await clock.pass(1_000);
   }
+});
+
+Deno.test("above the rate, a refused declaration gets 429 and uses no reserve", async () => {
+  const { clock, flood } = setup();
+  const forbidden = { id: "w", handlers: [{ name: "greet", queue: "billing.mail" }] };
+  for (const worker of [{ id: "w", handlers: 1 }, { id: "w", declaration: 1 }, forbidden]) {
+    await clock.pass(1_000);
+    assert.deepEqual([await flood({ ...REPORT, worker }), await flood(REPORT)], [5, 5]);
+  }
+});
+
+Deno.test("above the rate, an unknown digest still gets its 400, so that the heartbeat is sent again", async () => {
+  const { send, flood } = setup();
+  await flood(POLL);
+  const worker = { id: "w", declaration: "forgotten" };
+  assert.equal((await send("w", { ...HEARTBEAT, worker })).status, 400);
+  assert.equal((await send("w", HEARTBEAT)).status, 200);
 });

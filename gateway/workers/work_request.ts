@@ -379,7 +379,7 @@ export const shownWorkSchema = z.strictObject({
   reports: z.array(reportSchema).max(REPORTS_MAX).optional(),
 }).meta({ id: "WorkRequest" });
 
-const UNKNOWN_DECLARATION = new Problem(
+export const UNKNOWN_DECLARATION = new Problem(
   "unknown-declaration",
   "this node doesn't know that declaration, or the key has changed; nothing was applied. " +
     "Send the request again with the whole declaration in `worker`",

@@ -19,6 +19,7 @@ import {
   DeclarationReader,
   readReport,
   shownWorkSchema,
+  UNKNOWN_DECLARATION,
   WORK_BYTES_MAX,
   WORK_DEPTH_MAX,
   workSchema,
@@ -128,7 +129,9 @@ function workRoute(parts: WorkerRouteParts): Route {
       const hasReports = reports.length > 0;
       if (overRate !== undefined && heartbeat === undefined && !hasReports) return overRate.refusal;
       const worker = declarations.read(request.body.worker, principal);
-      if (worker instanceof Problem) return worker;
+      // Only this answer makes a worker repeat its heartbeat with the whole declaration.
+      if (worker === UNKNOWN_DECLARATION) return UNKNOWN_DECLARATION;
+      if (worker instanceof Problem) return overRate?.refusal ?? worker;
       if (workers === undefined) return new Problem("conflict", "this node takes no workers");
       const admitted = { workers, worker, principal, beganMs };
       if (overRate === undefined) return answerWork(request, admitted);
