@@ -76,7 +76,7 @@ export async function dropNotes(link: Link): Promise<void> {
   await (isOurs || asksFor06() ? removeRate(link) : withoutUnusedLimiter(link, settings));
 }
 
-/** Tells whether a worker's limiter was removed as unused, which another process can do until the worker has connected. */
+/** Tells whether a worker's limiter was removed as unused, which another process can do while the worker isn't connected. */
 export async function isLimiterGone(link: Link, rate: Rate): Promise<boolean> {
   if (asksFor06()) return false;
   const settings = await link.client.queues.get(link.queue);

@@ -141,6 +141,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       ...this.link.address,
       ...settingsOf(name, this.opts),
       library: libraryWith(this.#rate),
+      onReconnect: () => this.#confirmLimiter(),
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
@@ -295,10 +296,11 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     await this.#confirmLimiter();
   }
 
-  /** Other processes can see the limiter only now that the worker has connected. */
+  /** Other processes can see the limiter only while the worker is connected, so they may have removed it. */
   async #confirmLimiter(): Promise<void> {
     try {
-      if (this.#rate === null || !await isLimiterGone(this.link, this.#rate)) return;
+      if (this.#rate === null || !this.#isWanted) return;
+      if (!await isLimiterGone(this.link, this.#rate)) return;
       if (this.#isWanted) await setRate(this.link, "worker", this.#rate);
     } catch (error) {
       if (this.#isWanted) this.emit("error", error);

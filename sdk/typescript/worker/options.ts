@@ -30,6 +30,8 @@ export interface WorkerOptions {
   readonly name?: string | undefined;
   /** Describes a library that is built on this worker, in up to 150 characters. `GET /workers` appends it to `sdk`. */
   readonly library?: string | undefined;
+  /** Called when a node answers again after a request has failed. Meanwhile the worker may not have been listed. */
+  readonly onReconnect?: (() => unknown) | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
   /** Makes its handlers strict, except those that say `strict: false`. */

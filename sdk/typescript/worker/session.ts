@@ -23,6 +23,7 @@ import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
+import { stackText } from "../../../handler/attempt/error_report.ts";
 import { CLOCK } from "./clock.ts";
 import { Connection, endpointOf, type Exchange, RateLimitedError } from "./connection.ts";
 import type { Events } from "./events.ts";
@@ -79,6 +80,8 @@ export class Session {
   readonly #pauses: { [What in "polls" | LaneName]?: Timer | undefined } = {};
   /** Requests that have failed in a row. */
   #failures = 0;
+  /** One of them has failed for another reason than the rate of its key. */
+  #wasCutOff = false;
   #warnedAtMs: number | undefined;
   /** Called after each change; `stop()` waits with it. */
   #onChange: (() => void) | undefined;
@@ -355,12 +358,13 @@ export class Session {
 
   /** Notes a failure; returns the pause before the next try, ms. */
   #backOff(error: Error): number {
-    this.#failed(error.message);
+    this.#failed(error.message, { isCutOff: !(error instanceof RateLimitedError) });
     return Math.min(BACKOFF_MS.max, BACKOFF_MS.first * 2 ** (this.#failures - 1));
   }
 
   /** A restart of one node fails the requests that are under way; that is no reason for a warning. */
-  #failed(problem: string): void {
+  #failed(problem: string, { isCutOff = true } = {}): void {
+    this.#wasCutOff ||= isCutOff;
     if (++this.#failures > 3) this.#warn(problem);
   }
 
@@ -375,6 +379,11 @@ export class Session {
     if (this.#warnedAtMs !== undefined) this.#settings.warn("connected again");
     this.#warnedAtMs = undefined;
     this.#failures = 0;
+    if (!this.#wasCutOff) return;
+    this.#wasCutOff = false;
+    const { onReconnect, log } = this.#settings;
+    Promise.resolve().then(onReconnect)
+      .catch((error) => log("error", `onReconnect threw\n${stackText(error)}`));
   }
 
   /** Resolves when `holds` is true, or after `timeoutMs`. */

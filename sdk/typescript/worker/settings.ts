@@ -32,6 +32,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "logger",
   "onWarning",
   "library",
+  "onReconnect",
 ];
 
 /** A checked handler. */
@@ -53,6 +54,7 @@ export interface Settings {
   readonly leaseMs: number;
   readonly name: string | undefined;
   readonly library: string | undefined;
+  readonly onReconnect: () => unknown;
   readonly strict: boolean;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
@@ -77,7 +79,8 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   );
   checkConcurrency(concurrency, "createWorker");
   check(typeof strict === "boolean", "`strict` must be true or false");
-  const { library } = options;
+  const { library, onReconnect = () => {} } = options;
+  check(typeof onReconnect === "function", "`onReconnect` must be a function");
   check(
     library === undefined || typeof library === "string" && library.length <= LIBRARY_CHARS_MAX,
     `\`library\` must be text of up to ${LIBRARY_CHARS_MAX} characters`,
@@ -128,6 +131,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     leaseMs,
     name,
     library,
+    onReconnect,
     strict,
     middleware,
     log,

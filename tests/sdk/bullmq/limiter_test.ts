@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { createWorker } from "../../../sdk/typescript/worker.ts";
+import { eventually } from "../../support/eventually.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { behind, proxyOf } from "./proxy.ts";
 import { HOUR_MS, Scene } from "./scene.ts";
@@ -111,6 +112,24 @@ Deno.test("the end of a limiter", async (test) => {
     const connection = { ...behind(proxy).connection, key: ADMIN };
     await (await start(scene, 1, { connection })).close();
     assert.deepEqual([await removal, await limitOf(scene)], [0, 1]);
+  });
+  await step("it returns with a worker that was cut off during a removal", async (scene) => {
+    let isCutOff = false;
+    await using proxy = proxyOf(
+      url,
+      () => isCutOff ? new Response(null, { status: 502 }) : undefined,
+    );
+    const connection = { ...behind(proxy).connection, key: ADMIN };
+    const worker = await start(scene, 1, { connection, lockDuration: 1_000 });
+    await using _closing = { [Symbol.asyncDispose]: () => worker.close() };
+    worker.removeAllListeners("error").on("error", () => {});
+    isCutOff = true;
+    await eventually(async () => {
+      await scene.queue.removeGlobalRateLimit();
+      return await limitOf(scene) === null || undefined;
+    }, { what: "the removal of the limiter" });
+    isCutOff = false;
+    await eventually(async () => await limitOf(scene) === 1 || undefined, { what: "the limiter" });
   });
   await step("it outlasts a removal that has just missed its worker", async (scene) => {
     await (await start(scene, 1)).close();
