@@ -3,7 +3,8 @@
  *
  * Invariant: worker.PB1. A probe is a retry only if the other workers have left that waiting, and the worker has had
  * nothing to fail for twice as long as its probation had lasted. A shorter time suffices if the job has attempts to
- * spare. So a worker that has recovered can always show it, and a broken one costs few jobs.
+ * spare, and the longest applies once it has failed `LOST_JOBS_MAX` last attempts.
+ * So a worker that has recovered can always show it, and a broken one costs few jobs.
  * @module
  */
 import type { RefusedRetries } from "../../actors/job/messages.ts";
@@ -20,18 +21,23 @@ const RETRY_WAIT_MS = 5_000;
  * Both exceed the longest pause, so first attempts are preferred.
  */
 const QUIET_MS_MAX = { spare: 10_000, last: 240_000 } as const;
+/** One job that a probe has failed for good may have been a bad one, but so many point to the worker. */
+const LOST_JOBS_MAX = 2;
 /** The pause after a search that found only retries is this much longer for each, which bounds their wake-ups, ms. */
 const PASSED_RETRY_MS = 10;
+
+/** The attempts that a worker gets only as probes. `last` stands for retries whose failure may be final (worker.PB4). */
+export type Withheld = "all" | "last" | "none";
 
 /** Of one worker with one handler. Times are of the monotonic clock. */
 export class Probation {
   readonly workerId: string;
   readonly name: string;
-  /** The worker gets all jobs for now (worker.PB2). */
-  isSuspended = false;
+  #withheld: Withheld = "all";
   readonly #beganMs: number;
   #nextProbeMs: number;
   #failedMs: number;
+  #lostJobs = 0;
   #search: "none" | "waking" | "passed" = "none";
   #pauseMs: number = PAUSE_MS.min;
 
@@ -47,6 +53,15 @@ export class Probation {
     this.#failedMs = nowMs();
   }
 
+  get withheld(): Withheld {
+    return this.#withheld;
+  }
+
+  /** The worker gets jobs without pauses for now (worker.PB2). */
+  get isSuspended(): boolean {
+    return this.#withheld !== "all";
+  }
+
   get isSearching(): boolean {
     return this.#search !== "none";
   }
@@ -59,6 +74,11 @@ export class Probation {
     return !this.isPausing && this.#search !== "waking";
   }
 
+  withhold(withheld: Withheld): void {
+    if (!this.isSuspended && withheld !== "all") this.#nextProbeMs = this.nowMs();
+    this.#withheld = withheld;
+  }
+
   covers(baseLane: string): boolean {
     return this.blame.lanes.has(this.blame.hasAllKeys ? laneWithoutKey(baseLane) : baseLane);
   }
@@ -67,9 +87,12 @@ export class Probation {
   reserveProbe({ dueForMs }: { readonly dueForMs: number }): RefusedRetries {
     this.#search = "waking";
     const quietMs = this.nowMs() - this.#failedMs;
-    if (Math.min(dueForMs, quietMs) < RETRY_WAIT_MS) return "all";
-    if (quietMs >= Math.min(QUIET_MS_MAX.last, 2 * (this.#failedMs - this.#beganMs))) return "none";
-    return quietMs >= QUIET_MS_MAX.spare ? "last" : "all";
+    const isLeft = Math.min(dueForMs, quietMs) >= RETRY_WAIT_MS;
+    const quietMsForLast = this.#lostJobs >= LOST_JOBS_MAX
+      ? QUIET_MS_MAX.last
+      : Math.min(QUIET_MS_MAX.last, 2 * (this.#failedMs - this.#beganMs));
+    if (isLeft && quietMs >= quietMsForLast) return "none";
+    return this.isSuspended || isLeft && quietMs >= QUIET_MS_MAX.spare ? "last" : "all";
   }
 
   /** That job was a retry, so the next one is tried at once. */
@@ -77,8 +100,15 @@ export class Probation {
     this.#search = "passed";
   }
 
+  /** That job has started during a suspension. The next one is tried at once, but must not be a last attempt too. */
+  jobStarted(): void {
+    this.#search = "passed";
+    this.#failedMs = this.nowMs();
+  }
+
   searchEnded({ passed }: { readonly passed: number }): void {
     this.#search = "none";
+    if (this.isSuspended && passed === 0) return;
     this.#nextProbeMs = this.nowMs() + PAUSE_MS.min + passed * PASSED_RETRY_MS;
   }
 
@@ -94,7 +124,9 @@ export class Probation {
   }
 
   /** The worker has failed another attempt, at any node. */
-  failed(): void {
+  failed({ wasLastRetry }: WorkerEnd): void {
+    // An earlier failure can't be that of a probe.
+    if (wasLastRetry && this.nowMs() - this.#beganMs >= RETRY_WAIT_MS) this.#lostJobs++;
     this.#failedMs = this.nowMs();
   }
 }

@@ -4,8 +4,8 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import { DelayBudget } from "./delay_budget_driver.ts";
-import type { Probation } from "./probation.ts";
-import { hasPassed, type WorkerEnd } from "./worker_ends.ts";
+import type { Probation, Withheld } from "./probation.ts";
+import { hasPassed, type WorkerEnd, type WorkerStart } from "./worker_ends.ts";
 
 /** Handlers whose budgets are kept. Beyond it, those of the earliest are full again. */
 const HANDLERS_MAX = 5_000;
@@ -23,8 +23,8 @@ export class ProbationLimits {
     return this.#budgets.has(name);
   }
 
-  isSuspended({ name, workerId }: Probation): boolean {
-    return this.#budgets.get(name)?.get(workerId)?.isSpent ?? false;
+  withheldBy({ name, workerId }: Probation): Withheld {
+    return this.#budgets.get(name)?.get(workerId)?.withheld ?? "all";
   }
 
   /** These probations keep jobs waiting now. So does one whose search has taken them out of their lanes. */
@@ -47,13 +47,24 @@ export class ProbationLimits {
   /** `probations` are those with the attempt's handler, by worker. */
   succeeded(end: WorkerEnd, probations: ReadonlyMap<string, Probation> | undefined): void {
     for (const [workerId, budget] of this.#budgets.get(end.name) ?? []) {
-      if (workerId === end.workerId) continue;
+      const isOwn = workerId === end.workerId;
       const probation = probations?.get(workerId);
-      if (probation === undefined) this.#drop(end.name, workerId);
-      else if (probation.covers(end.lane) && hasPassed(end, probation.blame.waits)) {
-        budget.otherSucceeded();
-      }
+      if (probation === undefined && !isOwn) this.#drop(end.name, workerId);
+      if (!probation?.covers(end.lane) || !hasPassed(end, probation.blame.waits)) continue;
+      if (isOwn) budget.workerSucceeded();
+      else budget.otherSucceeded();
     }
+  }
+
+  /** A worker has taken a job. Returns whether that counts for any of `probations`, which are as above. */
+  taken(
+    { workerId, name, lane }: WorkerStart,
+    probations: ReadonlyMap<string, Probation> | undefined,
+  ): boolean {
+    if (probations === undefined || probations.get(workerId)?.covers(lane)) return false;
+    const covering = [...probations.values()].filter((probation) => probation.covers(lane));
+    for (const probation of covering) this.#budgets.get(name)?.get(probation.workerId)?.otherTook();
+    return covering.length > 0;
   }
 
   /** Another worker has connected that takes the jobs of this probation. */

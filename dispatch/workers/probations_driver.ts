@@ -13,7 +13,7 @@ import { queueOfLane } from "../../actors/job/codec.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { DueEntry } from "../../runtime/snapshot.ts";
 import type { Reservation } from "../runner.ts";
 import { DELAY_MS_MAX } from "./delay_budget_driver.ts";
@@ -23,7 +23,13 @@ import { ProbationLimits } from "./probation_limits_driver.ts";
 import { ProbeSearch } from "./probe_search_driver.ts";
 import { takes, type WorkerInfo } from "./protocol.ts";
 import type { ConnectedWorker, WorkerRegistry } from "./registry_driver.ts";
-import { hasPassed, type WorkerEnd, workerEndOf } from "./worker_ends.ts";
+import {
+  hasPassed,
+  type WorkerEnd,
+  workerEndOf,
+  type WorkerStart,
+  workerStartOf,
+} from "./worker_ends.ts";
 import type { WorkerPool, WorkerPools } from "./worker_pools.ts";
 
 /** Pairs of worker and handler whose ends are kept. Beyond it, the handlers that failed longest ago are forgotten. */
@@ -31,7 +37,7 @@ const HISTORIES_MAX = 5_000;
 /** Ends are gathered for this long before they are judged, and 1 ms longer for each worker of their handler, ms. */
 const REVIEW_MS = 20;
 /** They are gathered for this long for each other node before those hear of them, ms; and only so many. */
-const SHARE = { gatherMs: 50, endsMax: 128 } as const;
+const SHARE = { gatherMs: 50, itemsMax: 128 } as const;
 /** A sound worker that has stopped keeps probations going for as long as jobs may wait for its successor, ms. */
 const ABSENCE_MS = 2 * DELAY_MS_MAX;
 
@@ -62,26 +68,31 @@ export class Probations {
   /** The handlers that are judged next. */
   readonly #unreviewed = new Set<string>();
   #haveWorkersChanged = false;
-  readonly #unshared: WorkerEnd[] = [];
-  readonly #ends: Channel<readonly WorkerEnd[], void>;
+  readonly #shareEnd: (end: WorkerEnd) => void;
+  readonly #shareStart: (start: WorkerStart) => void;
   readonly #limits: ProbationLimits;
 
   constructor(options: ProbationsOptions) {
     this.#options = options;
     this.#limits = new ProbationLimits(options.clock, (name) => this.#reviewSoon(name));
-    this.#ends = options.nodes.channel("workers/ends", (ends: readonly WorkerEnd[]) => {
-      for (const end of ends) this.#note(end);
-    });
+    this.#shareEnd = this.#sharer(options.nodes, "workers/ends", (end) => this.#note(end));
+    this.#shareStart = this.#sharer(
+      options.nodes.since("0.8.0"),
+      "workers/starts",
+      (start) => this.#noteStart(start),
+    );
     options.registry.onChange((changed) => this.#workerChanged(changed));
   }
 
   changed(events: readonly JobEvent[]): void {
     for (const event of events) {
+      const start = this.#probations.size > 0 ? workerStartOf(event) : undefined;
+      if (start !== undefined && this.#noteStart(start)) this.#shareStart(start);
       const end = workerEndOf(event);
       if (end === undefined) continue;
       const { workerId, name, lane, failed } = end;
       if (!failed && !this.#streaks.has(name) && !this.#limits.has(name)) continue;
-      if (this.#note(end)) this.#share(end);
+      if (this.#note(end)) this.#shareEnd(end);
       const probation = this.#probations.get(name)?.get(workerId);
       if (!failed && probation?.covers(lane) && !hasPassed(end, probation.blame.waits)) {
         probation.probeShowedNothing();
@@ -111,13 +122,18 @@ export class Probations {
     this.#limits.setWithholding([...pools].flatMap((pool) => [...pool.probations?.values() ?? []]));
   }
 
+  /** Returns whether it keeps a probation going. */
+  #noteStart(start: WorkerStart): boolean {
+    return this.#limits.taken(start, this.#probations.get(start.name));
+  }
+
   /** True: it may change a judgement. */
   #note(end: WorkerEnd): boolean {
     const { registry, isEnabled } = this.#options;
     const { workerId, name, failed } = end;
     if (!isEnabled) return false;
     const probations = this.#probations.get(name);
-    if (failed) probations?.get(workerId)?.failed();
+    if (failed) probations?.get(workerId)?.failed(end);
     else this.#limits.succeeded(end, probations);
     if (registry.get(workerId)?.state !== "working") return !failed && probations !== undefined;
     const streaks = this.#streaks.get(name) ?? new FailureStreaks();
@@ -148,14 +164,19 @@ export class Probations {
     }
   }
 
-  #share(end: WorkerEnd): void {
-    const { clock, nodes } = this.#options;
-    if (nodes.isOnlyNode || this.#unshared.length === SHARE.endsMax) return;
-    if (this.#unshared.push(end) > 1) return;
-    clock.after(SHARE.gatherMs * nodes.others().length, () => {
-      const ends = this.#unshared.splice(0);
-      for (const { boot } of nodes.others()) this.#ends.tell(boot, ends);
-    });
+  /** Makes a function that passes its argument to `hear` at the other nodes. */
+  #sharer<Item>(nodes: Nodes, name: string, hear: (item: Item) => void): (item: Item) => void {
+    const { clock } = this.#options;
+    const channel = nodes.channel(name, (items: readonly Item[]) => items.forEach(hear));
+    const unshared: Item[] = [];
+    return (item) => {
+      if (nodes.isOnlyNode || unshared.length === SHARE.itemsMax) return;
+      if (unshared.push(item) > 1) return;
+      clock.after(SHARE.gatherMs * nodes.others().length, () => {
+        const items = unshared.splice(0);
+        for (const { boot } of nodes.others()) channel.tell(boot, items);
+      });
+    };
   }
 
   #workerChanged({ worker, state }: ConnectedWorker): void {
@@ -253,17 +274,19 @@ export class Probations {
 
   #applyLimit(probation: Probation): void {
     const wasSuspended = probation.isSuspended;
-    probation.isSuspended = this.#limits.isSuspended(probation);
+    probation.withhold(this.#limits.withheldBy(probation));
     if (wasSuspended || !probation.isSuspended) return;
     this.#options.log(
       "warn",
-      "a worker on probation gets all jobs until another worker succeeds with one; pause it if it is broken",
+      "a worker on probation gets jobs again, because the other workers leave them waiting; pause it if it is broken",
       { event: "worker.probation-suspended", worker: probation.workerId, handler: probation.name },
     );
   }
 }
 
 function coverageOf(probations: ReadonlyMap<string, Probation>): string {
-  const inForce = [...probations].filter(([, { isSuspended }]) => !isSuspended);
-  return JSON.stringify(inForce.map(([id, { blame }]) => [id, blame.hasAllKeys, ...blame.lanes]));
+  const inForce = [...probations].filter(([, { withheld }]) => withheld !== "none");
+  return JSON.stringify(
+    inForce.map(([id, { blame, withheld }]) => [id, withheld, blame.hasAllKeys, ...blame.lanes]),
+  );
 }

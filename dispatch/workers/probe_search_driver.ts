@@ -2,7 +2,8 @@
  * ProbeSearch: finds a due job that a worker on probation may have (worker.PB1).
  *
  * Intuition: only a job that is woken knows whether it is a retry. One that refuses to start stays out of its lane for a
- * moment, so that the worker's poll is matched with the job behind it.
+ * moment, so that the worker's poll is matched with the job behind it. During a suspension, a search goes on after a
+ * start, so that the same retries aren't woken again for each job.
  *
  * Invariant: worker.PB3. Retries that a search has passed hold no room, and return to their places when it ends.
  * @module
@@ -11,14 +12,15 @@ import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { Reservation } from "../runner.ts";
 import type { Probation } from "./probation.ts";
 
-/** A search ends if no further job is matched for this long, ms; or after so many retries. */
+/** A search ends if no further job is matched for this long, ms; or after so many jobs. */
 const NEXT_JOB_MS = 100;
-const PASSED_MAX = 1_000;
+const WOKEN_MAX = 1_000;
 
 /** One for each probation. */
 export class ProbeSearch {
   /** Each returns a retry to its lane. */
   readonly #passed: (() => void)[] = [];
+  #woken = 0;
   #timer: Timer | undefined;
 
   constructor(private readonly probation: Probation, private readonly clock: Clock) {}
@@ -39,8 +41,7 @@ export class ProbeSearch {
           room.release(entry);
         }),
       run: (effect) => {
-        this.#end();
-        this.probation.probeStarted();
+        this.#started();
         room.run(effect);
       },
       release: (entry) => {
@@ -52,13 +53,29 @@ export class ProbeSearch {
   }
 
   #pass(putBack: () => void): void {
-    if (this.#passed.push(putBack) >= PASSED_MAX) return this.#end();
+    this.#passed.push(putBack);
     this.probation.retryPassed();
+    this.#goOn();
+  }
+
+  #started(): void {
+    if (this.probation.isSuspended) {
+      this.probation.jobStarted();
+      this.#goOn();
+    } else {
+      this.#end();
+      this.probation.probeStarted();
+    }
+  }
+
+  #goOn(): void {
+    if (++this.#woken >= WOKEN_MAX) return this.#end();
     this.#timer = this.clock.after(NEXT_JOB_MS, () => this.#end());
   }
 
   #end(): void {
     this.#timer?.cancel();
+    this.#woken = 0;
     this.probation.searchEnded({ passed: this.#passed.length });
     for (const putBack of this.#passed.splice(0)) putBack();
   }

@@ -1,5 +1,5 @@
 /**
- * Worker ends: what the end of an attempt shows about the worker that ran it. Nodes send these to each other.
+ * Worker ends: what the start and the end of an attempt show about the worker that ran it. Nodes send these to each other.
  * @module
  */
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
@@ -21,6 +21,18 @@ export interface LaneEnd {
 export interface WorkerEnd extends LaneEnd {
   readonly workerId: string;
   readonly name: string;
+  /** The attempt was a retry, and its job has failed for good. It is absent from nodes of 0.7.0. */
+  readonly wasLastRetry?: boolean;
+}
+
+export type WorkerStart = Pick<WorkerEnd, "workerId" | "name" | "lane">;
+
+/** Returns undefined unless a worker has just taken the job. */
+export function workerStartOf({ before, after }: JobEvent): WorkerStart | undefined {
+  const { worker, token } = after.running ?? {};
+  if (worker === undefined || token === before.running?.token) return undefined;
+  const { name, queue, concurrencyKey } = after.spec;
+  return { workerId: worker.id, name, lane: laneOf(queue, concurrencyKey) };
 }
 
 /** Returns undefined if no worker's attempt has ended, or if it shows nothing, as when it was lost, postponed or held. */
@@ -29,7 +41,9 @@ export function workerEndOf({ before, after }: JobEvent): WorkerEnd | undefined 
   if (worker === undefined || cancelling || after.attempts === before.attempts) return undefined;
   const { name, queue, concurrencyKey } = after.spec;
   const result = resultOf(after, before);
-  return result && { workerId: worker.id, name, lane: laneOf(queue, concurrencyKey), ...result };
+  const wasLastRetry = after.state === "failed" && before.counted > 0;
+  return result &&
+    { workerId: worker.id, name, lane: laneOf(queue, concurrencyKey), wasLastRetry, ...result };
 }
 
 function resultOf(job: JobState, before: JobState): Omit<LaneEnd, "lane"> | undefined {

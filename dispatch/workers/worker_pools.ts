@@ -144,7 +144,7 @@ export class WorkerPools {
     const probations = new Map<string, Probation>();
     let slotsOnProbation = 0;
     for (const [id, probation] of this.#probations.get(of.name) ?? []) {
-      if (probation.isSuspended) continue;
+      if (probation.withheld === "none") continue;
       const member = this.#members.get(id);
       if (!member || !pool.fleets.has(member.fleet) || !probation.covers(lane)) continue;
       probations.set(id, probation);

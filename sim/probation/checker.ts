@@ -5,18 +5,23 @@
  * end, and the last at most `LATER_MS` later. Single jobs are not compared, since any delay changes their order.
  * sim.PR4. While sound workers take the jobs, a broken one fails hardly any for good. It is quicker to fail a backlog
  * than to run it, so beside a broken worker, the end may also be later by the time for which sound ones have worked.
+ * sim.PR5. Only a job that fails for good may do so another minute later. Until then, nothing tells a busy worker from
+ * one that is about to take the job and complete it.
  * @module
  */
 import type { Failure } from "../run.ts";
 import type { ProbationPlan } from "./plan.ts";
 
 const LATER_MS = 10_000;
+const FAILS_LATER_MS = 60_000;
 const LOST_TO_BROKEN_MAX = 3;
 
 /** What has become of the jobs of one run. */
 export interface Result {
   /** When each job ended, ms. Infinity stands for a job that didn't. */
   readonly endsMs: readonly number[];
+  /** When the last job completed, ms; or 0 if none did. */
+  readonly completedMs: number;
   readonly failedJobs: number;
   readonly failedAttempts: number;
   /** From the first job to the last success of another worker than the subject, ms. */
@@ -48,11 +53,13 @@ export function compare(plan: ProbationPlan, on: Result, off: Result): Failure[]
   if (isBroken && ["working", "restarting"].includes(plan.others)) {
     expect("protection", on.failedJobs <= LOST_TO_BROKEN_MAX, failed);
   }
-  const laterMs = Math.max(...on.endsMs) - Math.max(...off.endsMs);
+  const dueMs = Math.max(...off.endsMs) + LATER_MS + (isBroken ? on.workedMs : 0);
   expect(
     "standstill",
-    laterMs <= LATER_MS + (isBroken ? on.workedMs : 0),
-    `the last job ended ${laterMs} ms later with probation`,
+    on.completedMs <= dueMs,
+    `the last job completed ${on.completedMs - dueMs} ms too late with probation`,
   );
+  const lateMs = Math.max(...on.endsMs) - dueMs - FAILS_LATER_MS;
+  expect("standstill", lateMs <= 0, `the last job ended ${lateMs} ms too late with probation`);
   return failures;
 }

@@ -59,7 +59,7 @@ export function probationPlanOf(seed: number): ProbationPlan {
   );
   // A broken worker that is left alone fails all unfinished jobs, and mere order decides how many are half done by then.
   const isCutShort = trouble.kind === "broken worker" && others === "pausing later";
-  return {
+  const plan: ProbationPlan = {
     nodes: random.pick([1, 1, 2, 3]),
     hasBalancer: random.chance(0.5),
     trouble,
@@ -74,6 +74,12 @@ export function probationPlanOf(seed: number): ProbationPlan {
     attempts: random.pick([2, 3, 3, 4]),
     limit: random.pick([null, null, null, 10]),
   };
+  const hasLongJobs = trouble.kind === "broken worker" && others === "working" &&
+    random.chance(0.5);
+  if (!hasLongJobs) return plan;
+  // The backlog lasts for some minutes.
+  const runMs = random.int(10_000, 60_000);
+  return { ...plan, runMs, goodJobs: 12, otherSlots: runMs > 20_000 ? [1, 2] : plan.otherSlots };
 }
 
 /** The ids of the jobs in the order of their submission. Each begins with `bad` or `good`. */

@@ -24,7 +24,7 @@ import {
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 4_000;
 /** A run is given up after this long, which the jobs of busy workers outlast, ms. */
-const RUN_MS_MAX = 150_000;
+const RUN_MS_MAX = 400_000;
 const STEP_MS = 500;
 const SUBJECT = "subject";
 const SLEEP = { kind: "sleep", name: "rest", turn: 1, delayMs: 2_000 } as const;
@@ -90,13 +90,18 @@ class World {
     const ids = jobIdsOf(this.#plan);
     // The last attempt comes after any outage, so chance doesn't decide which jobs survive one.
     const retry = { ...RETRY_DEFAULT, attempts, jitter: 0, baseMs: attempts > 2 ? 1_000 : 3_000 };
-    ids.forEach((id, at) => time.after(at * everyMs, () => this.cluster.submit(id, { retry })));
+    const spec = { retry, timeoutMs: RUN_MS_MAX };
+    ids.forEach((id, at) => time.after(at * everyMs, () => this.cluster.submit(id, spec)));
     const jobs = () => ids.map((id) => ledger.committed(id)?.job);
     while (time.nowMs < RUN_MS_MAX && !jobs().every((job) => job?.finishedAtMs)) {
       await this.#pass(STEP_MS);
     }
     return {
       endsMs: jobs().map((job) => job?.finishedAtMs ?? Infinity),
+      completedMs: Math.max(
+        0,
+        ...jobs().map((job) => job?.state === "completed" ? job.finishedAtMs! : 0),
+      ),
       failedJobs: jobs().filter((job) => job?.state === "failed").length,
       failedAttempts: this.#failedAttempts,
       workedMs: this.#workedMs,

@@ -167,6 +167,13 @@ const COMPARED: Record<string, Partial<ProbationPlan>> = {
     others: "busy",
   },
   "the only sound worker restarts": { ...BROKEN, others: "restarting", goodJobs: 50, runMs: 2_000 },
+  "the sound worker's jobs take 10 s": { ...BROKEN, goodJobs: 30, runMs: 10_000 },
+  "the sound worker's jobs take a minute, and come from three nodes": {
+    ...BROKEN,
+    nodes: 3,
+    goodJobs: 16,
+    runMs: 60_000,
+  },
   "jobs sleep before a worker fails them": {
     ...BROKEN,
     sleep: "before",

@@ -36,14 +36,19 @@ async function setup(
   return { ...node, broken, sound, probations };
 }
 
-/** Gives `sound` so many further jobs. Each call of the result completes one. */
-async function keptBusy(
-  { sound, submit }: Pick<Awaited<ReturnType<typeof setup>>, "sound" | "submit">,
-  count: number,
-) {
-  for (let at = 0; at < count; at++) await submit({ priority: 9 });
-  const attempts = await sound.poll(count);
-  return () => sound.report(attempts.pop()!, DONE);
+type Setup = Awaited<ReturnType<typeof setup>>;
+
+/** `sound` takes a further job, and completes it. */
+async function succeed({ sound, submit }: Pick<Setup, "sound" | "submit">) {
+  await submit({ priority: 9 });
+  await sound.report(only(await sound.poll()), DONE);
+}
+
+/** The attempts that a worker gets without a pause. */
+async function takeAll(worker: Setup["broken"]) {
+  const attempts = await worker.poll(5);
+  for (let more; (more = await worker.poll(5, 50)).length > 0;) attempts.push(...more);
+  return attempts;
 }
 
 Deno.test("a worker on probation gets no retries, and ever fewer new jobs, until one succeeds", async () => {
@@ -52,13 +57,12 @@ Deno.test("a worker on probation gets no retries, and ever fewer new jobs, until
   assert.deepEqual(await broken.poll(5, 4_000), []);
   assert.match(JSON.stringify((await job("a")).waiting), /no-free-slot.*busy, or on probation/);
   assert.equal((await sound.poll(5)).length, 5);
-  const succeed = await keptBusy({ sound, submit }, 8);
   for (const id of "fghijkl") await submit({ id, retry: { attempts: 1 } });
   for (const pauseMs of [2_000, 4_000, 8_000, 8_000]) {
     await broken.report(only(await broken.poll(5, 3_000)), FAILED);
     for (const waitMs of [pauseMs / 2, pauseMs / 2 - 100]) {
       assert.deepEqual(await broken.poll(5, waitMs), []);
-      await succeed();
+      await succeed({ sound, submit });
     }
   }
   await broken.report(only(await broken.poll(5, 3_000)), DONE);
@@ -150,36 +154,87 @@ Deno.test("failures in too many keys to remember count for their queue (worker.F
 });
 
 Deno.test("retries that a slow worker leaves waiting become probes, and last attempts ever more rarely (worker.PB1)", async () => {
-  /** In which of 26 periods of 5 s the broken worker gets a retry. */
+  /** In which of 60 periods of at least 5 s the broken worker gets a retry, and when. */
   const probesWith = async (attempts: number) => {
     const node = await setup({ job: { retry: { attempts, jitter: 0 } } });
-    const succeed = await keptBusy(node, 26);
     const periods: number[] = [];
-    for (let period = 1; period <= 26; period++) {
-      await succeed();
+    const startsMs: number[] = [];
+    for (let period = 1; period <= 60; period++) {
+      await succeed(node);
       await node.pass(5_000);
       for (const attempt of await node.broken.poll(5)) {
         periods.push(period);
+        const { startedAt } = await node.ask<{ startedAt: string }>(`GET /job/${attempt.jobId}`);
+        startsMs.push(Date.parse(startedAt));
         await node.broken.report(attempt, FAILED);
       }
     }
-    return periods;
+    return { periods, startsMs };
   };
-  const last = await probesWith(2);
+  const { periods: last, startsMs } = await probesWith(2);
   assert.deepEqual([last[0], last.length], [1, 3]);
   assert.ok(last.slice(1).every((period, at) => period >= 3 * last[at]!), `${last}`);
-  assert.deepEqual((await probesWith(10)).slice(0, 5), [1, 3, 5, 7, 9]);
+  assert.ok(startsMs[2]! - startsMs[1]! >= 240_000, `${startsMs}`);
+  assert.deepEqual((await probesWith(10)).periods.slice(0, 5), [1, 3, 5, 7, 9]);
 });
 
 Deno.test("a probation is suspended while no other worker succeeds with the waiting jobs (worker.PB2)", async () => {
   const { broken, sound, pass, probations } = await setup({ job: { retry: { attempts: 9 } } });
   const attempt = only(await sound.poll());
   await pass(8_000);
-  const retries = await broken.poll(5);
+  const retries = await takeAll(broken);
   assert.deepEqual([retries.length, await probations()], [4, ["broken: greet"]]);
   for (const retry of retries) await broken.report(retry, FAILED);
   await sound.report(attempt, DONE);
   assert.deepEqual(await broken.poll(5, 4_000), []);
+});
+
+Deno.test("last attempts wait for a slow worker as long as it takes some (worker.PB4)", async () => {
+  const { broken, sound, submit, pass } = await setup({ job: { retry: { attempts: 2 } } });
+  /** It fails a new job every 4 s, so that it needs no retry as a probe (worker.PB1). */
+  const failOnlyNewJobs = async (forMs: number) => {
+    for (let ms = 0; ms < forMs; ms += 4_000) {
+      await submit({ retry: { attempts: 1 } });
+      const attempt = only(await broken.poll(5, 50));
+      assert.equal(attempt.attempt, 1);
+      await broken.report(attempt, FAILED);
+      await pass(4_000);
+    }
+  };
+  for (let round = 0; round < 3; round++) {
+    assert.equal(only(await sound.poll()).attempt, 2);
+    await failOnlyNewJobs(60_000);
+  }
+  await pass(10_000);
+  assert.deepEqual((await broken.poll(5)).map(({ attempt }) => attempt), [2, 2]);
+});
+
+Deno.test("a worker that has succeeded during a suspension gets the last attempts of bad jobs", async () => {
+  const { broken, submit, pass, probations } = await setup();
+  await pass(8_000);
+  const retries = await takeAll(broken);
+  await submit({});
+  await broken.report(only(await broken.poll()), DONE);
+  await pass(100);
+  for (const retry of retries) await broken.report(retry, FAILED);
+  await pass(3_000);
+  assert.deepEqual([await probations(), (await broken.poll(5)).length], [["broken: greet"], 5]);
+});
+
+Deno.test("the successes of a worker that takes no more jobs keep no probation in force (worker.PB2)", async () => {
+  for (const state of ["paused", "stopping"]) {
+    const { broken, sound, submit, pass } = await setup();
+    const running = await sound.poll(5);
+    for (const id of "fghij") await submit({ id });
+    await sound.report(running.pop()!, DONE);
+    if (state === "stopping") await sound.beat(running, { state });
+    for (const attempt of running) {
+      await pass(2_000);
+      await sound.report(attempt, DONE);
+    }
+    await pass(100);
+    assert.equal((await takeAll(broken)).length, 5, state);
+  }
 });
 
 Deno.test("jobs that wait for their queue don't suspend a probation (worker.PB2)", async () => {
@@ -188,7 +243,7 @@ Deno.test("jobs that wait for their queue don't suspend a probation (worker.PB2)
   only(await sound.poll(5));
   await pass(60_000);
   await ask("PUT /queue/default", { concurrency: 100 });
-  only(await broken.poll(5));
+  only(await takeAll(broken));
 });
 
 Deno.test("workers that keep connecting put off a suspension only once (worker.PB2)", async () => {
@@ -197,9 +252,9 @@ Deno.test("workers that keep connecting put off a suspension only once (worker.P
     await pass(5_000);
     await workerOf(id, DECLARED).beat([]);
   }
-  only(await broken.poll(5));
+  only(await takeAll(broken));
   await pass(3_500);
-  assert.equal((await broken.poll(5)).length, 4);
+  assert.equal((await takeAll(broken)).length, 4);
 });
 
 Deno.test("a probation outlasts a worker that has succeeded, but only briefly", async () => {
@@ -208,7 +263,7 @@ Deno.test("a probation outlasts a worker that has succeeded, but only briefly", 
   await sound.beat([], { state: "stopped" });
   assert.deepEqual(await broken.poll(5, 3_000), []);
   await pass(5_500);
-  assert.equal((await broken.poll(5)).length, 4);
+  assert.equal((await takeAll(broken)).length, 4);
   await pass(8_000);
   assert.deepEqual(await probations(), []);
 });
