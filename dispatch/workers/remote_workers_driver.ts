@@ -146,7 +146,9 @@ export class RemoteWorkers implements Runner {
     });
     this.#offers = nodes.channel(
       "workers/due",
-      (offer: Offer, from): boolean | Promise<boolean> => this.polls.offered(offer, from),
+      // A slow node may still offer jobs that it read before it gave up their shards. A poll would wait for nothing.
+      (offer: Offer, from): boolean | Promise<boolean> =>
+        (from === nodes.self || !nodes.isSlow(from)) && this.polls.offered(offer, from),
     );
     const peers = new Peers(clock, nodes);
     const pools = new WorkerPools();
@@ -270,7 +272,7 @@ export class RemoteWorkers implements Runner {
       abandon: abandon.deliver,
       lost: (take) => this.standby.lost(take),
       reservations,
-      isPeer: (node) => peers.has(node),
+      isPeer: (node) => peers.has(node) && !this.nodes.isSlow(node),
       fleetOf: (id) => pools.fleetOf(id),
       match: () => {
         system.capacityFreed();
