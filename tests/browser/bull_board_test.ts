@@ -111,5 +111,6 @@ browserTest("Bull Board shows and repairs a flow", async (_, browser) => {
   await page.getByRole("banner").getByRole("list").getByRole("button").first().click();
   await page.getByRole("dialog").getByText("Orrery").waitFor();
   await picture(page, "bull-board-redis");
-  assert.deepEqual(complaints, []);
+  // Bull Board preloads scripts of its own, which Chromium remarks on if a page stays open for some seconds.
+  assert.deepEqual(complaints.filter((text) => !text.includes("using link preload")), []);
 });
