@@ -27,6 +27,11 @@ Deno.test("Celery loses no task when processes are killed", { ignore }, async ()
   await using rig = await ClusterRig.start(["a", "b"]);
   await rig.untilBalanced();
   const [kept, doomed] = [rig.nodes[0]!.process, rig.nodes[1]!.process];
-  const env = { ORRERY_URL: kept.url, DOOMED_URL: doomed.url, DOOMED_PID: String(doomed.pid) };
+  const env = {
+    ORRERY_URL: kept.url,
+    DOOMED_URL: doomed.url,
+    DOOMED_PID: String(doomed.pid),
+    STORE_PID: String(rig.redis.pid),
+  };
   console.log(await pytest("newest", ["test_crashes.py"], env));
 });

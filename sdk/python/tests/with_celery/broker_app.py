@@ -149,6 +149,12 @@ shared_task(name="dies", bind=True)(_die_once)
 shared_task(name="dies_late", bind=True, acks_late=True, reject_on_worker_lost=True)(_die_once)
 
 
+@shared_task(name="kills_its_worker", acks_late=True, reject_on_worker_lost=True)
+def kills_its_worker() -> None:
+    if not Path(os.environ["FOLDER"], "mended").exists():
+        os.killpg(0, signal.SIGKILL)
+
+
 @shared_task(name="piece", bind=True, acks_late=True, reject_on_worker_lost=True)
 def piece(self: Any, number: object, retries: int = 0) -> object:
     note("piece", self.request.id, self.request.retries, os.getpid(), os.getpgid(0))

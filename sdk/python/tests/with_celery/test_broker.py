@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from broker_site import ORRERY, PATIENCE, Site, client, ended_job, jobs_of, kill, outcome, until
-from celery import chord
+from celery import VERSION, chord
 from celery.exceptions import ImproperlyConfigured
 from kombu.common import Broadcast
 from kombu.exceptions import OperationalError
@@ -90,6 +90,19 @@ def test_a_child_that_dies_after_it_has_stored_its_result(served: Site, gate: st
     app.backend.store_result(dying.id, "survived", "SUCCESS")
     served.open(gate)
     assert (ended_job(dying).state, outcome(last)[0]) == ("completed", "SUCCESS")
+
+
+@pytest.mark.skipif(VERSION[:2] < (5, 7), reason="An earlier Celery fails the chord")
+def test_a_chord_goes_on_after_such_a_child_without_acks_late(served: Site) -> None:
+    app = served.app
+    task = app.tasks["dies"].s("early member")
+    dying = task.freeze()
+    last = chord([task], app.tasks["add"].s(), app=app).delay()
+    until(lambda: dying.id in str(ask(served, "active")))
+    app.backend.store_result(dying.id, 7, "SUCCESS")
+    served.open("early member")
+    assert (ended_job(dying).state, outcome(last)) == ("completed", ("SUCCESS", 7))
+    assert len(served.noted("began", "early member")) == 1
 
 
 def test_forbidden_content_is_never_unpickled(served: Site) -> None:
@@ -176,6 +189,33 @@ def test_a_killed_worker_repeats_only_tasks_with_acks_late(site: Site) -> None:
     site.open("early")
     client.job(jobs_of(early)[0].id).retry()
     assert ended_job(early).state == "completed"
+
+
+def test_a_chord_goes_on_if_a_worker_dies_after_it_has_stored_a_result(site: Site) -> None:
+    app, worker = site.app, site.worker("-c 1")
+    task = app.tasks["wait"].s("never")
+    member = task.freeze()
+    last = chord([task], app.tasks["add"].s(), app=app).delay()
+    until(lambda: client.job(jobs_of(member)[0].id).get().raw["checkpoint"])
+    app.backend.store_result(member.id, 7, "SUCCESS")
+    kill(worker)
+    site.worker("-P solo")
+    assert (ended_job(member).state, outcome(last)) == ("completed", ("SUCCESS", 7))
+
+
+def test_a_task_that_keeps_killing_its_worker_fails_in_the_backend_too(tmp_path: Path) -> None:
+    with Site(tmp_path, {"lease": "3s"}) as site:
+        result = site.send("kills_its_worker", link_error=site.app.tasks["mark"].si("errback"))
+        for _ in range(4):
+            site.celery("worker -P solo").wait(PATIENCE)
+        assert (ended_job(result).raw["error"]["name"], result.state) == ("AttemptLost", "PENDING")
+        site.worker("-P solo")
+        assert outcome(result) == ("FAILURE", "TaskError")
+        assert "Several workers have died" in str(ended_job(result).error)
+        until(lambda: site.noted("mark", "errback"))
+        site.open("mended")
+        client.job(jobs_of(result)[0].id).retry()
+        assert ended_job(result).state == "completed"
 
 
 def test_a_warm_shutdown_ends_its_task_and_gives_the_others_back(site: Site) -> None:

@@ -1,9 +1,10 @@
-"""Tasks with `acks_late`, retries and chords, while children, workers and a node are killed."""
+"""Tasks with `acks_late`, retries and chords, while processes are killed and the store freezes."""
 
 import contextlib
 import os
 import random
 import signal
+import time
 from collections import defaultdict
 from pathlib import Path
 
@@ -12,7 +13,8 @@ from celery import chord
 
 IS_LONG = os.environ.get("ORRERY_TESTS") == "long"
 TASKS = 10_000 if IS_LONG else 600
-FAULTS = ["child", "worker", "node", "child", "worker", "child"]
+FAULTS = ["child", "worker", "node", "child", "worker", "store", "child"]
+OUTAGE_SECONDS = 25 if IS_LONG else 4
 WIDTH = 9
 
 
@@ -35,6 +37,10 @@ def test_only_the_tasks_of_killed_processes_repeat(tmp_path: Path) -> None:
             _await_runs(site, TASKS * at // (len(FAULTS) + 1))
             if fault == "node":
                 os.kill(int(os.environ["DOOMED_PID"]), signal.SIGKILL)
+            elif fault == "store":
+                os.kill(int(os.environ["STORE_PID"]), signal.SIGSTOP)
+                time.sleep(OUTAGE_SECONDS)
+                os.kill(int(os.environ["STORE_PID"]), signal.SIGCONT)
             elif fault == "worker":
                 killed.add(workers[0].pid)
                 kill(workers.pop(0))

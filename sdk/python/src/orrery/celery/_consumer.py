@@ -19,6 +19,7 @@ from ._delivery import Delivery
 from ._inbox import Inbox, Work
 from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._leases import Leases
+from ._lost_tasks import watch_lost_tasks
 from ._messages import message_of
 from ._names import job_name
 from ._nodes import Nodes, logger
@@ -47,6 +48,13 @@ class TaskConsumer:
         self._deliveries: dict[str, Delivery] = {}
         # A running worker can load further tasks, and no signal tells of that.
         self._timer = worker.timer.call_repeatedly(1, inbox.put, [self._declare])
+        self._closed = threading.Event()
+        threading.Thread(
+            target=watch_lost_tasks,
+            args=(nodes, lambda: list(self._queues.values()), self._closed),
+            name="orrery-lost-tasks",
+            daemon=True,
+        ).start()
 
     def add_queue(self, tag: str, queue: str, receive: Callable[[Any], object]) -> None:
         order = self._nodes.options.get("queue_order_strategy", "round_robin")
@@ -88,6 +96,7 @@ class TaskConsumer:
     def close(self) -> None:
         """The pool has stopped."""
         self._timer.cancel()
+        self._closed.set()
         self._queues.clear()
         self._retire()
         for delivery in list(self._deliveries.values()):

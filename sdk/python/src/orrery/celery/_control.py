@@ -8,7 +8,6 @@ import secrets
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
-from urllib.parse import urlencode
 
 from celery.worker import control
 from celery.worker.request import Request
@@ -16,14 +15,13 @@ from kombu.serialization import prepare_accept_content
 from kombu.utils.functional import maybe_list
 
 from .._client.sync_client import Client
-from .._errors import RefusedError
 from .._handler.attempt import Attempt
 from .._values.parsing import parse
 from ._inbox import Inbox
 from ._intake import Intake
 from ._messages import ONLY_TASKS, Message, message_of, submit
 from ._names import valid_tag
-from ._nodes import Nodes
+from ._nodes import Nodes, unless_too_late
 
 REVOKED_TAG = "celery-revoked"
 _SCHEDULED_MAX = 2_000
@@ -87,11 +85,8 @@ def _revoke_waiting(prefix: str, task_id: str, client: Client) -> None:
     for job in client.jobs(tag=valid_tag(task_id)):
         is_ours = job.name.startswith("celery:") and job.queue.startswith(prefix)
         if is_ours and job.state in ("scheduled", "pending") and REVOKED_TAG not in job.raw["tags"]:
-            try:
+            with unless_too_late():
                 client.job(job.id).update(tags=[*job.raw["tags"], REVOKED_TAG], delay="0s")
-            except RefusedError as error:
-                if error.status not in (404, 409):  # Otherwise a worker has got it meanwhile.
-                    raise
 
 
 def _scheduled(panel: Any, **arguments: Any) -> list[Any]:
@@ -114,7 +109,7 @@ def _scheduled(panel: Any, **arguments: Any) -> list[Any]:
                 f"More than {_SCHEDULED_MAX} tasks are scheduled. List them in Orrery's"
                 " dashboard, or with GET /jobs?state=scheduled."
             )
-        for job in _scheduled_jobs(nodes, queue):
+        for job in nodes.jobs(queue=queue, state="scheduled", where=ONLY_TASKS, limit=500):
             message = consumer.channel.message_to_python(message_of(job["payload"], job["id"]))
             message.accept = prepare_accept_content(panel.app.conf.accept_content)
             if message.headers["task"] in panel.app.tasks:
@@ -122,14 +117,6 @@ def _scheduled(panel: Any, **arguments: Any) -> list[Any]:
                 eta = message.headers.get("eta") or job["runAt"]
                 entries.append({"eta": eta, "priority": 6, "request": request.info()})
     return entries
-
-
-def _scheduled_jobs(nodes: Nodes, queue: str) -> Iterator[Any]:
-    query = {"queue": queue, "state": "scheduled", "where": ONLY_TASKS, "limit": 500}
-    while query.get("cursor", "") is not None:
-        page = nodes.request("GET", f"/jobs?{urlencode(query)}")
-        yield from page["jobs"]
-        query["cursor"] = page["cursor"]
 
 
 control.Panel.data["scheduled"] = _scheduled

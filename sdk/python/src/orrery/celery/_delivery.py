@@ -13,17 +13,25 @@ from typing import Any
 
 from billiard.einfo import ExceptionInfo, ExceptionWithTraceback
 from celery import signals, states
-from celery.exceptions import Ignore, Retry, TaskRevokedError, TimeLimitExceeded, WorkerLostError
+from celery.exceptions import (
+    Ignore,
+    Retry,
+    TaskError,
+    TaskRevokedError,
+    TimeLimitExceeded,
+    WorkerLostError,
+)
 from celery.worker import state
 
 from .._handler.attempt import Attempt
 from .._protocol.failure import TEXT_MAX, name_and_message
 from .._values.json_text import to_text
+from ._chords import counts_once, free_claim, tell_of_success
 from ._leases import Leases
 from ._nodes import logger
 
-_STARTED = '"started"'
-"""The checkpoint of a task without `acks_late`, which must not run again if its worker dies."""
+STARTED = '"started"'
+"""The checkpoint of a task that must not run again, such as a started one without `acks_late`."""
 _ERROR_DELAY_MS = 5_000
 
 
@@ -37,7 +45,7 @@ class Delivery:
         self.request: Any = None
         self.is_in_pool = False
         self.started_at: float | None = None
-        self.was_started_elsewhere = attempt.data.get("checkpoint") == _STARTED
+        self.was_started_elsewhere = attempt.data.get("checkpoint") == STARTED
         self._has_checkpoint = self.was_started_elsewhere
         self._leases = leases
         attempt.on_give_up = self._give_up
@@ -72,7 +80,7 @@ class Delivery:
         self.started_at = time.monotonic()
         if not acks_late:
             self._has_checkpoint = True
-            self.attempt.notify({"kind": "checkpoint", "value": _STARTED})
+            self.attempt.notify({"kind": "checkpoint", "value": STARTED})
 
     def complete(self, celery_state: str, **details: object) -> None:
         result = to_text({"state": celery_state, **details}, "the result")
@@ -135,7 +143,8 @@ def _watched(base: Any) -> type:
                 if self.delivery.was_started_elsewhere and self.delivery.may_start:
                     self._fail_as_lost()
                 if self._confirm_start():
-                    self._free_chord()
+                    if self.delivery_info["redelivered"]:
+                        free_claim(self)
                     self.delivery.is_in_pool = True
                     return super().execute_using_pool(pool, **options)
             state.task_ready(self)
@@ -193,23 +202,17 @@ def _watched(base: Any) -> type:
 
         def _success_was_stored(self) -> Any:
             """Celery 5.7 asks when a child has died, but it may not have told its chord yet."""
-            if self.chord and self.task.acks_late and self.task.reject_on_worker_lost:
+            may_repeat = self.task.acks_late and self.task.reject_on_worker_lost
+            if self.chord and may_repeat and counts_once(self.task.backend):
                 return False
             if stored := super()._success_was_stored():
-                self.delivery.complete(states.SUCCESS)
+                self._complete_for_dead_process()
             return stored
 
         def _retry_worker_lost(self, error: BaseException, *args: Any) -> Any:
             if is_sent := super()._retry_worker_lost(error, *args):
                 self.delivery.complete(states.RETRY, reason=str(error))
             return is_sent
-
-        def _free_chord(self) -> None:
-            """In Celery 5.7, a member that died with its chord's claim would block the callback."""
-            if self.delivery_info["redelivered"] and self.chord and self.group:
-                backend = self.task.backend
-                if hasattr(backend, "_chord_publish_claim_expires"):
-                    backend.client.delete(backend.get_key_for_group(self.group, ".c"))
 
         def _confirm_start(self) -> bool:
             self.delivery.check_lease()
@@ -234,13 +237,23 @@ def _watched(base: Any) -> type:
             """Does for a dead worker what Celery does for a dead child process."""
             self.acknowledged = True
             if self._has_succeeded():
-                return self.delivery.complete(states.SUCCESS)
+                return self._complete_for_dead_process()
             try:
+                if self.task.acks_late:  # Celery might repeat it after a WorkerLostError.
+                    raise TaskError(
+                        "Several workers have died while they ran this task, so it isn't repeated."
+                        " Check whether it crashes its process or uses up the memory."
+                    )
                 raise WorkerLostError(
                     "The worker died while it ran this task. Set acks_late to repeat such tasks."
                 )
-            except WorkerLostError:
+            except (TaskError, WorkerLostError):
                 self.on_failure(ExceptionInfo())
+
+        def _complete_for_dead_process(self) -> None:
+            with self.delivery.catching_errors():
+                tell_of_success(self)
+                self.delivery.complete(states.SUCCESS)
 
         def _has_succeeded(self) -> bool:
             try:

@@ -1,10 +1,12 @@
 """The nodes behind a broker's URL, and their errors as Celery's callers expect them."""
 
+import contextlib
 import functools
 import logging
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypeVar
+from urllib.parse import urlencode
 
 from celery import current_task
 from celery.exceptions import ImproperlyConfigured
@@ -57,6 +59,13 @@ class Nodes:
     def count(self, queue: str, state: str) -> int:
         return int(self.request("GET", f"/jobs/counts?queue={queue}")["states"][state])
 
+    def jobs(self, **query: object) -> Iterator[Any]:
+        """The JSON of the jobs that match, in pages of `limit`."""
+        while query.get("cursor", "") is not None:
+            page = self.request("GET", f"/jobs?{urlencode(query)}")
+            yield from page["jobs"]
+            query["cursor"] = page["cursor"]
+
     def request(self, method: str, path: str, body: object = None) -> Any:
         return self.call(lambda client: client.request(method, path, body))
 
@@ -89,6 +98,16 @@ class Nodes:
                 self._clients[:] = clients[at:] + clients[:at]
                 last = error
         raise NodeAwayError(f"no node of broker_url takes the request: {last}") from last
+
+
+@contextlib.contextmanager
+def unless_too_late() -> Iterator[None]:
+    """Ignores the refusal of a command whose job has started, ended or gone meanwhile."""
+    try:
+        yield
+    except RefusedError as error:
+        if error.status not in (404, 409):
+            raise
 
 
 @functools.cache

@@ -8,9 +8,8 @@ import re
 from queue import Empty
 
 from .._client.sync_client import Client
-from .._errors import RefusedError
 from ._messages import Message, message_of, submit
-from ._nodes import NodeAwayError, Nodes, logger
+from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
 
 _READER = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})(\.reply\..+\.pidbox)?")
 _put_back: dict[str, list[Message]] = {}
@@ -52,20 +51,13 @@ def take_reply(nodes: Nodes, reader: str) -> Message:
         if len(kept) > 1:
             _put_back[reader] = kept[:-1]
         return kept[-1]
-    path = f"/jobs?tag={reader}&state=scheduled&order=oldest&limit=1"
-    page = nodes.request("GET", path)
-    while not page["jobs"] and page["cursor"]:
-        page = nodes.request("GET", f"{path}&cursor={page['cursor']}")
-    if not page["jobs"]:
+    job = next(nodes.jobs(tag=reader, state="scheduled", order="oldest", limit=1), None)
+    if job is None:
         raise Empty
-    (job,) = page["jobs"]
 
     def cancel(client: Client) -> None:
-        try:
+        with unless_too_late():
             client.job(job["id"]).cancel()
-        except RefusedError as error:
-            if error.status not in (404, 409):
-                raise
 
     nodes.call(cancel)
     return message_of(job["payload"], job["id"])

@@ -1,0 +1,43 @@
+"""Tells Celery of the tasks that a node has given up, because they kept killing their workers.
+
+No worker sees the end of such a job. So the job is marked as started and retried, and the worker
+that gets it reports its loss without running it.
+"""
+
+import json
+import threading
+from collections.abc import Callable, Iterable
+
+from kombu.exceptions import OperationalError
+
+from .._client.calls import job_path
+from .._values.durations import milliseconds
+from ._delivery import STARTED
+from ._messages import ONLY_TASKS
+from ._nodes import NodeAwayError, Nodes, logger
+
+_LONGEST_PAUSE_SECONDS = 900
+
+
+def watch_lost_tasks(
+    nodes: Nodes, queues: Callable[[], Iterable[str]], stop: threading.Event
+) -> None:
+    """Looks often only at first, since a new worker may replace one that such a task has killed."""
+    pause = min(milliseconds(nodes.lease, "lease") / 1000, _LONGEST_PAUSE_SECONDS)
+    while not stop.wait(pause):
+        try:
+            for queue in queues():
+                _hand_back(nodes, nodes.queue(queue))
+        except (NodeAwayError, OperationalError) as error:
+            logger.warning("The search for tasks that killed their workers has failed: %s", error)
+        pause = min(2 * pause, _LONGEST_PAUSE_SECONDS)
+
+
+def _hand_back(nodes: Nodes, queue: str) -> None:
+    for group in nodes.request("GET", f"/failures?queue={queue}&limit=500")["failures"]:
+        if (group["error"] or {}).get("name") == "AttemptLost":
+            for job in nodes.jobs(failure=group["id"], where=ONLY_TASKS, limit=1):
+                mark = {"checkpoint": json.loads(STARTED)}
+                nodes.request("POST", f"{job_path(job['id'])}/amend", mark)
+                # With the group, this does nothing if another worker has been quicker.
+                nodes.request("POST", "/jobs/retry", {"failure": group["id"], "ids": [job["id"]]})
