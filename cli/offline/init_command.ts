@@ -73,7 +73,8 @@ function extendManifest(path: string, wanted: Template["scripts"]): string {
   Object.assign(scripts, Object.fromEntries(added));
   const indent = /^[ \t]+/m.exec(before ?? "")?.[0] ?? "  ";
   Deno.writeTextFileSync(path, `${JSON.stringify({ ...manifest, scripts }, null, indent)}\n`);
-  return `added scripts to package.json: ${added.map(([name]) => name).join(" and ")}`;
+  const names = new Intl.ListFormat("en-GB").format(added.map(([name]) => name));
+  return `added scripts to package.json: ${names}`;
 }
 
 function parseManifest(path: string, text: string) {

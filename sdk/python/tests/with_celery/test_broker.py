@@ -191,16 +191,19 @@ def test_a_killed_worker_repeats_only_tasks_with_acks_late(site: Site) -> None:
     assert ended_job(early).state == "completed"
 
 
-def test_a_chord_goes_on_if_a_worker_dies_after_it_has_stored_a_result(site: Site) -> None:
-    app, worker = site.app, site.worker("-c 1")
-    task = app.tasks["wait"].s("never")
-    member = task.freeze()
-    last = chord([task], app.tasks["add"].s(), app=app).delay()
-    until(lambda: client.job(jobs_of(member)[0].id).get().raw["checkpoint"])
-    app.backend.store_result(member.id, 7, "SUCCESS")
-    kill(worker)
-    site.worker("-P solo")
-    assert (ended_job(member).state, outcome(last)) == ("completed", ("SUCCESS", 7))
+@pytest.mark.parametrize("name", ["wait", "wait_late"])
+def test_a_chord_goes_on_if_a_worker_dies_after_storing_a_result(tmp_path: Path, name: str) -> None:
+    with Site(tmp_path, {"lease": "6s"}, worker_deduplicate_successful_tasks=True) as site:
+        app, worker = site.app, site.worker("-c 1")
+        task = app.tasks[name].s("never")
+        member = task.freeze()
+        last = chord([task], app.tasks["add"].s(), app=app).delay()
+        job = client.job(jobs_of(member)[0].id)
+        until(lambda: job.get().raw["checkpoint"] if name == "wait" else site.noted("began"))
+        app.backend.store_result(member.id, 7, "SUCCESS")
+        kill(worker)
+        site.worker("-P solo")
+        assert (ended_job(member).result["state"], outcome(last)) == ("SUCCESS", ("SUCCESS", 7))
 
 
 def test_a_task_that_keeps_killing_its_worker_fails_in_the_backend_too(tmp_path: Path) -> None:

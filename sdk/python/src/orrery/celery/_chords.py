@@ -8,8 +8,12 @@ from ._nodes import logger
 
 
 def counts_once(backend: Any) -> bool:
-    """Whether a member may tell its chord twice. Redis keeps a set, but others only a counter."""
-    return bool(getattr(backend, "_chord_zset", False))
+    """Whether a member may tell its chord twice. Backends other than Redis keep only a counter.
+
+    Before Celery 5.7, Redis knows a member by its encoded result, which pickle may write otherwise.
+    """
+    has_set = getattr(backend, "_chord_zset", False) and backend.serializer == "json"
+    return bool(has_set) or hasattr(backend, "_chord_part_return_script")
 
 
 def free_claim(request: Any) -> None:

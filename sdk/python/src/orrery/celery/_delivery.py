@@ -79,8 +79,11 @@ class Delivery:
     def start(self, acks_late: bool) -> None:
         self.started_at = time.monotonic()
         if not acks_late:
-            self._has_checkpoint = True
-            self.attempt.notify({"kind": "checkpoint", "value": STARTED})
+            self.forbid_repetition()
+
+    def forbid_repetition(self) -> None:
+        self._has_checkpoint = True
+        self.attempt.notify({"kind": "checkpoint", "value": STARTED})
 
     def complete(self, celery_state: str, **details: object) -> None:
         result = to_text({"state": celery_state, **details}, "the result")
@@ -140,11 +143,9 @@ def _watched(base: Any) -> type:
         def execute_using_pool(self, pool: Any, **options: Any) -> Any:
             self._is_green = pool.is_green
             with self.delivery.catching_errors():
-                if self.delivery.was_started_elsewhere and self.delivery.may_start:
-                    self._fail_as_lost()
+                if self.delivery.may_start:
+                    self._take_over()
                 if self._confirm_start():
-                    if self.delivery_info["redelivered"]:
-                        free_claim(self)
                     self.delivery.is_in_pool = True
                     return super().execute_using_pool(pool, **options)
             state.task_ready(self)
@@ -171,6 +172,9 @@ def _watched(base: Any) -> type:
 
         def on_failure(self, exc_info: Any, *args: Any, **options: Any) -> None:
             try:
+                if exc_info.type is WorkerLostError:
+                    with contextlib.suppress(Exception):  # Celery reports a backend that is away.
+                        free_claim(self)
                 super().on_failure(exc_info, *args, **options)
             finally:
                 self._end_with(exc_info.exception, exc_info.traceback)
@@ -214,6 +218,17 @@ def _watched(base: Any) -> type:
                 self.delivery.complete(states.RETRY, reason=str(error))
             return is_sent
 
+        def _take_over(self) -> None:
+            """Deals with what a dead process may have left of this task."""
+            if is_repeated := self.delivery_info["redelivered"]:
+                free_claim(self)
+            # With this setting, Celery would skip the task without telling its chord.
+            may_skip = self.task.acks_late and self.app.conf.worker_deduplicate_successful_tasks
+            if self.delivery.was_started_elsewhere:
+                self._fail_as_lost()
+            elif is_repeated and may_skip and self._has_succeeded():
+                self._complete_for_dead_process()
+
         def _confirm_start(self) -> bool:
             self.delivery.check_lease()
             if self.delivery.is_cancelled or self._terminate_on_ack:
@@ -251,6 +266,9 @@ def _watched(base: Any) -> type:
                 self.on_failure(ExceptionInfo())
 
         def _complete_for_dead_process(self) -> None:
+            """After an error, the next delivery tries this again, and doesn't run the task."""
+            self.delivery.forbid_repetition()
+            self.delivery.started_at = None
             with self.delivery.catching_errors():
                 tell_of_success(self)
                 self.delivery.complete(states.SUCCESS)

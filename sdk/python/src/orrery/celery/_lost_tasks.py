@@ -17,6 +17,8 @@ from ._messages import ONLY_TASKS
 from ._nodes import NodeAwayError, Nodes, logger
 
 _LONGEST_PAUSE_SECONDS = 900
+_LOSSES_MAX = 16
+"""With more among a job's last 20 attempts, even the report of its loss seems to kill workers."""
 
 
 def watch_lost_tasks(
@@ -37,6 +39,9 @@ def _hand_back(nodes: Nodes, queue: str) -> None:
     for group in nodes.request("GET", f"/failures?queue={queue}&limit=500")["failures"]:
         if (group["error"] or {}).get("name") == "AttemptLost":
             for job in nodes.jobs(failure=group["id"], where=ONLY_TASKS, limit=1):
+                if sum(one["outcome"] == "lost" for one in job["attempts"]) > _LOSSES_MAX:
+                    logger.error("No worker survives reporting the loss of the job %s", job["id"])
+                    continue
                 mark = {"checkpoint": json.loads(STARTED)}
                 nodes.request("POST", f"{job_path(job['id'])}/amend", mark)
                 # With the group, this does nothing if another worker has been quicker.

@@ -4,7 +4,9 @@ A reply is a delayed job with its reader's id as a tag. The reader takes it by c
 nobody does, the built-in handler `noop` ends it when its time is over.
 """
 
+import contextlib
 import re
+import time
 from queue import Empty
 
 from .._client.sync_client import Client
@@ -12,7 +14,9 @@ from ._messages import Message, message_of, submit
 from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
 
 _READER = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})(\.reply\..+\.pidbox)?")
-_put_back: dict[str, list[Message]] = {}
+_RESULT_SECONDS = 86_400
+_put_back: dict[str, list[tuple[float, Message]]] = {}
+"""Each message with the time at which it expires. The reader that has rested longest is first."""
 
 
 def reader_of(queue: str) -> str | None:
@@ -30,7 +34,7 @@ def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
             message,
             queue=nodes.queue("celery.replies"),
             tags=[reader],
-            delay="1d" if is_result else "1m",
+            delay=f"{_RESULT_SECONDS}s" if is_result else "1m",
             retention={"completed": "1m", "failed": "1m"},
         )
     except NodeAwayError as error:
@@ -42,7 +46,12 @@ def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
 
 def put_back(reader: str, message: Message) -> None:
     """It is read first again. Behind newer replies, an old state would replace a task's result."""
-    _put_back.setdefault(reader, []).append(message)
+    now = time.monotonic()
+    _put_back[reader] = [*_put_back.pop(reader, ()), (now + _RESULT_SECONDS, message)]
+    # Each thread is a reader, and leaves its messages behind when it ends.
+    with contextlib.suppress(RuntimeError, StopIteration):  # Another thread has changed the dict.
+        while (oldest := next(iter(_put_back.items())))[1][-1][0] < now:
+            _put_back.pop(oldest[0], None)
 
 
 def take_reply(nodes: Nodes, reader: str) -> Message:
@@ -50,7 +59,7 @@ def take_reply(nodes: Nodes, reader: str) -> Message:
     if kept := _put_back.pop(reader, None):
         if len(kept) > 1:
             _put_back[reader] = kept[:-1]
-        return kept[-1]
+        return kept[-1][1]
     job = next(nodes.jobs(tag=reader, state="scheduled", order="oldest", limit=1), None)
     if job is None:
         raise Empty
