@@ -1,8 +1,10 @@
 /** The examples of the guides to clusters and their configuration. */
 import assert from "node:assert/strict";
 import { loadConfig } from "../../config/load.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
+import { ROOT } from "../support/node_process.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { Workspace } from "../support/workspace.ts";
 
@@ -31,3 +33,23 @@ for (const page of ["cluster.md", "configuration.md"]) {
     assert.deepEqual(outcome.warnings, []);
   });
 }
+
+Deno.test("the README's three nodes form a cluster, and run the job of its curl command", {
+  ignore: !await hasRedis(),
+}, async () => {
+  const readme = await Deno.readTextFile(`${ROOT}README.md`);
+  const starts = readme.matchAll(/^npx --no-install orrery node --store redis:\S+ --http \S+$/gm);
+  await using redis = await RedisProcess.start();
+  await using workspace = await Workspace.create();
+  const nodes = await Array.fromAsync(starts, () => workspace.start({ store: redis.url }));
+  const [, path, header, value, body] = /^curl \S+:\d+(\S+) -H '(\S+): (\S+)' -d '(.*)'$/m.exec(
+    readme,
+  )!;
+  const response = await fetch(nodes[1]!.url + path, {
+    method: "POST",
+    headers: { [header!]: value! },
+    body: body!,
+  });
+  const client = createClient({ url: nodes[2]!.url });
+  assert.equal(await client.job((await response.json()).id).result(), "hi");
+});
