@@ -45,6 +45,7 @@ import { measureRecovery, measureSettings, measureStalls } from "./standalone/re
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureTraces } from "./standalone/traces.ts";
+import { measureGo, measurePython } from "./workers/applications.ts";
 import { measureWorkers } from "./workers/drains.ts";
 import { measureIdleWorkers } from "./workers/idle.ts";
 
@@ -99,6 +100,9 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "workflows": measureWorkflows,
   "fan-out": measureFanOut,
   "sleepers": measureSleepers,
+  /** A Python application beside Celery and Dramatiq, and a Go application beside River. */
+  "python": measurePython,
+  "go": measureGo,
   /** The workers for Python and Go, beside Celery and asynq. */
   "workers": measureWorkers,
   /** What 500 waiting workers cost. */

@@ -20,6 +20,8 @@ interface Installed {
   readonly orrery: Program;
   readonly peer: Program;
   readonly peerName: string;
+  /** The program of applications.ts. */
+  readonly application: Program;
 }
 
 /** `bare` is a program that loads no library. */
@@ -56,6 +58,7 @@ export async function installPython(): Promise<Installed> {
     runtime: await run([python, "--version"]),
     orrery: program(python, "-B", `${SOURCES}/python/orrery_main.py`),
     peer: program(python, "-B", `${SOURCES}/python/celery_main.py`),
+    application: program(python, "-B", `${SOURCES}/python/application.py`),
     peerName: `Celery ${/^celery==(\S+)/m.exec(await Deno.readTextFile(requirements))?.[1]}`,
   };
 }
@@ -69,6 +72,7 @@ export async function installGo(): Promise<Installed & { readonly fleet: Program
     orrery: program(`${FOLDER}/go/orrery`),
     peer: program(`${FOLDER}/go/asynq`),
     peerName: `asynq ${/asynq v(\S+)/.exec(await Deno.readTextFile(`${cwd}/go.mod`))?.[1]}`,
+    application: program(`${FOLDER}/go/postgres`),
     fleet: program(`${FOLDER}/go/fleet`),
   };
 }

@@ -15,6 +15,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
     "pyproject.toml",
     ".",
     "../python-server",
+    "../../bench/workers/python/application.py",
     "../../examples/python",
     "../../examples/django",
     "../../tests/surface",
@@ -38,7 +39,7 @@ Deno.test("the Python library", ignoredWithout("python"), async (test) => {
 Deno.test("the Go library", ignoredWithout("go"), async (test) => {
   await test.step("gofmt", async () => {
     assert.equal(
-      await run(["gofmt", "-l", ".", "../../examples", "../../tests"], { cwd: GO }),
+      await run(["gofmt", "-l", ".", "../../bench", "../../examples", "../../tests"], { cwd: GO }),
       "",
     );
   });
@@ -47,7 +48,14 @@ Deno.test("the Go library", ignoredWithout("go"), async (test) => {
       await run(["go", ...tool, "./..."], { cwd: GO });
     });
   }
-  for (const folder of ["examples/go", "tests/surface/go", "tests/upgrades/programs_of_0_5"]) {
+  for (
+    const folder of [
+      "bench/workers/go",
+      "examples/go",
+      "tests/surface/go",
+      "tests/upgrades/programs_of_0_5",
+    ]
+  ) {
     await test.step(`go vet of ${folder}`, async () => {
       await run(["go", "vet", "./..."], { cwd: `${GO}/../../${folder}` });
     });
