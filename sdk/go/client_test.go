@@ -230,6 +230,14 @@ func TestADependencyOfAFlowHasItsOwnPolicy(t *testing.T) {
 	equal(t, api.bodies[0], `{"jobs":[{"job":{"name":"refund","payload":"<7>"},"dependsOn":["charge",{"key":"ship","onFailure":"compensate"}]}]}`)
 }
 
+func TestAStructThatEmbedsAFlowJobKeepsItsOwnFields(t *testing.T) {
+	text := must(encode(struct {
+		FlowJob
+		Owner string `json:"owner"`
+	}{FlowJob{Job: JobRequest{Name: "ship"}}, "Ann"}))
+	equal(t, string(text), `{"job":{"name":"ship"},"owner":"Ann"}`)
+}
+
 func TestOnlyResultTakesTheOutcomeOfACompletedJobThatIsGone(t *testing.T) {
 	gone := func(state string) *JobHandle[int64] {
 		problem := `{"status":404,"outcome":{"state":"` + state + `","result":9007199254740993,"error":null}}`

@@ -150,9 +150,9 @@ type Dependency struct {
 	OnFailure string `json:"onFailure,omitempty"` // an OnFailure constant; default: that of the Flow
 }
 
-// MarshalJSON writes DependsOn and Dependencies as one list.
-func (j FlowJob) MarshalJSON() ([]byte, error) {
-	type fields FlowJob
+// forAPI has DependsOn and Dependencies as one list. A method MarshalJSON would hide the fields of
+// structs that embed a FlowJob.
+func (j FlowJob) forAPI() any {
 	var all []any
 	for _, key := range j.DependsOn {
 		all = append(all, key)
@@ -160,10 +160,10 @@ func (j FlowJob) MarshalJSON() ([]byte, error) {
 	for _, dependency := range j.Dependencies {
 		all = append(all, dependency)
 	}
-	return encode(struct {
-		fields
+	return struct {
+		FlowJob
 		DependsOn []any `json:"dependsOn,omitempty"`
-	}{fields(j), all})
+	}{j, all}
 }
 
 // Flow is a set of jobs that depend on one another.
@@ -180,7 +180,16 @@ type Flow struct {
 // SubmitFlow submits a flow and returns its id. Each of its jobs gets the id "flow/key". A flow with
 // your own ID isn't sent again after a lost response.
 func (c *Client) SubmitFlow(ctx context.Context, flow Flow) (string, error) {
-	body, err := encode(flow)
+	jobs := make([]any, len(flow.Jobs))
+	for at, job := range flow.Jobs {
+		jobs[at] = job.forAPI()
+	}
+	// ID is repeated so that the fields keep their order.
+	body, err := encode(struct {
+		ID   string `json:"id,omitempty"`
+		Jobs []any  `json:"jobs"`
+		Flow
+	}{flow.ID, jobs, flow})
 	if err != nil {
 		return "", err
 	}
