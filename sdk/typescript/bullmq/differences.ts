@@ -9,95 +9,95 @@ import process from "node:process";
 export const APPROXIMATED = {
   "queue-name": [
     "queue names with dots; names or a `prefix` with characters like braces or spaces",
-    "`{mail}` and `mail` are one queue, as are `a b` and `a-b`, or `a.b` and `b` with prefix `a`. Using both throws, but only within one process",
+    "`{mail}` and `mail` are the same queue, and so are `a b` and `a-b`. The queue `a.b` is the same as `b` with the prefix `a`. A process that uses both names throws, but two processes share the queue without an error",
   ],
   "database": [
     "`client`, a Redis database other than 0",
-    "Your Redis holds no jobs, and its databases don't separate queues. Use a `prefix`",
+    "Your Redis holds no jobs, so its databases don't separate queues. Use a `prefix` to separate them",
   ],
   "event-order": [
     "a worker's events `completed` and `failed`",
-    "The next job may start before them: do in the processor what it relies on. A `concurrency` set in a listener may apply one job sooner",
+    "The next job may start before the listeners are called, so do in the processor whatever the next job relies on. If a listener sets `concurrency`, the new value may apply one job sooner than in BullMQ",
   ],
   "bulk": [
     "`addBulk` with a refused job",
-    "It rejects, but adds the others. Use `jobId` to repeat it safely",
+    "The call rejects, but adds the other jobs. Give each job a `jobId`, so that you can repeat the call safely",
   ],
   "parents": [
     "flows and `parent`",
-    "A parent goes to the back of its queue a moment after its last child. It keeps its `delay` when a child fails it, and may complete before children that another process adds while it runs. A failed child outlasts its `age` until another fails. `job.parent` stays as added; a second parent is accepted, and waits too",
+    "A parent goes to the back of its queue a moment after its last child ends. When a child makes its parent fail, the parent's `delay` still applies. If another process adds children to a running parent, the parent may complete before them. A failed child that blocks its parent is kept beyond the `age` of `removeOnFail`, until another job fails. If you add a child again with a second parent, both parents wait for it. `job.parent` stays as it was when the job was added",
   ],
   "lost-answer": [
     "calls while a node dies",
-    "An unanswered job is resent, unless `at-most-once`. It may lose its place, and runs twice if it ended meanwhile and was removed or had only a deduplication id. Changes like `retry` may reject",
+    "If `add` gets no answer, it sends the job again, unless the job is `at-most-once`. The job may lose its place in the queue. It runs twice if its first copy has already ended, and either was removed or had a deduplication id but no `jobId`. Calls that change a job, such as `retry`, may reject",
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
-    "Events aren't stored. Possible gaps emit `error`: read your jobs then, as `waitUntilFinished` does, which may resolve even for a removed job. Redis event ids are errors. Nodes before 0.7.0 may lose a removed job's result",
+    "Events aren't stored. When `QueueEvents` may have missed some, it emits `error`, and you should read your jobs again. `waitUntilFinished` reads its job and needs no events; it may resolve even for a removed job. A `lastEventId` from Redis causes an error. Nodes before 0.7.0 may lose a removed job's result",
   ],
   "keep-by-worker": [
     "`removeOnComplete` and `removeOnFail` with a `count`, or on a `Worker`",
-    "The surplus is deleted seconds later; a fifth more may stay. With a `count` and no `age`, the node's retention applies too",
+    "Workers delete the surplus jobs some seconds later, and may leave a fifth more than the `count`: up to 120 jobs for a `count` of 100. If a job's option has a `count` and no `age`, the node also deletes the job when its default retention ends",
   ],
   "priority": [
     "a `priority` from 10 to 2,097,152",
-    "It runs like 9. Use 1 to 9 to keep the order",
+    "The job runs as if its priority were 9. Use 1 to 9 to keep the order",
   ],
   "attempts": [
     "over 100 `attempts`, a custom backoff over 7 days",
-    "They are cut to these limits",
+    "A job gets at most 100 attempts, and a custom backoff lasts at most 7 days",
   ],
   "deduplication": [
     "`deduplication`",
-    "Jobs added a moment later may run first. `keepLastIfActive` adds and returns the next job, but holds it back. `removeDeduplicationKey` may report success after the `ttl`. Removal at a job's end waits one `ttl`; removal by a worker frees its id. Nodes before 0.7.0 replace any unstarted job, queue behind any other, and can't extend or free ids",
+    "A job that is added a moment later may overtake a job with this option. With `keepLastIfActive`, an `add` during a running job creates and returns the next job, which waits until the running job ends. `removeDeduplicationKey` may report success although the `ttl` has passed. A job that should be removed when it ends is kept for one more `ttl`. When a worker deletes a finished job, as for a `count`, its deduplication id is freed. On nodes before 0.7.0, `replace` and `keepLastIfActive` both replace any job that hasn't started, and add the new job behind a job that has. Those nodes support neither `extend` nor `removeDeduplicationKey`",
   ],
   "retry": [
     "`retry` with `priority` or `deduplication`, `retryJobs`",
-    "The job keeps its priority, and retakes its deduplication id. If that is taken, it isn't retried, and `retry` rejects. Completed jobs lose earlier resets of attempts, and with `retryJobs` their processor's `updateData`",
+    "A retried job keeps its priority, and takes its deduplication id again. If another job holds that id, the job isn't retried, and `retry` rejects. Retrying a completed job undoes any earlier `resetAttemptsMade` or `resetAttemptsStarted`. With `retryJobs`, a completed job also loses the data that its processor set with `updateData`",
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "A run gets its events and final `timestamp`, and can be awaited, only when due or promoted. It lacks `opts.delay` and `opts.repeat.count`, and once due may keep its name and options through an upsert. On nodes before 0.7.0, and between import and upsert, runs never overlap",
+    "Until a scheduler's run is due or promoted, it has no events, its `timestamp` isn't final, and you can't wait for its result. A run lacks `opts.delay` and `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. Runs never overlap on nodes before 0.7.0, nor do the runs of an imported scheduler until you upsert it",
   ],
   "next-run": [
     "changing a scheduler's next run",
-    "Until it is due, its data, delay, priority, progress and log stay as they are. Use `promote` or `upsertJobScheduler`",
+    "Until the run is due, changes to its data, delay, priority, progress and log are ignored. Use `promote` or `upsertJobScheduler`",
   ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`, `rateLimit`",
-    "They apply to all workers. A `limiter` stays in the queue's settings. Its window slides, is scaled to between a second and a day, is all that `getRateLimitTtl` knows, and survives `removeRateLimitKey`. `rateLimit` lasts a day at most, needs the scope `admin` or a `RateLimitError`, and on nodes before 0.7.0 holds only that worker",
+    "Each limit applies to all workers of the queue. A `limiter` stays in the queue's settings after its worker closes. Its window slides, and is scaled to between a second and a day: 5 jobs in 100 ms become 50 in a second. `rateLimit` starts a cooldown of at most a day, if the API key has the scope `admin` or a processor then throws a `RateLimitError`. On nodes before 0.7.0, only that processor's worker waits. `getRateLimitTtl` returns the rest of a cooldown, or else the whole `duration` of a limit that is used up. `removeRateLimitKey` ends a cooldown, but doesn't reset a limit's window",
   ],
   "short-delay": [
     "`moveToDelayed` under a second, `moveToWait`, `RateLimitError`",
-    "The job loses its place, and waits at least a second after its processor ends",
+    "The job loses its place in the queue, and waits at least a second after its processor ends",
   ],
   "stalls": [
     "`maxStalledCount` above 2, `maxStartedAttempts` above 20, `stalledInterval`, `skipStalledCheck`, `skipLockRenewal`, `lockRenewTime`",
-    "A job stalls when its worker is silent for `lockDuration` (1 s to 1 h). After killing four workers it fails without a worker's event, even if it is a scheduler's run. `maxStartedAttempts` sees only the last 20 delays and stalls. The other options are ignored, even if invalid",
+    "A job stalls when its worker is silent for `lockDuration`, which is kept between 1 s and 1 h. Even if `maxStalledCount` allows more, the node fails a job that has killed four workers, or about six if they also ran other jobs. This includes a scheduler's runs, and no worker emits `failed` for such a job. `maxStartedAttempts` counts at most the last 20 starts that ended in a delay or a stall. The other four options are ignored, even if they are invalid",
   ],
   "force": [
     "`worker.close(true)`, `obliterate`, `drain`",
-    "Running jobs get 5 s to stop; those of a closed worker then stall immediately. Without the scope `admin`, a removal's jobs may start until it ends, and keep their ids for other processes",
+    "A forced `close` or `obliterate` gives running jobs 5 s to stop. The jobs of a closed worker then stall immediately. While a call removes jobs without the scope `admin`, workers may still start those jobs, and other processes find their ids still taken",
   ],
   "tuning": [
     "`drainDelay`, `runRetryDelay`, `maximumRateLimitDelay`, `blockingTimeout`, `streams`, `maxLenEvents`, `trimEvents`, `telemetry`",
-    "They are ignored, but `telemetry` covers adding and processing",
+    "All but `telemetry` are ignored, and `telemetry` traces only the adding and processing of jobs",
   ],
   "metrics": [
     "`getMetrics`, `exportPrometheusMetrics`",
-    "Counts cover a week, and are averages before the last hour. The export lacks totals: scrape the nodes",
+    "`getMetrics` covers the last week, and its counts for minutes before the last hour are averages. `exportPrometheusMetrics` lacks BullMQ's totals, so scrape the nodes' metrics instead",
   ],
   "silent-events": [
     "the events `lockRenewalFailed`, `locksRenewed` and a new job's `waiting-children`; of `QueueEvents` also `cleaned`, `debounced`, `deduplicated`, `duplicated`, `paused` and `resumed`",
-    "The first three never come. The others cover only this process's calls, and no job that replaces or follows another",
+    "The first three events are never emitted. The others are emitted only for calls in the same process, and not for a job that `replace` or `keepLastIfActive` adds",
   ],
   "drained": [
     "a worker's event `drained`",
-    "It comes after 250 ms without a job",
+    "The worker emits the event after 250 ms without a job",
   ],
   "waiting": [
     "the event `waiting` of `QueueEvents`",
-    "A delayed job may get it late or never",
+    "For a delayed job, the event may come late or never",
   ],
   "progress": [
     "the event `progress` of `QueueEvents`",
@@ -105,23 +105,23 @@ export const APPROXIMATED = {
   ],
   "logs": [
     "`getJobLogs`, `keepLogs`, `clearLogs`",
-    "Logs keep 1,000 lines, including Orrery's own. Cleared lines stay on the dashboard. A processor's `log` resolves before storing, and counts only its attempt's lines",
+    "A job's log keeps 1,000 lines, including Orrery's own. Cleared lines stay on the dashboard. In a processor, `job.log` resolves before the line is stored, and the count that it returns covers only this attempt's lines",
   ],
   "counts": [
     "counts and lists of finished, retrying or delayed jobs",
-    "A count may include jobs removed seconds ago, if it is then above 20. Retries without backoff, and due jobs, may appear delayed until they start",
+    "A count of more than 20 finished jobs may include jobs that were removed seconds ago. A job that is due, or is retried without a backoff, may appear as delayed until it starts",
   ],
   "stacktrace": [
     "`stacktrace` after retries, a long `failedReason`",
-    "Only the latest error keeps its stack, and 8,192 characters. Earlier messages are shortened",
+    "Only a job's latest error keeps its stack. Its message and its stack are each cut at 8,192 characters, and the messages of earlier errors are cut shorter",
   ],
   "long-list": [
-    "a range from over 1,000 jobs of one state",
-    "It is ordered by creation, not by priority, start or end",
+    "listing a part of the jobs in a state that has over 1,000",
+    "The jobs are ordered by when they were created, not by priority or by when they started or ended",
   ],
   "plain-import": [
     "jobs imported without `--keep-ids`",
-    "They have new ids, changed names, and no options but `attempts`",
+    "These jobs have new ids, may have changed names, and show no options except `attempts`",
   ],
 } as const;
 
@@ -129,10 +129,10 @@ export const APPROXIMATED = {
 export const REFUSED = {
   "redis": [
     "`client` commands without a Redis in `connection`, `getQueueEvents`",
-    "Use the queue's methods, or your own Redis",
+    "Use the queue's methods, or a client for your own Redis",
   ],
   "flows": [
-    "flows with over 2,000 jobs or `deduplication`, over 1,000 calls adding children to one job",
+    "a flow with over 2,000 jobs or with `deduplication`; over 1,000 calls that add children to one job",
     "Add children with `addBulk` and `parent`, and deduplicate by `jobId`",
   ],
   "lifo": [
@@ -140,8 +140,8 @@ export const REFUSED = {
     "Give the other jobs a `priority`, so that this one runs first",
   ],
   "outside": [
-    "`moveTo…` outside the job's processor or `getNextJob`; both on one worker",
-    "Send the processor a signal with `orrery/client`",
+    "`moveTo…` outside the job's processor, unless the job came from `getNextJob`; `getNextJob` and a running processor on the same worker",
+    "Let the processor move its own job, and tell it when with a signal from `orrery/client`. Use a separate worker for `getNextJob`",
   ],
   "size": [
     "over 64 Ki characters in a processor's `updateData`, or 1,024 in `updateProgress`",
@@ -149,10 +149,10 @@ export const REFUSED = {
   ],
   "active": [
     "`clean` of active jobs, `changePriority` of active or finished ones",
-    "Wait for the job's end, or use `orrery cancel`",
+    "Wait until an active job ends, or stop it with `orrery cancel`",
   ],
   "reset-attempts": [
-    "`resetAttemptsMade` or `resetAttemptsStarted` after completion or `job.ctx.checkpoint`",
+    "`resetAttemptsMade` or `resetAttemptsStarted` for a job that has completed, or has used `job.ctx.checkpoint`",
     "Remove the job, and add it again",
   ],
   "repeat": [
