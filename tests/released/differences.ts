@@ -33,6 +33,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ["0.7.0"],
+    test: "the manual has the table of differences",
+    failure: /^\+ .*is all that `getRateLimitTtl` knows/m,
+    reason: "wrong: the table and its warning said that getRateLimitTtl knows no cooldown",
+  },
+  {
     releases: ["0.6.0"],
     test: "imported jobs and schedulers are found by their old ids, and run",
     failure: /^\+ +6,\n- +4,/m,
@@ -41,7 +47,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.6.0"],
     test: "the manual has the table of differences",
-    failure: /^- +'flows and `parent`',\n- +'warns'/m,
+    failure: /^- +'flows and `parent`',/m,
     reason: "lifted: orrery/bullmq has flows and more, so its table is not that of the old manual",
   },
   {
