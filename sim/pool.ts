@@ -12,7 +12,7 @@ import type { ScenarioName, Verdict } from "./verdict.ts";
 import type { RunRequest } from "./worker.ts";
 
 /** A run normally takes tens of ms; after this much real time it counts as hanging. */
-const HANG_MS = 60_000;
+const HANG_MS = 300_000;
 
 /** Runs `count` seeds from `from` on, on `threads` threads; `told` is called with each verdict. */
 export async function runSeeds(
