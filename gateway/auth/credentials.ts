@@ -1,7 +1,8 @@
 /**
  * Credentials: what a request shows to prove who sends it.
  *
- * Two forms, exactly one of them: `Authorization: Bearer <token>` and `X-API-Key: <token>`. Two headers of
+ * There are two forms: `Authorization: Bearer <token>` and `X-API-Key: <token>`. Some generated clients send
+ * both, which counts as the Bearer token if the tokens are equal, and is refused otherwise. Two headers of
  * one name arrive joined by a comma, which no token contains, so they are refused as malformed. Nothing is
  * read from the URL, from cookies or from bodies: those end up in logs, or are sent without being asked for.
  *
@@ -30,9 +31,6 @@ export function readCredentials(headers: Headers): Credentials {
   const authorization = headers.get("authorization");
   const key = headers.get("x-api-key");
   if (authorization === null && key === null) return NONE;
-  if (authorization !== null && key !== null) {
-    return malformed("send either Authorization or X-API-Key, not both");
-  }
   const shown = authorization ?? key ?? "";
   if (shown.length > TOKEN_CHARS_MAX) {
     return malformed(`a token has at most ${TOKEN_CHARS_MAX} characters`);
@@ -43,6 +41,9 @@ export function readCredentials(headers: Headers): Credentials {
       : malformed("X-API-Key must contain exactly one key");
   }
   const token = BEARER.exec(shown)?.[1];
+  if (key !== null && key !== token) {
+    return malformed("send either Authorization or X-API-Key, or the same key in both");
+  }
   return token === undefined
     ? malformed("Authorization must contain exactly one Bearer token")
     : { kind: "token", token, bearer: true };

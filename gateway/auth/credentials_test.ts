@@ -17,6 +17,11 @@ Deno.test("readCredentials() takes one Bearer token or one X-API-Key", () => {
   assert.deepEqual(read({ "x-api-key": token }), { kind: "token", token, bearer: false });
 });
 
+Deno.test("readCredentials() takes the same token in both headers as a Bearer token", () => {
+  const found = read({ "authorization": "Bearer abc", "x-api-key": "abc" });
+  assert.deepEqual(found, { kind: "token", token: "abc", bearer: true });
+});
+
 Deno.test("readCredentials() refuses everything else, without repeating it (auth.H1)", () => {
   const SECRET = "hunter2";
   const forms: Record<string, string>[] = [
@@ -41,7 +46,9 @@ Deno.test("readCredentials() refuses everything else, without repeating it (auth
       .map((authorization) => ({ authorization })),
     ...["", `${SECRET}, b`, `${SECRET} b`, `"${SECRET}"`, `Bearer ${SECRET}`, `${SECRET}\u00ff`]
       .map((key) => ({ "x-api-key": key })),
-    { "authorization": `Bearer ${SECRET}`, "x-api-key": SECRET },
+    ...["", "other", SECRET.toUpperCase(), `${SECRET}, ${SECRET}`, `Bearer ${SECRET}`]
+      .map((key) => ({ "authorization": `Bearer ${SECRET}`, "x-api-key": key })),
+    { "authorization": SECRET, "x-api-key": SECRET },
     { "authorization": "", "x-api-key": SECRET },
     { authorization: `Bearer ${"a".repeat(TOKEN_CHARS_MAX)}` },
   ];
