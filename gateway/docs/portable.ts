@@ -8,9 +8,7 @@
  */
 import { type JsonSchema, type NamedSchemas, nameOf, resolved, typesOf } from "./json_schema.ts";
 import type { Json, OpenApiDocument } from "./openapi.ts";
-
-/** `place` says where the schema stands, such as `JobRequestTags`. */
-type Rule = (schema: JsonSchema, place: string) => JsonSchema;
+import { capitalized, everywhere, mapValues, noted, type Rule, withSchemas } from "./rewriting.ts";
 
 /** Durations share this schema, or each field would get a class of its own. */
 const NUMBER_OR_STRING = { anyOf: [{ type: "number", format: "double" }, { type: "string" }] };
@@ -162,31 +160,6 @@ function commonPart(named: NamedSchemas): Rule {
   };
 }
 
-/** Applies the rules in turn to a schema and all schemas in it, the inner ones first. */
-function everywhere(rules: readonly Rule[]): Rule {
-  return function rewrite(schema, place): JsonSchema {
-    const inner = (one: JsonSchema, key: string | number) =>
-      rewrite(one, place + capitalized(`${key}`));
-    const { properties, additionalProperties: others, items, anyOf, oneOf } = schema;
-    return rules.reduce<JsonSchema>((one, rule) => rule(one, place), {
-      ...schema,
-      ...(properties && { properties: mapValues(properties, inner) }),
-      ...(typeof others === "object" && { additionalProperties: inner(others, "value") }),
-      ...(items && { items: inner(items, "item") }),
-      ...(anyOf && { anyOf: anyOf.map(inner) }),
-      ...(oneOf && { oneOf: oneOf.map(inner) }),
-    });
-  };
-}
-
-/** A part of an operation, with the schemas of its parameters and bodies rewritten. */
-function withSchemas(part: unknown, rewrite: (schema: JsonSchema) => JsonSchema): Json {
-  return JSON.parse(
-    JSON.stringify(part),
-    (key, value) => key === "schema" ? rewrite(value) : value,
-  );
-}
-
 /** The named schemas that `part` refers to, directly or through others. */
 function referredTo(part: unknown, named: NamedSchemas, found = new Map<string, JsonSchema>()) {
   for (const [, name = ""] of JSON.stringify(part).matchAll(/"#\/components\/schemas\/(\w+)"/g)) {
@@ -195,26 +168,10 @@ function referredTo(part: unknown, named: NamedSchemas, found = new Map<string, 
   return found;
 }
 
-function noted(schema: JsonSchema, sentence: string): JsonSchema {
-  const before = schema.description?.replace(/\.?$/, ". ") ?? "";
-  return { ...schema, description: before + sentence };
-}
-
-function capitalized(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
-}
-
 function listed(values: readonly unknown[]): string {
   return values.map((value) => JSON.stringify(value)).join(", ");
 }
 
 function without(schema: JsonSchema, ...keywords: string[]): JsonSchema {
   return Object.fromEntries(Object.entries(schema).filter(([key]) => !keywords.includes(key)));
-}
-
-function mapValues<From, To>(
-  record: Readonly<Record<string, From>>,
-  change: (value: From, key: string) => To,
-): Record<string, To> {
-  return Object.fromEntries(Object.entries(record).map(([key, one]) => [key, change(one, key)]));
 }

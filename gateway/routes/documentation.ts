@@ -8,6 +8,8 @@ import { jsonText } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import { booleanText } from "../schemas/fields.ts";
 
+const GENERATOR_RULE = "must be java, csharp or ruby; leave it out for other generators";
+
 /** Loaded when somebody first asks for the page. */
 const reference = () => import("../docs/reference.ts");
 
@@ -27,6 +29,7 @@ export function documentationRoutes(
       portable: JSON.stringify(portableDocument(document)),
     };
   };
+  const adapted = new Map<string, string>();
   const own = [
     route({
       method: "GET",
@@ -40,11 +43,23 @@ export function documentationRoutes(
           description:
             "Adds this release's defaults, enums and closed objects, which suit validators but break generated clients.",
         }),
+        generator: z.enum(["java", "csharp", "ruby"], GENERATOR_RULE).optional().meta({
+          description: "Adapts the document to this generator of OpenAPI Generator.",
+        }),
+      }).refine(({ exact, generator }) => !exact || generator === undefined, {
+        path: ["generator"],
+        message: "exact and generator can't be used together",
       }),
       responses: { 200: { description: "The OpenAPI document", schema: z.looseObject({}) } },
       handle: async ({ query }) => {
         const { exact, portable } = await (written ??= write());
-        return jsonText(query.exact ? exact : portable);
+        const { generator } = query;
+        if (generator === undefined) return jsonText(query.exact ? exact : portable);
+        const { documentFor } = await import("../docs/for_generator.ts");
+        const text = adapted.get(generator) ??
+          JSON.stringify(documentFor(generator, JSON.parse(portable)));
+        adapted.set(generator, text);
+        return jsonText(text);
       },
     }),
     route({

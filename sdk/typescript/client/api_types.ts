@@ -10451,6 +10451,7 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 readonly exact?: boolean;
+                readonly generator?: "java" | "csharp" | "ruby";
             };
             readonly header?: never;
             readonly path?: never;

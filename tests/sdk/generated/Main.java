@@ -1,5 +1,7 @@
 import java.time.OffsetDateTime;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.openapitools.client.*;
 import org.openapitools.client.api.*;
 import org.openapitools.client.model.*;
@@ -9,6 +11,7 @@ class Main {
   public static void main(String[] args) throws Exception {
     var client = new ApiClient().setBasePath(System.getenv("ORRERY_URL")).setReadTimeout(0);
     client.setBearerToken(System.getenv("ORRERY_KEY"));
+    client.setApiKey(System.getenv("ORRERY_KEY"));
     var jobs = new JobsApi(client);
 
     var retry = new RetryRequest().attempts(2).base(new NumberOrString(3e9)).addNotOnItem("Fatal");
@@ -49,11 +52,38 @@ class Main {
         .job(new JobTemplateRequest().name("declared"));
     var schedule = new SchedulesApi(client).putSchedule("leap", leapDay).execute();
     print("schedule", schedule.getId(), schedule.getJob().getPriority());
+    if (List.of(args).contains("habits")) printHabits(jobs, new QueuesApi(client), job.getId());
+  }
+
+  static void printHabits(JobsApi jobs, QueuesApi queues, String waiting) throws Exception {
+    jobs.signalJob(waiting, "approval", Map.of("by", "Ann")).execute();
+    print("signalled", settled(jobs, waiting).getResult());
+
+    var payload = new HashMap<String, Long>(Map.of("order", 7L, "id", 1234567890123456789L));
+    payload.put("note", null);
+    var job = settled(jobs, new JobRequest().name("declared").payload(payload));
+    print("found",
+        jobs.listJobs().where(List.of("order=7", "id=1234567890123456789")).execute().getJobs().size(),
+        jobs.listJobs().where(List.of("order=7", "order=8")).execute().getJobs().size());
+
+    var read = (Map<?, ?>) job.getPayload();
+    print("doubles", read.get("order").toString(), read.get("id") instanceof Double);
+    Example.readLongs();
+    read = (Map<?, ?>) jobs.getJob(job.getId()).execute().getPayload();
+    print("longs", read.get("order").toString(), read.get("id").toString());
+
+    queues.setQueue("mail", new QueueUpdate().concurrency(3)).execute();
+    var queue = queues.setQueue("mail", new QueueUpdate().paused(true).concurrency(null)).execute();
+    print("nulls", read.containsKey("note"), queue.getConcurrency());
   }
 
   /** Submits a job, and returns it when it has ended or waits for a signal. */
   static Job settled(JobsApi jobs, JobRequest request) throws Exception {
-    var job = jobs.getJob(jobs.submitJob(request).execute().getId()).execute();
+    return settled(jobs, jobs.submitJob(request).execute().getId());
+  }
+
+  static Job settled(JobsApi jobs, String id) throws Exception {
+    var job = jobs.getJob(id).execute();
     while (job.getFinishedAt() == null && job.getWaitingFor().isEmpty()) {
       Thread.sleep(20);
       job = jobs.getJob(job.getId()).execute();

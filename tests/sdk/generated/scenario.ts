@@ -49,10 +49,16 @@ function expected(scheduled: string): unknown[] {
   ];
 }
 
-/** Runs the program against a new node. */
-export async function checkToday(command: readonly string[]): Promise<void> {
+/** Runs the program against a new node. With the argument `habits`, it goes on to print what is special to its language. */
+export async function checkToday(
+  command: readonly string[],
+  habits: readonly unknown[],
+): Promise<void> {
   await withNode(async (url) =>
-    assert.deepEqual(await linesOf(command, url), expected("scheduled"))
+    assert.deepEqual(await linesOf([...command, "habits"], url), [
+      ...expected("scheduled"),
+      ...habits,
+    ])
   );
 }
 
