@@ -40,7 +40,7 @@ export const closeSchema = z.strictObject({ note }).meta({ id: "AlertClose" });
 
 /** The body of `POST /alerts/test`. */
 export const channelTestSchema = z.strictObject({
-  channel: z.string().min(1).max(100).meta({ description: "The rule's name." }),
+  channel: z.string().min(1).max(100).meta({ description: "The channel's name." }),
 }).meta({ id: "AlertTest" });
 
 const sample = z.strictObject({ subject: z.string(), message: z.string(), at: moment });

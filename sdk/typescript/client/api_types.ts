@@ -4299,7 +4299,7 @@ export interface components {
             } | null;
         };
         readonly AlertTest: {
-            /** @description The rule's name. */
+            /** @description The channel's name. */
             readonly channel: string;
         };
         readonly AlertClose: {

@@ -50,7 +50,7 @@ Deno.test("the Go library", ignoredWithout("go"), async (test) => {
   }
   for (
     const folder of [
-      "bench/workers/go",
+      "bench/workers/go/postgres",
       "examples/go",
       "tests/surface/go",
       "tests/upgrades/programs_of_0_5",
