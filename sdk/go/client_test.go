@@ -235,7 +235,7 @@ func TestAStructThatEmbedsAFlowJobKeepsItsOwnFields(t *testing.T) {
 		FlowJob
 		Owner string `json:"owner"`
 	}{FlowJob{Job: JobRequest{Name: "ship"}}, "Ann"}))
-	equal(t, string(text), `{"job":{"name":"ship"},"owner":"Ann"}`)
+	equal(t, string(text), `{"job":{"name":"ship","payload":null},"owner":"Ann"}`)
 }
 
 func TestOnlyResultTakesTheOutcomeOfACompletedJobThatIsGone(t *testing.T) {
