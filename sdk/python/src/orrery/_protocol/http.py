@@ -21,6 +21,7 @@ from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._values.parsing import parse
 from .._version import SDK_NAME
 from .per_process import PerProcess
+from .plain_response import PlainResponse
 from .pool import Pool
 from .round_trip import round_trip_seconds
 from .tls import TlsSettings, context_of
@@ -213,8 +214,11 @@ class Transport:
 
     def _new_connection(self) -> http.client.HTTPConnection:
         if self._tls is None:
-            return http.client.HTTPConnection(self._host)
-        return http.client.HTTPSConnection(self._host, context=self._tls)
+            connection = http.client.HTTPConnection(self._host)
+        else:
+            connection = http.client.HTTPSConnection(self._host, context=self._tls)
+        connection.response_class = PlainResponse
+        return connection
 
     def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
         ok = 200 <= response.status < 300
