@@ -238,6 +238,11 @@ func TestAStructThatEmbedsAFlowJobKeepsItsOwnFields(t *testing.T) {
 	equal(t, string(text), `{"job":{"name":"ship","payload":null},"owner":"Ann"}`)
 }
 
+func TestDependenciesAreNeverDroppedFromJSON(t *testing.T) {
+	text := must(encode(FlowJob{Dependencies: []Dependency{{Key: "ship"}}}))
+	equal(t, strings.Contains(string(text), `"key":"ship"`), true)
+}
+
 func TestOnlyResultTakesTheOutcomeOfACompletedJobThatIsGone(t *testing.T) {
 	gone := func(state string) *JobHandle[int64] {
 		problem := `{"status":404,"outcome":{"state":"` + state + `","result":9007199254740993,"error":null}}`

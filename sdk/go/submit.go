@@ -139,8 +139,9 @@ type FlowJob struct {
 	Job       JobRequest `json:"job"`
 	DependsOn []string   `json:"dependsOn,omitempty"` // the keys of the jobs that must finish first
 
-	// Dependencies are further jobs that must finish first, each with its own policy.
-	Dependencies []Dependency `json:"-"`
+	// Dependencies are further jobs that must finish first, each with its own policy. They need
+	// SubmitFlow: a node refuses this field if it is sent in another way.
+	Dependencies []Dependency `json:"dependencies,omitempty"`
 }
 
 // Dependency names a job that another one waits for. A refund that runs only if "ship" fails has
@@ -160,6 +161,7 @@ func (j FlowJob) forAPI() any {
 	for _, dependency := range j.Dependencies {
 		all = append(all, dependency)
 	}
+	j.Dependencies = nil
 	return struct {
 		FlowJob
 		DependsOn []any `json:"dependsOn,omitempty"`
