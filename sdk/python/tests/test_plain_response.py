@@ -42,3 +42,10 @@ def test_the_usual_response_needs_no_parser_for_mail() -> None:
     with mock.patch.object(http.client, "parse_headers", side_effect=AssertionError):
         found = read(PlainResponse, data, "POST", 8192)
     assert found == (202, "Accepted", [("content-length", "2")], False, b"{}")
+
+
+def test_a_mocked_socket_needs_no_buffer() -> None:
+    data = b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}"
+    with PlainResponse(mock.Mock(makefile=lambda _: io.BytesIO(data))) as response:
+        response.begin()
+        assert response.read() == b"{}"

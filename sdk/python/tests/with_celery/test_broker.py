@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from broker_site import ORRERY, PATIENCE, Site, client, ended_job, jobs_of, kill, outcome, until
@@ -16,6 +17,7 @@ from kombu.common import Broadcast
 from kombu.exceptions import OperationalError
 
 import orrery
+from orrery.celery._lost_tasks import _hand_back
 
 MONTH = 30 * 86_400
 
@@ -219,6 +221,18 @@ def test_a_task_that_keeps_killing_its_worker_fails_in_the_backend_too(tmp_path:
         site.open("mended")
         client.job(jobs_of(result)[0].id).retry()
         assert ended_job(result).state == "completed"
+
+
+@pytest.mark.parametrize(("losses", "is_retried"), [(16, True), (17, False), (160, False)])
+def test_a_loss_that_no_worker_can_report_is_given_up(
+    losses: int, is_retried: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    nodes = mock.Mock()
+    nodes.request.return_value = {"failures": [{"id": "f", "error": {"name": "AttemptLost"}}]}
+    nodes.jobs.return_value = [{"id": "j", "attempts": [{"outcome": "lost"}] * losses}]
+    _hand_back(nodes, "celery")
+    assert (nodes.request.call_args.args[1] == "/jobs/retry") == is_retried
+    assert ("No worker survives" in caplog.text) != is_retried
 
 
 def test_a_warm_shutdown_ends_its_task_and_gives_the_others_back(site: Site) -> None:

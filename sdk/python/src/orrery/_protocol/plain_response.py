@@ -18,7 +18,8 @@ class PlainResponse(HTTPResponse):
     _method: str
 
     def begin(self) -> None:
-        head = _PLAIN_HEAD.match(self.fp.peek())
+        # The mocked sockets of an application's tests may have no buffer.
+        head = _PLAIN_HEAD.match(self.fp.peek()) if hasattr(self.fp, "peek") else None
         if head is None or self._method == "HEAD":
             return super().begin()
         headers = HTTPMessage()
