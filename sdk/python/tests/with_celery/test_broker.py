@@ -164,6 +164,13 @@ def test_an_unknown_task_waits_for_its_worker(served: Site) -> None:
     assert worker.wait(PATIENCE) == 0
 
 
+def test_tasks_that_have_waited_for_a_worker_are_not_redelivered(site: Site) -> None:
+    results = [site.send("Nightly report für alle", countdown=delay) for delay in (None, 1)]
+    until(lambda: jobs_of(results[1])[0].state == "pending")
+    site.worker("-P solo")
+    assert [outcome(one)[1][2] for one in results] == [False, False]
+
+
 def test_a_backlog_keeps_its_priorities_and_revocations(site: Site) -> None:
     revoked = [site.send("mark", "revoked", countdown=delay) for delay in (0, MONTH)]
     site.app.control.revoke([one.id for one in revoked])

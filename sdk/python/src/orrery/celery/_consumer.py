@@ -3,7 +3,7 @@
 import contextlib
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
@@ -20,7 +20,7 @@ from ._inbox import Inbox, Work
 from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._leases import Leases
 from ._lost_tasks import watch_lost_tasks
-from ._messages import message_of
+from ._messages import due_time, message_of
 from ._names import job_name
 from ._nodes import Nodes, logger
 
@@ -172,9 +172,11 @@ class TaskConsumer:
             message = self._channel.message_to_python(
                 message_of(parse(data["payload"]), data["token"])
             )
+            was_delayed = _was_delayed(message.headers, data)
         except ValueError as error:
             return delivery.fail(error)
-        if data["fence"] > _FIRST_FENCE_MAX:
+        # A delayed job also changes if no worker takes it at the moment when it falls due.
+        if data["fence"] > _FIRST_FENCE_MAX + was_delayed:
             message.delivery_info["redelivered"] = True
         if REVOKED_TAG in data.get("tags", ()):
             state.revoked.add(message.headers["id"])
@@ -191,3 +193,8 @@ class TaskConsumer:
                     request.terminate(self._worker.pool)  # Threads can't be stopped.
                 else:
                     request.discard()
+
+
+def _was_delayed(headers: Mapping[str, Any], attempt: Mapping[str, Any]) -> bool:
+    eta, created_ms = headers.get("eta"), attempt.get("createdAtMs")
+    return bool(eta and created_ms and due_time(eta).timestamp() * 1000 >= created_ms + 1)

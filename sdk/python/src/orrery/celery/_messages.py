@@ -44,7 +44,7 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     if headers.get(_TENANT) is not None:
         options["concurrency_key"] = valid_tag(headers[_TENANT])
     if headers.get("eta"):
-        options["run_at"] = max(_due_time(headers["eta"]), datetime.now(timezone.utc))
+        options["run_at"] = max(due_time(headers["eta"]), datetime.now(timezone.utc))
     submit(nodes, job_name(headers["task"]), message, **options)
 
 
@@ -98,7 +98,7 @@ def _priority(given: Any, highest: int | None) -> int:
     return max(0, min(9, round(9 * number / highest) if highest else 9 - number))
 
 
-def _due_time(eta: str) -> datetime:
+def due_time(eta: str) -> datetime:
     """Celery takes a time without a zone as UTC."""
     due: datetime = maybe_iso8601(eta)
     return due if due.tzinfo else due.replace(tzinfo=timezone.utc)
