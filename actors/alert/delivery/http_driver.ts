@@ -11,6 +11,7 @@ import { isPublicAddress } from "../../../runtime/http/addresses.ts";
 import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import type { Secrets } from "../../../runtime/secrets/secrets_driver.ts";
+import { withSecretUrl } from "../../../runtime/http/secret_url.ts";
 import type { AlertChannel } from "../channel.ts";
 import type { HttpMessage } from "../channels/http_message.ts";
 import { CA_SETTING, DeliveryError } from "./delivery_error.ts";
@@ -45,14 +46,16 @@ export async function post(
   const late = new Error(`the receiver took longer than ${ANSWER_MS_MAX} ms`);
   const limit = clock.after(ANSWER_MS_MAX, () => overdue.abort(late));
   try {
-    const answer = await performExchange({ url: new URL(url), method: "POST", headers, body }, {
-      allows: (address) => allowPrivate || isPublicAddress(address),
-      bodyBytesMax: ANSWER_BYTES_MAX,
-      ca,
-      caSetting: CA_SETTING,
-      egress,
-      signal: AbortSignal.any([signal, overdue.signal]),
-    });
+    const answer = await withSecretUrl(() =>
+      performExchange({ url: new URL(url), method: "POST", headers, body }, {
+        allows: (address) => allowPrivate || isPublicAddress(address),
+        bodyBytesMax: ANSWER_BYTES_MAX,
+        ca,
+        caSetting: CA_SETTING,
+        egress,
+        signal: AbortSignal.any([signal, overdue.signal]),
+      })
+    );
     if (answer.status >= 200 && answer.status < 300) return { status: answer.status };
     throw refusedBy(answer, clock.wallMs());
   } finally {

@@ -33,6 +33,7 @@ import {
 } from "./deps.ts";
 import { type Serve, traceOutgoingRequests, traceRequests } from "./http_spans.ts";
 import { relayHostSpans } from "./relay.ts";
+import { hideSecretUrls } from "./secret_urls.ts";
 import type { TraceSettings } from "./settings.ts";
 import { endByWallClock } from "./span_ends.ts";
 
@@ -77,7 +78,7 @@ export async function startSdk(
     ...(!Deno.env.get("OTEL_BSP_SCHEDULE_DELAY") && { scheduledDelayMillis: DELAY_MS }),
   });
   const sampler = samplerOf(settings);
-  const spanProcessors = [endByWallClock, processor];
+  const spanProcessors = [endByWallClock, hideSecretUrls, processor];
   const provider = new BasicTracerProvider({ resource, sampler, spanProcessors });
   overrideProviders(() => {
     context.setGlobalContextManager(contextManager);
