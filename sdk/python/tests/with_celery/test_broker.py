@@ -215,12 +215,17 @@ def test_a_chord_goes_on_if_a_worker_dies_after_storing_a_result(tmp_path: Path,
         assert (ended_job(member).result["state"], outcome(last)) == ("SUCCESS", ("SUCCESS", 7))
 
 
-def test_a_task_that_keeps_killing_its_worker_fails_in_the_backend_too(tmp_path: Path) -> None:
+@pytest.mark.parametrize("is_dismissed", [False, True])
+def test_a_task_that_keeps_killing_its_worker_fails_in_the_backend_too(
+    tmp_path: Path, is_dismissed: bool
+) -> None:
     with Site(tmp_path, {"lease": "3s"}) as site:
         result = site.send("kills_its_worker", link_error=site.app.tasks["mark"].si("errback"))
         for _ in range(4):
             site.celery("worker -P solo").wait(PATIENCE)
         assert (ended_job(result).raw["error"]["name"], result.state) == ("AttemptLost", "PENDING")
+        if is_dismissed:
+            assert client.request("POST", "/jobs/dismiss", {"ids": [ended_job(result).id]})["done"]
         site.worker("-P solo")
         assert outcome(result) == ("FAILURE", "TaskError")
         assert "Several workers have died" in str(ended_job(result).error)

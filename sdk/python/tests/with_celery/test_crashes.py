@@ -13,7 +13,7 @@ from celery import chord
 
 IS_LONG = os.environ.get("ORRERY_TESTS") == "long"
 TASKS = 10_000 if IS_LONG else 600
-FAULTS = ["child", "worker", "node", "child", "worker", "store", "child"]
+FAULTS = ["child", "worker", "node", "child", "worker", "store", "deploy", "child"]
 OUTAGE_SECONDS = 25 if IS_LONG else 4
 WIDTH = 9
 
@@ -41,6 +41,9 @@ def test_only_the_tasks_of_killed_processes_repeat(tmp_path: Path) -> None:
                 os.kill(int(os.environ["STORE_PID"]), signal.SIGSTOP)
                 time.sleep(OUTAGE_SECONDS)
                 os.kill(int(os.environ["STORE_PID"]), signal.SIGCONT)
+            elif fault == "deploy":
+                workers.append(site.worker("-c 2 --max-tasks-per-child 200"))
+                workers.pop(0).terminate()
             elif fault == "worker":
                 killed.add(workers[0].pid)
                 kill(workers.pop(0))

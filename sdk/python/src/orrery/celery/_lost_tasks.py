@@ -6,7 +6,8 @@ that gets it reports its loss without running it.
 
 import json
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any
 
 from kombu.exceptions import OperationalError
 
@@ -35,8 +36,15 @@ def watch_lost_tasks(
         pause = min(2 * pause, _LONGEST_PAUSE_SECONDS)
 
 
+def _failure_groups(nodes: Nodes, queue: str) -> Iterator[Any]:
+    """An operator may have dismissed a failure before Celery has heard of it."""
+    for dismissed in ("false", "true"):
+        path = f"/failures?queue={queue}&dismissed={dismissed}&limit=500"
+        yield from nodes.request("GET", path)["failures"]
+
+
 def _hand_back(nodes: Nodes, queue: str) -> None:
-    for group in nodes.request("GET", f"/failures?queue={queue}&limit=500")["failures"]:
+    for group in _failure_groups(nodes, queue):
         if (group["error"] or {}).get("name") == "AttemptLost":
             for job in nodes.jobs(failure=group["id"], where=ONLY_TASKS, limit=1):
                 if sum(one["outcome"] == "lost" for one in job["attempts"]) > _LOSSES_MAX:
