@@ -53,7 +53,7 @@ Deno.test("in random flows, a command starts no selected job, and names the othe
     const changed = Object.keys(before).filter((id) => after[id] !== before[id]).sort();
     const isSelected = (id: string) => nodes[Number(id.slice(1))]!.isSelected;
     assert.deepEqual(changed.filter((id) => after[id] === "pending"), starts);
-    assert.deepEqual(starts.filter((id) => cancelDependents || isSelected(id)), []);
+    assert.deepEqual(starts.filter((id) => cancelDependents || isOfWaiting && isSelected(id)), []);
     const removed = changed.filter((id) => !starts.includes(id) && !cancels.includes(id));
     assert.deepEqual([removed.length, removed.every(isSelected)], [counts.done, true]);
     assert.ok(cancels.every((id) => changed.includes(id)));
@@ -165,16 +165,28 @@ Deno.test("the purge of a queued child names the parent that it wakes", async ()
   assert.deepEqual([starts, ran], [["parent"], ["parent"]]);
 });
 
-Deno.test("a purge of queued jobs names its undos, and leaves the jobs of a running flow unchanged", async () => {
+Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of a running flow", async () => {
   const { client, pass, apply, ran, count } = removalNode();
   await client.submit("order", null, { id: "order" });
   await client.flows.submit({ id: "f", jobs: [{ job: { name: "caller" } }] });
   await pass("1s");
   const { counts, undos, warnings } = await apply("purge", QUEUED);
-  assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
+  assert.deepEqual(counts, all(3));
   assert.deepEqual([undos, ran], [[{ name: "order", step: "charge", count: 1 }], ["refund"]]);
-  assert.match(warnings, /cancelled, but not deleted/);
-  assert.equal(await count({ state: "scheduled" }), 2);
+  assert.match(warnings, /steps to undo are cancelled, but not deleted/);
+  assert.match(warnings, /flows that haven't ended are cancelled, but not deleted/);
+  assert.deepEqual([await count({ state: "scheduled" }), await count({ state: "cancelled" })], [
+    0,
+    2,
+  ]);
+});
+
+Deno.test("a purge of all finished jobs deletes a failed parent, and names the job that starts", async () => {
+  const { flow, apply, ran } = removalNode();
+  await flow("f", CHAIN);
+  const { counts, starts } = await apply("purge", { all: true });
+  assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
+  assert.deepEqual([starts, ran], [["ship"], ["ship", "mail"]]);
 });
 
 Deno.test("a dependent that still waits in another flow is warned of, and not named", async () => {
@@ -232,7 +244,7 @@ Deno.test("the command line names the dependents that a purge starts or cancels"
   ) {
     const { flow, orrery, pass, ran } = removalNode();
     await flow("f", CHAIN);
-    assert.match(await orrery("purge-all --all"), /0 done {2}3 refused[^]*would start a dependent/);
+    assert.match(await orrery(`purge-all --all --dry-run${option}`), said);
     assert.match(await orrery(`purge charge --dry-run${option}`), said);
     assert.match(await orrery(`purge charge${option}`), said);
     await pass("1s");

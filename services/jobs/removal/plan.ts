@@ -23,7 +23,7 @@ import {
   type Surroundings,
 } from "./surroundings.ts";
 
-const WOULD_START = "that would start a dependent job which also matches, but has not finished: " +
+const WOULD_START = "that would start a dependent job which also matches, but has to stay: " +
   "cancel that job first, or use cancelDependents (--cancel-dependents)";
 const WOULD_WAKE = "its parent job also matches, but has to stay, and would get this job's error";
 const FOREIGN_DEPENDENT =
@@ -128,14 +128,17 @@ export class Plan {
   }
 
   async #addDependents(step: Step): Promise<void> {
-    const { around, request: { cancelsDependents, ids, filter: { state = "scheduled" } } } =
-      this.parts;
+    const { around, request: { command, cancelsDependents, ids, filter } } = this.parts;
+    const { state = "scheduled", queued } = filter;
+    // A purge of finished jobs selects no job that waits, even if its filter matches that job.
+    const leavesWaitingJobs = command === "purge" && !queued && !cancelsDependents;
     // Beyond a job that is left alone, only selected jobs matter, and these requests select none that waits.
     if (step.action === "none" && (ids?.length === 1 || state !== "scheduled")) return;
     for (const { dependent, policy } of await around.dependenciesOn(step.known)) {
       const goesOnWaiting = isRemoved(step) && !isMet(policy, this.#removedStateOf(step.known));
       if (goesOnWaiting && !cancelsDependents) continue;
-      if (dependent !== undefined) {
+      if (dependent !== undefined && leavesWaitingJobs) step.freed.push(dependent);
+      else if (dependent !== undefined) {
         const earlier = await this.stepOf(dependent);
         this.#order(earlier, step);
         if (earlier.refusal !== undefined) {

@@ -163,14 +163,19 @@ export class Removal {
   }
 
   async #ownRefusalOf({ id, job }: KnownJob): Promise<Unmet | undefined> {
-    const { deps: { system, clock }, request } = this;
+    const { deps: { clock }, request } = this;
     const own = ownRefusalOf(job, request, { id, nowMs: clock.wallMs() });
-    const { flowId } = job.spec;
-    if (own !== undefined || request.command !== "purge" || flowId === undefined) return own;
+    // A queued job is cancelled even if its flow keeps it from being deleted.
+    if (own !== undefined || request.command !== "purge" || request.filter.queued) return own;
     // The purge of a finished job asks the flow itself before it changes anything.
-    if (!request.dryRun && !request.descendants && !request.filter.queued && !job.upfront) return;
+    if (!request.dryRun && !request.descendants && !job.upfront) return;
+    return await this.#flowRefusalOf(job);
+  }
+
+  async #flowRefusalOf({ spec: { flowId } }: JobState): Promise<Unmet | undefined> {
+    if (flowId === undefined) return;
     if (!this.#flowRefusals.has(flowId)) {
-      this.#flowRefusals.set(flowId, await refusalOfFlow(system, flowId));
+      this.#flowRefusals.set(flowId, await refusalOfFlow(this.deps.system, flowId));
     }
     return this.#flowRefusals.get(flowId);
   }
@@ -195,7 +200,8 @@ export class Removal {
     if (!dryRun) {
       await execution.cancel(steps);
       if (descendants) await this.#erase(going.filter(isDone), around, execution.unmet);
-      if (command === "purge") await execution.purge(going);
+      const mayDelete = (step: Step) => !forecasts.get(step)!.warnings.includes("keptByFlow");
+      if (command === "purge") await execution.purge(going.filter(mayDelete));
     }
     for (const { known } of dependents.filter(isDone)) this.#log.cancels.add(known.id);
     for (const [step, { starts, warnings }] of forecasts) {
@@ -243,6 +249,7 @@ export class Removal {
   /** The warnings about what a purge leaves of the job itself. */
   async #remainsOf(known: KnownJob, around: Surroundings): Promise<RemovalWarning[]> {
     if (this.request.command !== "purge" || this.request.descendants) return [];
+    if (this.request.filter.queued && await this.#flowRefusalOf(known.job)) return ["keptByFlow"];
     if (wouldUndo(known)) return ["undoing"];
     const { state, result, error } = known.job;
     if (state === "completed" ? result === "null" : error === null) return [];

@@ -23,6 +23,8 @@ export const REMOVAL_WARNINGS = {
     "fail and run their undos",
   undoing: "jobs with steps to undo are cancelled, but not deleted: purge them when their undos " +
     "have run",
+  keptByFlow: "jobs of flows that haven't ended are cancelled, but not deleted: purge them when " +
+    "their flows have ended. Such a flow may start further jobs, unless you cancel it first",
   keepsResults: "upfront flows keep their copies of these jobs' results and errors; only a purge " +
     "with descendants (--descendants) erases them",
   cannotErase: "an upfront flow keeps its copies of these jobs' results and errors until it " +

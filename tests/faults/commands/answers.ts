@@ -183,17 +183,19 @@ function checkPurge(
   { before, after, starts }: Interval,
 ): void {
   const gone = targets.filter(({ id }) => before.has(id) && !after.has(id));
-  const undoing = targets.filter(({ id }) =>
-    isOpen(before.get(id)) && (after.get(id)?.undos as [])?.length
+  // A cancelled job stays for its undos, or for its ordinary flow.
+  const kept = targets.filter(({ id }) =>
+    isOpen(before.get(id)) &&
+    ((after.get(id)?.undos as [])?.length ||
+      id.startsWith("f/") && after.get(id)?.state === "cancelled")
   );
   expect(
-    gone.length + undoing.length >= told.done,
+    gone.length + kept.length >= told.done,
     "answer",
     `only ${gone.length} of ${told.done} are gone`,
   );
   for (const { id, state } of body?.queued ? targets.filter(isOpen) : []) {
-    // A job that an ordinary flow still needs is refused, and then has its turn like any job that stays.
-    if (state === "running" || id.startsWith("f/") && told.refused > 0) continue;
+    if (state === "running") continue;
     expect(!starts.some((one) => one.id === id), "selected", `the purge has started ${id}`);
   }
   for (const job of after.values()) {
