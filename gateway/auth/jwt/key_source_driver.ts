@@ -63,6 +63,10 @@ export class KeySource {
     if (ageMs >= JWKS_FRESH_MS) void this.#readUnlessJustTried();
   }
 
+  get hasTrustedKeys(): boolean {
+    return this.#trusted() !== undefined;
+  }
+
   async #fitting(header: JWTHeaderParameters): Promise<CryptoKey> {
     const keys = this.#trusted();
     if (keys === undefined) throw new NoKeySet(this.#failure);

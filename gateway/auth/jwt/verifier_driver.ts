@@ -51,7 +51,7 @@ export class JwtVerifier {
     const proved = this.#provedByCurrentKeys();
     const hash = sha256(token, "base64url");
     const known = proved.get(hash);
-    if (known !== undefined && clock.wallMs() < (known.untilMs ?? 0)) {
+    if (known !== undefined && keys.hasTrustedKeys && clock.wallMs() < (known.untilMs ?? 0)) {
       void keys.refreshIfStale();
       return known;
     }

@@ -189,6 +189,18 @@ Deno.test("KeySource keeps its keys while the issuer is away, for a day (auth.Z2
   assert.match(name(await verifier.verify(late)), /key set: .*gone/);
 });
 
+Deno.test("JwtVerifier forgets a token when the keys are too old to prove it (auth.J2)", async () => {
+  let isGone = false;
+  const { verifier, clock } = setup(() =>
+    isGone ? Promise.reject(new Error("gone")) : issuer.keySet()
+  );
+  const token = await issuer.sign({ ...CLAIMS, exp: CLAIMS.exp + JWKS_STALE_MS / 1_000 });
+  assert.equal(name(await verifier.verify(token)), "jwt:alice");
+  isGone = true;
+  await clock.advance(JWKS_STALE_MS);
+  assert.match(name(await verifier.verify(token)), /key set: .*gone/);
+});
+
 Deno.test("KeySource does without keys that the platform refuses", async () => {
   const set = JSON.parse(await issuer.keySet(["ES256"]));
   const bent = { ...set.keys[0], x: set.keys[0].y, kid: "bent" };
