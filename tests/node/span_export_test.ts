@@ -188,18 +188,22 @@ Deno.test("a collector that refuses or rejects spans causes one warning each tim
 });
 
 for (const [setUp, more] of Object.entries(SET_UPS)) {
-  Deno.test(`no span has the secret address of an alert's channel (${setUp})`, async () => {
+  Deno.test(`no span has the secret address of an alert's channel or a webhook (${setUp})`, async () => {
     await using collector = OtlpCollector.start();
     await using receiver = Receiver.start();
     const url = `${receiver.url}/services/hush-hush?token=hush`;
     const channels = { chat: { type: "slack", url, allowPrivate: true } };
     const rules = [{ on: ["job.failed"], channels: ["chat"], group: 10 }];
-    await using workspace = await Workspace.create({ config: { alerts: { channels, rules } } });
+    await using workspace = await Workspace.create({
+      config: { alerts: { channels, rules }, webhooks: { allowPrivate: true } },
+    });
     const { node, client } = await workspace.serve({ env: { ...collector.env("a"), ...more } });
+    await client.send("/webhook", { json: { url: `${url}&webhook`, states: ["failed"] } });
     await client.send("/alerts/test", { json: { channel: "chat" } });
     await client.submit({ name: "fail", retry: { attempts: 1 } });
     await collector.until(1, ({ name }) => name === "process orrery.alerts");
     await collector.until(1, ({ name }) => name === "POST");
+    await receiver.took(3);
     await node.end();
     const text = JSON.stringify(collector.spans.map(({ attributes }) => attributes));
     assert.doesNotMatch(text, /hush/);

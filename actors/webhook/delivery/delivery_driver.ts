@@ -19,6 +19,7 @@ import { standardHeaders } from "../../alert/delivery/signature_driver.ts";
 import { isPublicAddress } from "../../../runtime/http/addresses.ts";
 import { AddressRefusedError } from "../../../runtime/http/connection.ts";
 import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
+import { withSecretUrl } from "../../../runtime/http/secret_url.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import { decodeEvent } from "../codec.ts";
 import type {
@@ -173,17 +174,19 @@ export class WebhookDeliveryDriver {
         : await secrets.read(spec.secret);
       const { id, body, contentType } = message;
       const own = standardHeaders({ id, body, secret, nowMs: clock.wallMs() });
-      const answer = await performExchange({
-        url,
-        method: "POST",
-        headers: { "content-type": contentType, "user-agent": "orrery", ...own },
-        body,
-      }, {
-        allows: (address) => allowPrivate || isPublicAddress(address),
-        egress,
-        bodyBytesMax: ANSWER_BYTES_MAX,
-        signal: overdue.signal,
-      });
+      const answer = await withSecretUrl(() =>
+        performExchange({
+          url,
+          method: "POST",
+          headers: { "content-type": contentType, "user-agent": "orrery", ...own },
+          body,
+        }, {
+          allows: (address) => allowPrivate || isPublicAddress(address),
+          egress,
+          bodyBytesMax: ANSWER_BYTES_MAX,
+          signal: overdue.signal,
+        })
+      );
       return outcomeOf(answer, secrets, clock.wallMs());
     } catch (error) {
       return { message: redacted(error, secrets), retryAfterMs: null, gone: false };
