@@ -162,7 +162,7 @@ const handlers = z.strictObject({
     {
       description:
         "The maximum permissions that a handler can get, for each kind: true, false or a " +
-        "list. null: handlers get the permissions that they declare.",
+        "list. A kind that is left out is denied. null: handlers get the permissions that they declare.",
       relation: "Inline handlers are then refused unless `handlers.inline` names them.",
     },
   ),

@@ -105,9 +105,9 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
   }
 });
 
-Deno.test("kept results count for the storage quota until they are erased", async () => {
+function nodeWithQuota(strictStorage: boolean) {
   const { flow, apply, world: { clock } } = removalNode({
-    namespaces: { default: { storageMiB: 1 } },
+    namespaces: { default: { storageMiB: 1, strictStorage } },
   });
   const submit = async (id: string) => {
     // The last count must grow old, which it doesn't when the wall clock jumps.
@@ -118,6 +118,16 @@ Deno.test("kept results count for the storage quota until they are erased", asyn
       job(`${id}2`, [`${id}1`]),
     ]);
   };
+  return { submit, apply };
+}
+
+Deno.test("kept results don't count for an ordinary storage quota", async () => {
+  const { submit } = nodeWithQuota(false);
+  for (const id of ["a", "b", "c", "d"]) await assert.doesNotReject(submit(id));
+});
+
+Deno.test("kept results count for a strict storage quota until they are erased", async () => {
+  const { submit, apply } = nodeWithQuota(true);
   for (const id of ["a", "b", "c"]) await submit(id);
   await assert.rejects(submit("d"), /storage quota of 1 MiB/);
   await apply("purge", { ids: ["a2"], descendants: true });

@@ -22,6 +22,12 @@ import { bytesOfCaller } from "../stored/indexing.ts";
 export interface StorageQuota {
   readonly namespace: string;
   readonly mib: number;
+  /** The setting `strictStorage`. */
+  readonly isStrict?: boolean;
+}
+
+export function strictNamespacesOf(storage: readonly StorageQuota[]): string[] {
+  return storage.filter(({ isStrict }) => isStrict).map(({ namespace }) => namespace);
 }
 
 /** The fields of a job that decide about its quotas. */
@@ -87,8 +93,10 @@ export class QuotaCounter {
   #since = new Map<string, QueueLoad>();
   /** MiB by namespace. */
   readonly #storage: ReadonlyMap<string, number>;
+  readonly #strict: readonly string[];
 
   constructor(storage: readonly StorageQuota[]) {
+    this.#strict = strictNamespacesOf(storage);
     this.#storage = new Map(storage.map(({ namespace, mib }) => [namespace, mib]));
   }
 
@@ -154,6 +162,9 @@ export class QuotaCounter {
 
   /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
   change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
+    if (!covers(this.#strict, after.queue)) {
+      [before, after] = [{ ...before, checkpoint: "" }, { ...after, checkpoint: "" }];
+    }
     const full = this.#fullStorage(
       [after],
       (namespace) => bytesIn(namespace, [after]) - bytesIn(namespace, [before]),
