@@ -21,6 +21,8 @@ export interface RingNode {
 
 /** Points of a node of weight 1: few enough to be cheap, enough that shares differ little before the cap levels them. */
 const POINTS = 64;
+/** A point is sorted as one number, with its hash above the 16 bits of its holder. */
+const HOLDERS = 2 ** 16;
 
 /** The ring of one set of nodes. Its construction costs O(points · log points). */
 export class Ring {
@@ -32,17 +34,17 @@ export class Ring {
 
   constructor(nodes: Iterable<RingNode>) {
     this.nodes = [...nodes].sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
-    const points: [hash: number, holder: number][] = [];
+    const points: number[] = [];
     for (const [holder, { name, weight }] of this.nodes.entries()) {
       invariant(weight > 0, `node ${name} has weight ${weight}`);
       invariant(this.nodes[holder + 1]?.name !== name, `two nodes are named ${name}`);
       const count = Math.min(RING_POINTS_MAX, Math.max(1, Math.round(POINTS * weight)));
-      for (let at = 0; at < count; at++) points.push([hash32(`${name}#${at}`), holder]);
+      for (let at = 0; at < count; at++) points.push(hash32(`${name}#${at}`) * HOLDERS + holder);
     }
     // Two points may coincide: then the name decides, on every node alike.
-    points.sort((a, b) => a[0] - b[0] || a[1] - b[1]);
-    this.#hashes = Uint32Array.from(points, ([hash]) => hash);
-    this.#holders = Uint16Array.from(points, ([, holder]) => holder);
+    const sorted = new Float64Array(points).sort();
+    this.#hashes = new Uint32Array(sorted.map((point) => point / HOLDERS));
+    this.#holders = new Uint16Array(sorted.map((point) => point % HOLDERS));
   }
 
   /**
