@@ -18,9 +18,11 @@ from .._values.json_text import to_bytes
 
 logger = logging.getLogger("orrery")
 
-# The application's own modules must not hide those of the standard library.
+# The application's own modules must not hide those of the standard library. The package's
+# `__init__` isn't run, because importing the whole library would nearly double the time to start.
 _PROGRAM = (
-    "import sys; sys.path[:] = [p for p in sys.path if p] + [sys.argv[1]];"
+    "import sys; sys.path[:] = [p for p in sys.path if p];"
+    "package = sys.modules['orrery'] = type(sys)('orrery'); package.__path__ = [sys.argv[1]];"
     "from orrery._worker.heartbeat_process import main; main()"
 )
 _UNREAD_BYTES_MAX = 4096
@@ -83,7 +85,7 @@ class Heartbeat:
     def _spawn(self) -> "subprocess.Popen[bytes]":
         bell = self._far_bell.fileno()
         process = subprocess.Popen(
-            [sys.executable, "-S", "-c", _PROGRAM, str(Path(__file__).parents[2])],
+            [sys.executable, "-S", "-c", _PROGRAM, str(Path(__file__).parents[1])],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             pass_fds=[bell],
