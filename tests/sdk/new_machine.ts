@@ -77,6 +77,7 @@ export class NewMachine implements AsyncDisposable {
     }
     const git = (...args: string[]) => this.run(folder, "git", ...args);
     await git("init", "--quiet");
+    await git("config", "core.compression", "0");
     await git("add", "--all");
     const author = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
     await git(

@@ -81,9 +81,12 @@ async function startRedis(): Promise<DumpedStore> {
     dump: () => commandsOf(server.url),
     async restore(texts) {
       const redis = new Redis(server.url);
-      for (const [command, ...values] of texts as readonly (readonly [string, ...string[]])[]) {
-        await redis.call(command, values.map((value) => Buffer.from(value, "latin1")));
-      }
+      const commands = texts as readonly (readonly [string, ...string[]])[];
+      await Promise.all(
+        commands.map(([command, ...values]) =>
+          redis.call(command, values.map((value) => Buffer.from(value, "latin1")))
+        ),
+      );
       redis.disconnect();
     },
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
@@ -184,8 +187,16 @@ async function startMongo(): Promise<DumpedStore> {
       return commands.map((command) => BSON.EJSON.stringify(command, EXACT));
     },
     async restore(texts) {
+      const commands = [];
       for (const text of texts) {
-        const { writeErrors } = await database.command(BSON.EJSON.parse(text as string, EXACT));
+        const command = BSON.EJSON.parse(text as string, EXACT);
+        const last = commands.at(-1);
+        if (command.insert && command.insert === last?.insert) {
+          last.documents.push(...command.documents);
+        } else commands.push(command);
+      }
+      for (const command of commands) {
+        const { writeErrors } = await database.command(command);
         assert.equal(writeErrors, undefined);
       }
     },

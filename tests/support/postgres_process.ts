@@ -6,6 +6,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { freePort } from "../../bench/harness/redis.ts";
 import type { KeyPairFiles } from "../../runtime/files/credentials_driver.ts";
 import { Client, type PgClient } from "../../runtime/store/postgres/deps.ts";
@@ -16,6 +17,7 @@ import { eventually } from "./eventually.ts";
 export const HAS_POSTGRES = isInstalled("pg_ctlcluster") && isInstalled("pgbouncer");
 
 const VERSIONS = "/usr/lib/postgresql";
+const CACHE = `${import.meta.dirname}/../../.cache`;
 const NOBODY = 65_534;
 /** PostgreSQL and PgBouncer refuse to run as root. */
 export const SERVER_USER = Deno.uid() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
@@ -44,8 +46,7 @@ export class PostgresProcess implements AsyncDisposable {
     { settings, tls, access = [] }: PostgresOptions = {},
   ): Promise<PostgresProcess> {
     const server = new PostgresProcess(freePort(), await serverFolder("orrery-postgres-"));
-    const initial = ["--no-sync", "--no-locale", "-E", "UTF8", "-A", "trust", "-U", "postgres"];
-    await server.#run("initdb", initial);
+    await server.#initialize();
     await server.#write(
       "pg_hba.conf",
       [
@@ -181,6 +182,32 @@ export class PostgresProcess implements AsyncDisposable {
     this.#child?.kill("SIGQUIT");
     await this.#child?.status;
     await Deno.remove(this.dir, { recursive: true });
+  }
+
+  /** `initdb` takes a second of processor time, so its files are kept for all later servers. */
+  async #initialize(): Promise<void> {
+    const { size, mtime } = await Deno.stat(program("postgres"));
+    const archive = `${CACHE}/postgres-${size}-${mtime?.getTime()}-${Deno.uid()}.tar`;
+    if (existsSync(archive)) return await this.#tar("-xf", archive);
+    await this.#run("initdb", [
+      "--no-sync",
+      "--no-locale",
+      "-E",
+      "UTF8",
+      "-A",
+      "trust",
+      "-U",
+      "postgres",
+    ]);
+    await Deno.mkdir(CACHE, { recursive: true });
+    const draft = await Deno.makeTempFile({ dir: CACHE });
+    await this.#tar("-cSf", draft, "data");
+    await Deno.rename(draft, archive);
+  }
+
+  async #tar(...args: string[]): Promise<void> {
+    const { success, stderr } = await new Deno.Command("tar", { args, cwd: this.dir }).output();
+    assert.ok(success, `tar: ${new TextDecoder().decode(stderr)}`);
   }
 
   #launch(): void {
