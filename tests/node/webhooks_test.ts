@@ -167,11 +167,13 @@ Deno.test("a receiver that fails for too long is paused and alerted; resumed, it
   });
   await using broken = Receiver.start();
   const { client } = await workspace.serve();
-  await subscribe(client, broken);
-  broken.answer(500);
+  const secret = await subscribe(client, broken);
+  // The excerpt of this answer ends within the secret.
+  broken.answer(500, { body: " ".repeat(170) + secret });
   await client.submit({ id: "job-1", name: "noop" });
   const [notice] = await receiver.took(1);
   assert.equal((notice?.body["data"] as { kind: string }).kind, "webhook.paused");
+  assert.ok(!(await webhook(client)).lastError!.message.includes(secret.slice(0, 20)));
   await client.reach("job-1", "completed");
   await eventually(async () => (await webhook(client)).waiting === 2 || undefined, {
     what: "both events of the job",

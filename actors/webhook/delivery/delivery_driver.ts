@@ -210,10 +210,10 @@ function chainsOf(events: readonly NumberedEvent[]): readonly (readonly Numbered
 
 function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: number): Outcome {
   if (status >= 200 && status < 300) return null;
-  const excerpt = new TextDecoder().decode(body).slice(0, EXCERPT_CHARS_MAX);
+  const excerpt = secrets.clean(new TextDecoder().decode(body)).slice(0, EXCERPT_CHARS_MAX);
   const message = `the receiver answered ${status}${excerpt === "" ? "" : `: ${excerpt}`}`;
   return {
-    message: secrets.clean(message),
+    message,
     retryAfterMs: retryAfterMs(headers["retry-after"], nowMs),
     gone: status === GONE,
   };
