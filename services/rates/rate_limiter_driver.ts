@@ -59,7 +59,7 @@ interface BorrowRequest {
 
 interface CallerBucket {
   readonly bucket: TokenBucket;
-  readonly rate: RequestRate;
+  rate: RequestRate;
   /** Those who wait for the round of asking that is under way. */
   waiting: ((limited: RateExceeded | null) => void)[] | null;
   /** Until when the others are not asked again, ms of the monotonic clock. */
@@ -109,6 +109,7 @@ export class RateLimiter {
     if (known !== undefined) this.#accounts.delete(caller);
     else if (this.#accounts.size >= RATE_BUCKETS_MAX) this.#forgetOldest();
     this.#accounts.set(caller, account);
+    account.rate = rate;
     refill(account.bucket, share, nowMs);
     return account;
   }

@@ -50,6 +50,14 @@ Deno.test("RateLimiter alone gives burst and rate at once, and says when to come
   assert.equal(limiter.take("ci", RATE), null);
 });
 
+Deno.test("RateLimiter refuses by a caller's present rate", () => {
+  const limiter = new RateLimiter({ clock: new VirtualClock(0) });
+  const lowered = { requests: 1, perMs: 1_000, burst: 1 };
+  limiter.take("ci", RATE);
+  limiter.take("ci", lowered);
+  assert.deepEqual((limiter.take("ci", lowered) as RateExceeded).rate, lowered);
+});
+
 Deno.test("RateLimiter gives a caller of one gateway the whole rate, and all gateways together no more (rates.L2)", async () => {
   const { clock, limiters } = cluster(3);
   const [first] = limiters;
