@@ -132,7 +132,9 @@ const source = z.strictObject({
   }),
   keyAsConcurrencyKey: field(z.boolean().default(false), {
     description: "Use a message's Kafka key or SQS group as the job's `concurrencyKey`.",
-    relation: "With `perKey.ordered` on the queue, the jobs run in the order of their messages.",
+    relation:
+      "With `perKey.ordered` on the queue, the jobs of each key run in the order of their " +
+      "messages.",
   }),
   waitingMax: field(z.int().min(1).max(1_000_000_000).default(100_000), {
     description:

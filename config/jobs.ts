@@ -8,11 +8,14 @@ import { field } from "./values.ts";
 export const jobs = z.strictObject({
   freshIdempotencyKeys: field(z.boolean().default(false), {
     description:
-      "Give a new job other idempotency keys than an earlier job with its id had; see docs/reference/context.md.",
+      "When a job's id is used again, give the new job different idempotency keys than the " +
+      "earlier job had; see docs/reference/context.md.",
     relation: "Use the same value on all nodes.",
   }),
   strictSignalKeys: field(z.boolean().default(false), {
-    description: "A wait with a key takes only signals with that key; see docs/reference/waits.md.",
+    description:
+      "A wait with a key takes only signals with that key. With false, such a wait also takes " +
+      "signals without a key; see docs/reference/waits.md.",
     relation: "Use the same value on all nodes.",
   }),
 }).prefault({});

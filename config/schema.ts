@@ -28,7 +28,8 @@ const YEAR_MS = 365 * DAY_MS;
 
 const defaults = field(z.enum(DEFAULTS_NAMES, DEFAULTS_RULE).nullable().default(null), {
   description:
-    "Gives the fields that you leave out the values that this release recommends; see docs/new-project.md.",
+    "Turns on the settings that the named release recommends, except where you set a field " +
+    "yourself; see docs/new-project.md.",
   relation: "Use the same value on all nodes and workers.",
 });
 
@@ -43,7 +44,8 @@ const node = z.strictObject({
     description:
       "Where the API listens; without the role `gateway`, only health and metrics. Port 0 chooses a free one.",
     relation:
-      "For addresses that other machines can reach, set `security.keys` or `security.insecure`.",
+      "An address beyond loopback needs `security.keys`, `security.jwt`, `security.oidc` or " +
+      "`security.insecure`.",
   }),
   tls: nodeTls,
   hosts: field(hosts().prefault([]), {
@@ -54,18 +56,21 @@ const node = z.strictObject({
   }),
   peer: field(peer().nullable().prefault("auto"), {
     description:
-      "The address to listen on for other nodes, such as `0.0.0.0:7400`. `auto`: a free " +
-      "port on loopback, if the store can be shared. null or `none`: a single node.",
+      "The address to listen on for other nodes, such as `0.0.0.0:7400`. null or `none`: a " +
+      "single node. `auto`: a free port on loopback, but a single node on SQLite, or if the API " +
+      "needs keys and `security.curve` isn't set.",
     relation:
       "An address needs Redis, PostgreSQL or MongoDB as the store, and `security.curve` if other machines can reach it.",
   }),
   advertise: field(endpoint().nullable().prefault(null), {
     description: "The address to give to other nodes instead of `node.peer`, as behind NAT.",
-    relation: "Needs `node.peer`.",
+    relation:
+      "Needs an address in `node.peer`.",
   }),
   seeds: field(z.array(endpoint()).max(64).prefault([]), {
     description: "Addresses of nodes to join, besides those that the store lists.",
-    relation: "Needs `node.peer`.",
+    relation:
+      "Seeds beyond loopback need an address in `node.peer`.",
   }),
   roles: field(z.array(z.enum(["gateway", "worker"])).min(1).default(["gateway", "worker"]), {
     description: "`gateway` answers the API; `worker` owns shards and runs jobs.",
@@ -76,12 +81,14 @@ const node = z.strictObject({
   }),
   excludeWhenSlow: field(z.boolean().default(true), {
     description:
-      "While the node is far slower than the others, it leaves them its shards and new work, and finishes its attempts.",
+      "While this node is far slower than the other nodes, they get its shards and new work. " +
+      "The node finishes the attempts that it has begun.",
     relation:
       "Turn it off for a node that is 100 ms or more from the store or the others on purpose.",
   }),
   slots: field(z.int().min(1).max(8_000).default(100), {
-    description: "How many jobs the node runs at once.",
+    description:
+      "How many jobs the node runs at once. Jobs at remote workers don't count.",
     unit: "jobs",
     relation: "`queues.*.concurrency` limits individual queues.",
   }),
@@ -98,7 +105,8 @@ const node = z.strictObject({
     {
       description: "How many nodes to start, on one HTTP port; `auto`: one for each core.",
       relation:
-        "Needs a store other than SQLite. Each has `node.slots`, and a port from `node.peer` upwards.",
+        "Several nodes need a store other than SQLite. Each has its own `node.slots`. If " +
+        "`node.peer` names a port, they use the ports from there upwards.",
     },
   ),
 }).prefault({});
@@ -119,12 +127,18 @@ const store = z.strictObject({
   }),
   ...storeCredentials,
   durability: field(z.enum(["local", "replicated"]).default("local"), {
-    description: "When a write counts as done: on this store's disk, or also on a replica.",
-    relation: "`replicated` needs a replica, and doesn't work with a Redis Cluster.",
+    description:
+      "When a write counts as done: when the store has committed it (`local`), or when a " +
+      "replica has it too; see docs/reference/stores.md.",
+    relation:
+      "`replicated` needs Redis or PostgreSQL with a replica, and doesn't work with a Redis " +
+      "Cluster.",
   }),
   replicas: field(z.int().min(1).max(64).nullable().default(null), {
     description:
-      "How many replicas must confirm a write; with fewer, no job starts. null: one, and accepted jobs go on without it.",
+      "How many replicas must confirm a write. While fewer do, submissions get 504 and no job " +
+      "starts. With null, one replica must confirm, but jobs that were already accepted go on " +
+      "while it is missing.",
     unit: "replicas",
     relation: "Needs Redis, and `store.durability` set to `replicated`.",
   }),
@@ -163,7 +177,8 @@ const handlers = z.strictObject({
       description:
         "The maximum permissions that a handler can get, for each kind: true, false or a " +
         "list. A kind that is left out is denied. null: handlers get the permissions that they declare.",
-      relation: "Inline handlers are then refused unless `handlers.inline` names them.",
+      relation:
+        "With a cap, inline handlers are refused unless `handlers.inline` names them.",
     },
   ),
   inline: field(z.array(z.string().min(1)).default([]), {
@@ -186,7 +201,9 @@ const handlers = z.strictObject({
 
 const executors = z.strictObject({
   workers: field(z.int().min(1).max(64).default(2), {
-    description: "The number of sandboxes shared by handlers with the same permissions.",
+    description:
+      "The number of sandboxes shared by handlers with the same permissions. An odd number " +
+      "above 1 is rounded up to an even one.",
     unit: "sandboxes",
   }),
   dedicatedWorkers: field(z.int().min(1).max(4_096).default(32), {
@@ -229,17 +246,21 @@ const queue = z.strictObject({
   }),
   perKey: z.strictObject({
     concurrency: field(concurrency, {
-      description: "This limit applies to each `concurrencyKey` separately.",
+      description:
+        "The maximum number of the queue's jobs with the same `concurrencyKey` running at once; " +
+        "null: no limit.",
       unit: "jobs",
     }),
-    rate: field(rate(), { description: "This limit applies to each `concurrencyKey` separately." }),
+    rate: field(rate(), { description:
+      "A rate limit on job starts, for each `concurrencyKey` separately; null: no limit." }),
     ordered: field(z.boolean().default(false), {
       description:
         "The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted.",
     }),
     inherit: field(z.boolean().optional().meta({ default: false }), {
       description:
-        "Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one.",
+        "A job that a handler calls or submits into this queue gets its parent's " +
+        "`concurrencyKey`, unless the call or the new job's handler names a key.",
       relation: "`inherit.concurrencyKey` changes its default.",
     }),
   }).prefault({}),
@@ -284,7 +305,8 @@ const calendars = field(z.record(name(), calendarFile).default({}), {
 const schedules = z.strictObject({
   pauseUndeclared: field(z.enum(["never", "removed", "always"]).default("never"), {
     description:
-      "Pause a schedule that code no longer declares. `removed`: if its handler runs without it; `always`: also if the handler is gone.",
+      "When to pause a schedule that code no longer declares. `removed`: if its handler is " +
+      "still deployed, but without the schedule; `always`: also if the handler is gone.",
     relation: "Use the same value on all nodes.",
   }),
 }).prefault({});
@@ -304,14 +326,20 @@ const dashboard = z.strictObject({
 }).prefault({});
 const webhooks = z.strictObject({
   allowPrivate: field(z.boolean().default(false), {
-    description: "Allow webhooks to private and loopback addresses.",
+    description:
+      "Allow webhooks, and alert channels that are set through the API, to use private and " +
+      "loopback addresses.",
     relation: "Use the same `webhooks` on all nodes.",
   }),
   allowHttp: field(z.boolean().default(false), {
-    description: "Allow webhooks to other machines without TLS.",
+    description:
+      "Allow webhooks, and alert channels that are set through the API, to use `http://` to " +
+      "other machines.",
   }),
   secretsDir: field(z.string().min(1).nullable().default(null), {
-    description: "Folder of the files for `secretFile`, relative to where the node is started.",
+    description:
+      "Folder of the files that a webhook's `secretFile` can name, relative to where the node " +
+      "is started; null: `secretFile` is refused.",
   }),
   pauseAfter: field(duration({ minMs: 1_000, maxMs: 30 * DAY_MS }).prefault("24h"), {
     description: "Pause a webhook whose receiver has failed for this long.",
@@ -326,7 +354,8 @@ const egress = z.strictObject({
   }),
   proxyChecksTargets: field(z.boolean().default(false), {
     description:
-      "Give the proxy host names instead of checked addresses. It must then refuse private addresses itself.",
+      "Give the proxy host names, instead of addresses that the node has resolved and checked. " +
+      "The proxy must then refuse private addresses itself.",
   }),
 }).prefault({});
 
@@ -334,12 +363,15 @@ const keep = (text: string) => duration({ minMs: 0, maxMs: 10 * YEAR_MS }).prefa
 
 const retention = z.strictObject({
   completed: field(keep("3d"), {
-    description: "How long completed jobs are kept.",
+    description:
+      "How long completed jobs are kept. A change doesn't affect existing jobs and schedules.",
     unit: "duration",
     relation: "A job's own `retention` takes precedence.",
   }),
   failed: field(keep("14d"), {
-    description: "How long failed and cancelled jobs are kept.",
+    description:
+      "How long failed and cancelled jobs are kept. A change doesn't affect existing jobs and " +
+      "schedules.",
     unit: "duration",
     relation: "A job's own `retention` takes precedence.",
   }),
@@ -367,8 +399,9 @@ const timings = z.strictObject({
   drainTimeout: field(
     duration({ minMs: 0, maxMs: DAY_MS }).prefault("25s"),
     {
-      description: "How long a stopping node waits for running attempts. Any that remain are " +
-        "interrupted and run again.",
+      description:
+        "How long a stopping node waits for the attempts that it runs itself. Any that remain " +
+        "are interrupted and run again, except that at-most-once jobs fail.",
       unit: "duration",
       relation: "Should be 5 s shorter than your supervisor's timeout.",
     },
@@ -388,7 +421,8 @@ const limits = z.strictObject({
     ),
     {
       description:
-        "The largest payload, result or result of a step, as JSON; see docs/reference/operations.md.",
+        "The largest payload, result or result of a step, as JSON. Payloads from schedules, SQL " +
+        "and brokers stay limited to 256 KiB; see docs/reference/operations.md.",
       unit: "KiB",
       relation: "Use the same value on all nodes.",
     },

@@ -33,14 +33,19 @@ const key = z.strictObject({
     description: "Also log reads in the audit log.",
   }),
   handlers: field(z.array(z.string().min(1).max(100)).min(1).max(100).nullable().default(null), {
-    description: "Handlers that the key may use; null: all.",
+    description:
+      "Handlers whose jobs the key may submit, run or change; null: all. Reading, cancelling " +
+      "and purging aren't restricted.",
   }),
   queue: field(namespace.nullable().default(null), {
-    description: "The default queue for the key's jobs; null: `default`.",
+    description:
+      "The queue of the key's jobs if neither the request nor the handler names one; null: " +
+      "`default`.",
   }),
   waitingMax: field(z.int().min(1).nullable().default(null), {
     description:
-      "Reject submissions while this many jobs are waiting in the key's queues; null: no limit.",
+      "Refuse the key's submissions with 429 while this many jobs wait in its namespaces (or in " +
+      "all queues, if it has none), whoever submitted them; null: no limit.",
     unit: "jobs",
   }),
 });
@@ -65,7 +70,8 @@ const jwt = z.strictObject({
     description: "The claim with the scopes: text separated by spaces, or a list.",
   }),
   scopePrefix: field(z.string().max(200).default("orrery:"), {
-    description: "The prefix of scopes in tokens: `orrery:read`. Others are ignored.",
+    description:
+      "The prefix of scopes in tokens, as in `orrery:read`. Scopes without it are ignored.",
   }),
   namespacesClaim: field(z.string().min(1).max(200).nullable().default(null), {
     description:
@@ -110,7 +116,8 @@ export const security = z.strictObject({
     description: "Accept JWTs from an identity provider; null: off.",
   }),
   oidc: field(oidc.nullable().prefault(null), {
-    description: "Let people sign in to the dashboard with OpenID Connect; null: only keys.",
+    description:
+      "Let people sign in to the dashboard with OpenID Connect; null: off.",
   }),
   audit: field(
     z.string().regex(/^(log|none|file:[^\0]+)$/, "must be log, none or file:PATH").nullable()
@@ -124,7 +131,10 @@ export const security = z.strictObject({
   curve: field(
     z.strictObject({ secretKeyFile: z.string().min(1), allowed: z.array(z.string()).default([]) })
       .nullable().default(null),
-    { description: "Keys that encrypt and authenticate links between nodes; null: none." },
+    { description:
+      "Encrypts and authenticates links between nodes; null: off. `secretKeyFile` names the " +
+      "cluster key from `orrery keygen`, and `allowed` lists further public keys that may " +
+      "connect." },
   ),
   encryption: field(encryption.nullable().prefault(null), {
     description:
@@ -133,8 +143,11 @@ export const security = z.strictObject({
     relation: "Use the same keys on all nodes.",
   }),
   insecure: field(z.boolean().default(false), {
-    description: "Let anyone who can reach `node.http` do anything.",
-    relation: "Needed to accept requests from other machines without keys.",
+    description:
+      "Lets the node listen beyond loopback without keys, so that anyone who can reach " +
+      "`node.http` can do anything.",
+    relation:
+      "If keys, JWTs or sign-in are set up, requests must still authenticate.",
   }),
 }).prefault({});
 

@@ -46,11 +46,12 @@ const threshold = z.strictObject({
   }),
   rate: field(z.number().min(0.001).max(1).default(0.5), {
     description:
-      "For `failure-rate`: alert if this fraction of the jobs that finished within `window` " +
-      "failed.",
+      "For `failure-rate`: alert if at least this fraction of the jobs that finished within " +
+      "`window` failed.",
   }),
   minimum: field(z.int().min(1).max(1_000_000).default(10), {
-    description: "For `failure-rate`: the minimum number of finished jobs.",
+    description:
+      "For `failure-rate`: alert only if at least this many jobs finished within `window`.",
     unit: "jobs",
   }),
 }).prefault({}).transform(({ window, depth, age, ...rest }) => ({
@@ -99,7 +100,9 @@ export const rule = z.strictObject({
   }),
   match: field(match, {
     description:
-      "Only for events with these labels: `queue`, `name`, `schedule`, `node`, `connection`, `tag`, each a pattern with `*` or a list of patterns.",
+      "Only for events that match all the labels given here: `queue`, `name`, `schedule`, " +
+      "`node`, `webhook`, `connection` or `tag`. Each is a pattern with `*`, or a list of which " +
+      "one pattern must match.",
   }),
   threshold,
   channels: field(z.array(name()).min(1).max(20), {
@@ -108,18 +111,24 @@ export const rule = z.strictObject({
   }),
   groupBy: field(z.array(z.enum(LABEL_NAMES)).max(LABEL_NAMES.length).optional(), {
     description:
-      "Labels whose events form one incident; null: queue and name for jobs, otherwise the affected thing.",
+      "Events of one kind with the same values of these labels form one incident. The default " +
+      "is `queue` and `name` for events of jobs, and otherwise the affected queue, schedule, " +
+      "node, webhook or connection.",
   }),
   group: field(span("500ms", DAY_MS), {
     description: "How long to collect events before the first notification.",
     unit: "duration",
   }),
   throttle: field(span("15m"), {
-    description: "Minimum time between notifications of one incident.",
+    description:
+      "Minimum time between notifications while an incident lasts. The notification of its end " +
+      "doesn't wait.",
     unit: "duration",
   }),
   resolveAfter: field(duration({ minMs: 1_000, maxMs: 7 * DAY_MS }).prefault("1h"), {
-    description: "Close an incident after this time without events.",
+    description:
+      "Close an incident after this time without events. Some kinds, such as `node.lost`, check " +
+      "whether their cause remains instead; see docs/reference/alerts.md.",
     unit: "duration",
   }),
   silence: field(z.array(silence).max(50).default([]), {

@@ -27,11 +27,13 @@ export const oidc = z.strictObject({
   }),
   clientId: field(text(500), { description: "The client's id at the provider." }),
   clientSecretFile: field(text(2_000).nullable().default(null), {
-    description: "File with the client's secret; null: the client has none.",
+    description:
+      "File with the client's secret, if the client has one.",
   }),
   clientSecretEnv: field(
     secretVariable().nullable().default(null),
-    { description: "Instead of the file: an environment variable." },
+    { description:
+      "Instead of the file: an environment variable `ORRERY_…`." },
   ),
   clientAuthMethod: field(
     z.enum(["client_secret_basic", "client_secret_post"]).nullable().default(null),
@@ -61,10 +63,14 @@ export const oidc = z.strictObject({
     },
   ),
   contact: field(text(200).nullable().default(null), {
-    description: "Whom to ask for access, shown to people who have none; null: the operator.",
+    description:
+      "Whom to ask for access, shown to people who have none; null: the page refers them to " +
+      "their administrator.",
   }),
   session: field(duration({ minMs: MINUTE_MS, maxMs: 43_200 * MINUTE_MS }).prefault("12h"), {
-    description: "How long a session lasts.",
+    description:
+      "How long a session lasts at most, from the sign-in. Without a refresh token, it also " +
+      "ends when the access token expires.",
     unit: "duration",
   }),
   recheck: field(duration({ minMs: 1_000, maxMs: 1_440 * MINUTE_MS }).prefault("5m"), {
