@@ -64,13 +64,11 @@ const node = z.strictObject({
   }),
   advertise: field(endpoint().nullable().prefault(null), {
     description: "The address to give to other nodes instead of `node.peer`, as behind NAT.",
-    relation:
-      "Needs an address in `node.peer`.",
+    relation: "Needs an address in `node.peer`.",
   }),
   seeds: field(z.array(endpoint()).max(64).prefault([]), {
     description: "Addresses of nodes to join, besides those that the store lists.",
-    relation:
-      "Seeds beyond loopback need an address in `node.peer`.",
+    relation: "Seeds beyond loopback need an address in `node.peer`.",
   }),
   roles: field(z.array(z.enum(["gateway", "worker"])).min(1).default(["gateway", "worker"]), {
     description: "`gateway` answers the API; `worker` owns shards and runs jobs.",
@@ -87,8 +85,7 @@ const node = z.strictObject({
       "Turn it off for a node that is 100 ms or more from the store or the others on purpose.",
   }),
   slots: field(z.int().min(1).max(8_000).default(100), {
-    description:
-      "How many jobs the node runs at once. Jobs at remote workers don't count.",
+    description: "How many jobs the node runs at once. Jobs at remote workers don't count.",
     unit: "jobs",
     relation: "`queues.*.concurrency` limits individual queues.",
   }),
@@ -104,8 +101,7 @@ const node = z.strictObject({
     }).default(1),
     {
       description: "How many nodes to start, on one HTTP port; `auto`: one for each core.",
-      relation:
-        "Several nodes need a store other than SQLite. Each has its own `node.slots`. If " +
+      relation: "Several nodes need a store other than SQLite. Each has its own `node.slots`. If " +
         "`node.peer` names a port, they use the ports from there upwards.",
     },
   ),
@@ -177,8 +173,7 @@ const handlers = z.strictObject({
       description:
         "The maximum permissions that a handler can get, for each kind: true, false or a " +
         "list. A kind that is left out is denied. null: handlers get the permissions that they declare.",
-      relation:
-        "With a cap, inline handlers are refused unless `handlers.inline` names them.",
+      relation: "With a cap, inline handlers are refused unless `handlers.inline` names them.",
     },
   ),
   inline: field(z.array(z.string().min(1)).default([]), {
@@ -251,15 +246,16 @@ const queue = z.strictObject({
         "null: no limit.",
       unit: "jobs",
     }),
-    rate: field(rate(), { description:
-      "A rate limit on job starts, for each `concurrencyKey` separately; null: no limit." }),
+    rate: field(rate(), {
+      description:
+        "A rate limit on job starts, for each `concurrencyKey` separately; null: no limit.",
+    }),
     ordered: field(z.boolean().default(false), {
       description:
         "The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted.",
     }),
     inherit: field(z.boolean().optional().meta({ default: false }), {
-      description:
-        "A job that a handler calls or submits into this queue gets its parent's " +
+      description: "A job that a handler calls or submits into this queue gets its parent's " +
         "`concurrencyKey`, unless the call or the new job's handler names a key.",
       relation: "`inherit.concurrencyKey` changes its default.",
     }),

@@ -116,8 +116,7 @@ export const security = z.strictObject({
     description: "Accept JWTs from an identity provider; null: off.",
   }),
   oidc: field(oidc.nullable().prefault(null), {
-    description:
-      "Let people sign in to the dashboard with OpenID Connect; null: off.",
+    description: "Let people sign in to the dashboard with OpenID Connect; null: off.",
   }),
   audit: field(
     z.string().regex(/^(log|none|file:[^\0]+)$/, "must be log, none or file:PATH").nullable()
@@ -131,10 +130,12 @@ export const security = z.strictObject({
   curve: field(
     z.strictObject({ secretKeyFile: z.string().min(1), allowed: z.array(z.string()).default([]) })
       .nullable().default(null),
-    { description:
-      "Encrypts and authenticates links between nodes; null: off. `secretKeyFile` names the " +
-      "cluster key from `orrery keygen`, and `allowed` lists further public keys that may " +
-      "connect." },
+    {
+      description:
+        "Encrypts and authenticates links between nodes; null: off. `secretKeyFile` names the " +
+        "cluster key from `orrery keygen`, and `allowed` lists further public keys that may " +
+        "connect.",
+    },
   ),
   encryption: field(encryption.nullable().prefault(null), {
     description:
@@ -146,8 +147,7 @@ export const security = z.strictObject({
     description:
       "Lets the node listen beyond loopback without keys, so that anyone who can reach " +
       "`node.http` can do anything.",
-    relation:
-      "If keys, JWTs or sign-in are set up, requests must still authenticate.",
+    relation: "If keys, JWTs or sign-in are set up, requests must still authenticate.",
   }),
 }).prefault({});
 

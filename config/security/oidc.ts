@@ -27,13 +27,11 @@ export const oidc = z.strictObject({
   }),
   clientId: field(text(500), { description: "The client's id at the provider." }),
   clientSecretFile: field(text(2_000).nullable().default(null), {
-    description:
-      "File with the client's secret, if the client has one.",
+    description: "File with the client's secret, if the client has one.",
   }),
   clientSecretEnv: field(
     secretVariable().nullable().default(null),
-    { description:
-      "Instead of the file: an environment variable `ORRERY_…`." },
+    { description: "Instead of the file: an environment variable `ORRERY_…`." },
   ),
   clientAuthMethod: field(
     z.enum(["client_secret_basic", "client_secret_post"]).nullable().default(null),

@@ -4102,7 +4102,7 @@ export interface components {
             /** @description The events that trigger the rule. */
             readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
             /**
-             * @description Only for events with these labels: `queue`, `name`, `schedule`, `node`, `connection`, `tag`, each a pattern with `*` or a list of patterns.
+             * @description Only for events that match all the labels given here: `queue`, `name`, `schedule`, `node`, `webhook`, `connection` or `tag`. Each is a pattern with `*`, or a list of which one pattern must match.
              * @default {}
              */
             readonly match?: {
@@ -4131,19 +4131,19 @@ export interface components {
                 /** @description For `queue.backlog`: alert if the oldest job has been due for longer than this. */
                 readonly age?: number | string;
                 /**
-                 * @description For `failure-rate`: alert if this fraction of the jobs that finished within `window` failed.
+                 * @description For `failure-rate`: alert if at least this fraction of the jobs that finished within `window` failed.
                  * @default 0.5
                  */
                 readonly rate?: number;
                 /**
-                 * @description For `failure-rate`: the minimum number of finished jobs.
+                 * @description For `failure-rate`: alert only if at least this many jobs finished within `window`.
                  * @default 10
                  */
                 readonly minimum?: number;
             };
             /** @description Channels to notify. */
             readonly channels: readonly string[];
-            /** @description Labels whose events form one incident; null: queue and name for jobs, otherwise the affected thing. */
+            /** @description Events of one kind with the same values of these labels form one incident. The default is `queue` and `name` for events of jobs, and otherwise the affected queue, schedule, node, webhook or connection. */
             readonly groupBy?: readonly ("queue" | "name" | "schedule" | "node" | "webhook" | "connection")[];
             /**
              * @description How long to collect events before the first notification.
@@ -4151,12 +4151,12 @@ export interface components {
              */
             readonly group?: number | string;
             /**
-             * @description Minimum time between notifications of one incident.
+             * @description Minimum time between notifications while an incident lasts. The notification of its end doesn't wait.
              * @default 15m
              */
             readonly throttle?: number | string;
             /**
-             * @description Close an incident after this time without events.
+             * @description Close an incident after this time without events. Some kinds, such as `node.lost`, check whether their cause remains instead; see docs/reference/alerts.md.
              * @default 1h
              */
             readonly resolveAfter?: number | string;
