@@ -100,7 +100,22 @@ function formsOf(secret: string): readonly string[] {
     text,
     JSON.stringify(text).slice(1, -1),
     encodeURIComponent(text),
-    btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""))
-      .replaceAll("=", ""),
+    ...base64FormsOf(text),
   ]);
+}
+
+/** Within a longer text, a secret has one of three alignments, and shares its outer digits with its neighbours. */
+function base64FormsOf(text: string): readonly string[] {
+  const bytes = Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte))
+    .join("");
+  const inner = [0, 1, 2].map((before) =>
+    btoa(" ".repeat(before) + bytes).slice(
+      Math.ceil(before * 4 / 3),
+      Math.floor((before + bytes.length) * 4 / 3),
+    )
+  );
+  return [
+    btoa(bytes).replaceAll("=", ""),
+    ...inner.filter((form) => form.length >= LINE_CHARS_MIN),
+  ];
 }

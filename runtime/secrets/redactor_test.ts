@@ -23,6 +23,15 @@ Deno.test("a secret is removed unchanged, and as written in JSON, URLs and base6
   assert.equal(clean("nothing of it: $& pa ss"), "nothing of it: $& pa ss");
 });
 
+Deno.test("a secret is removed from the base64 of a longer text", () => {
+  for (const secret of ["hunter2hunter", "hunter2hunter2", "hunter2hunter23"]) {
+    for (const before of ["", "Bearer ", "user:"]) {
+      const cleaned = redactorOf(secret).clean(btoa(`${before}${secret}~`));
+      assert.match(cleaned, /^.{0,10}\[secret\].{0,6}$/);
+    }
+  }
+});
+
 Deno.test("each line of a secret is removed, except very short ones", () => {
   const redactor = redactorOf("-----BEGIN KEY-----\r\nMIIEvQIBADANBg\r\nEnd=\r\n-----END KEY-----");
   assert.equal(redactor.clean("1: MIIEvQIBADANBg\n2: End=\n"), "1: [secret]\n2: End=\n");
