@@ -54,7 +54,7 @@ Deno.test("RateLimiter refuses by a caller's present rate", () => {
   const limiter = new RateLimiter({ clock: new VirtualClock(0) });
   const lowered = { requests: 1, perMs: 1_000, burst: 1 };
   limiter.take("ci", RATE);
-  limiter.take("ci", lowered);
+  for (let at = 1; at < RATE.burst; at++) limiter.take("ci", lowered);
   assert.deepEqual((limiter.take("ci", lowered) as RateExceeded).rate, lowered);
 });
 
