@@ -265,11 +265,6 @@ const TABLE = {
     title: "jobs.strictSignalKeys",
     stored: { [JOB_KIND]: hasStrictKeylessSignal },
   },
-  "max-postponements": {
-    since: "0.8.0",
-    title: "maxPostponements",
-    job: ({ maxPostponements }) => maxPostponements !== undefined,
-  },
   "signal-keys": {
     since: "0.6.0",
     title: "a signal with a key",

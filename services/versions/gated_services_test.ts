@@ -80,7 +80,6 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
   const refused = [
     [/expiry/, jobs.update("a", { expiry })],
     [/expiry/, flows.create(flowOf(jobOf({ expiry })), naming)],
-    [/maxPostponements/, submitOne(jobs, { spec: jobOf({ maxPostponements: 3 }), naming })],
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
     [/perKey.inherit/, jobs.setQueue({ name: "q", perKey: { inherit: true } } as never)],
     [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],

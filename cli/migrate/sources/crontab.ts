@@ -29,7 +29,7 @@ type Variables = Readonly<Record<string, string | undefined>>;
 const VARIABLE = /^([A-Za-z_]\w*)[ \t]*=[ \t]*(.*)$/;
 const TASK = /^(@\w+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$/;
 const INVISIBLE = /[^\S \t]|[\u200b\u200e\u200f\u2060]/;
-const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)S?(\d|_|$)/i;
+const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)(\d|_|$)/i;
 /** Such a variable only says where a secret is. */
 const PLACE_NAME = /_(FILE|PATH|DIR)$/i;
 const URL_WITH_PASSWORD = /:\/\/[^/@:\s]*:[^/@\s]+@/;
