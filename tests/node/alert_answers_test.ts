@@ -89,6 +89,13 @@ Deno.test("each receiver's documented answers are interpreted correctly", async 
   }
 });
 
+Deno.test("an error quotes no part of a secret that the receiver echoes", async () => {
+  await using receiver = Receiver.start();
+  receiver.answer(400, { body: `${" ".repeat(190)}routing-key-1` });
+  const { error } = await telling(channelOf("pagerduty", receiver.url)).attempt();
+  assert.match(error!, /answered 400: +\[secret\]$/);
+});
+
 const mailbox = (port: number, more = {}): AlertChannel => ({
   type: "email",
   allowPrivate: true,

@@ -57,14 +57,18 @@ export async function post(
       })
     );
     if (answer.status >= 200 && answer.status < 300) return { status: answer.status };
-    throw refusedBy(answer, clock.wallMs());
+    throw refusedBy(answer, secrets, clock.wallMs());
   } finally {
     limit.cancel();
   }
 }
 
-function refusedBy({ status, headers, body }: Answer, nowMs: number): DeliveryError {
-  const excerpt = new TextDecoder().decode(body).slice(0, EXCERPT_CHARS_MAX);
+function refusedBy(
+  { status, headers, body }: Answer,
+  secrets: Secrets,
+  nowMs: number,
+): DeliveryError {
+  const excerpt = secrets.clean(new TextDecoder().decode(body)).slice(0, EXCERPT_CHARS_MAX);
   return new DeliveryError(
     `the receiver answered ${status}${excerpt === "" ? "" : `: ${excerpt}`}`,
     {
