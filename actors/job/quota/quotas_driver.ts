@@ -5,6 +5,7 @@
  * the jobs of one second.
  * @module
  */
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import {
   type FanOutQuotas,
@@ -53,6 +54,8 @@ export class Quotas implements QuotaAccount, FanOutQuotas {
   }
 
   take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
+    // A handler's submission can't wait for a count, but the next one must see the room that was freed.
+    if (jobs.some((job) => this.holds(job))) void this.count().catch(reportIfBug);
     return this.#counter.take(jobs);
   }
 

@@ -112,3 +112,12 @@ Deno.test("the store is read once a second at most, and again after a failure (q
   await quotas.count();
   assert.equal(store.reads, 3);
 });
+
+Deno.test("submissions that wait for no count still get the room that was freed", async () => {
+  const { quotas, clock } = setup();
+  const large = [job("billing", { payload: "x".repeat(MIB / 4) })];
+  for (let at = 0; at < 10; at++) {
+    assert.equal(quotas.take(large), null);
+    await clock.advance(1_000);
+  }
+});
