@@ -14,6 +14,7 @@ import {
   type Document,
   RefusedError,
 } from "../../sdk/typescript/client.ts";
+import { isTransient } from "../../sdk/typescript/client/failures.ts";
 import { writeJson } from "../../sdk/typescript/client/json_text.ts";
 import { EXIT, type RunProgram } from "../command.ts";
 import { connect } from "../connection.ts";
@@ -132,7 +133,9 @@ async function previewed(
 
 /** A refusal of one schedule stops no other; that nothing answers stops all. */
 function refused(id: string, error: unknown): Applied {
-  if (!(error instanceof RefusedError) || error.status === 401) throw error;
+  if (!(error instanceof RefusedError) || error.status === 401 || isTransient(error.status)) {
+    throw error;
+  }
   const { detail, errors } = error.problem;
   const fields = (errors ?? []).map(({ path, message }) => `${path}: ${message}`);
   const why = fields.length === 0 ? detail : fields.join("; ");

@@ -62,6 +62,15 @@ Deno.test("apply goes on behind a schedule that is refused", async () => {
   assert.deepEqual([code, outcomes], [1, ["wrong refused", "hourly created"]]);
 });
 
+Deno.test("apply exits with 3 when the node is overloaded", async () => {
+  const { world } = fakeWorld({
+    files: { "a.json": JSON.stringify(NIGHTLY) },
+    fetch: () =>
+      Promise.resolve(new Response("", { status: 503, headers: { "retry-after": "0" } })),
+  });
+  assert.equal(await execute(["apply", "a.json"], world, { version: "1" }), 3);
+});
+
 Deno.test("apply sends nothing when a file is wrong", async () => {
   const { id: _, ...nameless } = HOURLY;
   const cases: [Record<string, unknown>, RegExp][] = [
