@@ -211,10 +211,39 @@ async function replays({ client, receiver }: Scene): Promise<void> {
   assert.match(bad.body.error, /answered 403/);
 }
 
+async function passesRefusedEvent({ client, receiver }: Scene): Promise<void> {
+  const subjects: string[] = [];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const { subject } = await request.json();
+      subjects.push(subject);
+      return new Response(null, { status: subject === "refused" ? 500 : 200 });
+    },
+  );
+  await subscribe(client, receiver, {
+    url: `http://127.0.0.1:${server.addr.port}`,
+    states: ["completed"],
+  });
+  await post(client, "/webhook/in/pause");
+  const waiting = (count: number) =>
+    eventually(async () => (await webhook(client)).waiting === count || undefined, {
+      what: `${count} waiting events`,
+    });
+  await client.submit({ id: "refused", name: "noop" });
+  await waiting(1);
+  await client.bulk(Array.from({ length: 40 }, () => ({ name: "noop" })));
+  await waiting(41);
+  await post(client, "/webhook/in/resume");
+  await eventually(() => subjects[40], { what: "41 requests" });
+  assert.equal(new Set(subjects.slice(0, 41)).size, 41);
+}
+
 const STEPS = {
   "events are signed, filtered, in each job's order, and the secret is shown once": signsAndFilters,
   "a receiver that was unreachable misses nothing, and gets it in order, in batches": catchesUp,
   "events are sent again from a time or a number, and a test delivery returns its result": replays,
+  "other jobs' events pass a refused one before it is retried": passesRefusedEvent,
 };
 
 Deno.test("a webhook", async (test) => {

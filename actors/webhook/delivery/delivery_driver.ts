@@ -125,7 +125,8 @@ export class WebhookDeliveryDriver {
   }
 
   /**
-   * Sends each chain in its order (webhook.WD1), some at once, until there is a failure or the turn was long enough.
+   * Sends each chain in its order (webhook.WD1), some at once, until the turn was long enough. A failure ends only
+   * its own sender, so a receiver that is down gets one request of each.
    */
   async #sideBySide(
     chains: readonly (readonly NumberedEvent[])[],
@@ -139,7 +140,8 @@ export class WebhookDeliveryDriver {
     const untilMs = clock.monotonicMs() + TURN_MS;
     const waiting = chains.values();
     let failure: Outcome = null;
-    const goesOn = () => failure === null && clock.monotonicMs() < untilMs && maySend(id);
+    const isToldToStop = () => Boolean(failure?.gone || failure?.retryAfterMs);
+    const goesOn = () => !isToldToStop() && clock.monotonicMs() < untilMs && maySend(id);
     const work = async (): Promise<void> => {
       for (const chain of waiting) {
         for (const event of chain) {
@@ -147,7 +149,7 @@ export class WebhookDeliveryDriver {
           const outcome = await this.#send(singleMessage(event), spec);
           if (outcome === null) done.push(event.sequence);
           else {
-            failure ??= outcome;
+            if (!isToldToStop()) failure = outcome;
             return;
           }
         }
