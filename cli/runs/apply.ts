@@ -98,13 +98,31 @@ async function put(
   try {
     const before = await storedSchedule(client, id);
     const made = await client.schedules.put(id, spec);
-    const isHeld = before === undefined && paused !== null;
-    const after = isHeld ? await client.schedules.pause(id, paused.note ?? undefined) : made;
-    const same = before !== undefined && asked(before) === asked(after);
+    if (before === undefined && paused !== null) {
+      return { ...await pauseCreated(client, id, paused.note), ...warningsOf(made) };
+    }
+    const same = before !== undefined && asked(before) === asked(made);
     const outcome = before === undefined ? "created" : same ? "unchanged" : "changed";
-    return { id, outcome, nextAt: after.nextAt, why: "", ...warningsOf(made) };
+    return { id, outcome, nextAt: made.nextAt, why: "", ...warningsOf(made) };
   } catch (error) {
     return refused(id, error);
+  }
+}
+
+/** Repeating the command would find the schedule and leave it running, so even a passing failure is a refusal. */
+async function pauseCreated(
+  client: Client<AnyHandlers>,
+  id: string,
+  note: string | null,
+): Promise<Applied> {
+  try {
+    const { nextAt } = await client.schedules.pause(id, note ?? undefined);
+    return { id, outcome: "created", nextAt, why: "" };
+  } catch (error) {
+    const why = `it was created, but may not be paused, so pause it yourself: ${
+      (error as Error).message
+    }`;
+    return { id, outcome: "refused", nextAt: null, why };
   }
 }
 

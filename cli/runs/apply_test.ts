@@ -71,6 +71,20 @@ Deno.test("apply exits with 3 when the node is overloaded", async () => {
   assert.equal(await execute(["apply", "a.json"], world, { version: "1" }), 3);
 });
 
+Deno.test("apply names a new schedule that it couldn't pause", async () => {
+  const [from, { gateway }] = [setup(), setup()];
+  await applied(from, { "a.json": NIGHTLY }, "a.json");
+  const { world, printed } = fakeWorld({
+    files: { "a.json": (await from.ask("POST /schedule/nightly/pause")).text },
+    fetch: async (input, init) =>
+      String(input).endsWith("/pause")
+        ? new Response("", { status: 503, headers: { "retry-after": "0" } })
+        : await gateway.fetch(new Request(input, init)),
+  });
+  assert.equal(await execute(["apply", "a.json"], world, { version: "1" }), 1);
+  assert.match(printed.join(), /nightly +refused .* created, but may not be paused/);
+});
+
 Deno.test("apply sends nothing when a file is wrong", async () => {
   const { id: _, ...nameless } = HOURLY;
   const cases: [Record<string, unknown>, RegExp][] = [
