@@ -171,7 +171,7 @@ Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of 
   await client.flows.submit({ id: "f", jobs: [{ job: { name: "caller" } }] });
   await pass("1s");
   const { counts, undos, warnings } = await apply("purge", QUEUED);
-  assert.deepEqual(counts, all(3));
+  assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
   assert.deepEqual([undos, ran], [[{ name: "order", step: "charge", count: 1 }], ["refund"]]);
   assert.match(warnings, /steps to undo are cancelled, but not deleted/);
   assert.match(warnings, /flows that haven't ended are cancelled, but not deleted/);

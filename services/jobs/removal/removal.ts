@@ -22,7 +22,12 @@ import { eraseInFlow } from "./erasure.ts";
 import { BY_PURGE, Execution, wouldUndo } from "./execution.ts";
 import { Passes } from "./passes.ts";
 import { keysOf, Plan, refused, type Step } from "./plan.ts";
-import { type RemovalWarning, SideEffectLog, type SideEffects } from "./side_effects.ts";
+import {
+  REMOVAL_WARNINGS,
+  type RemovalWarning,
+  SideEffectLog,
+  type SideEffects,
+} from "./side_effects.ts";
 import {
   isEnding,
   type KnownJob,
@@ -131,7 +136,12 @@ export class Removal {
     this.#jobsSeen += jobs.length;
     if (request.command === "cancel" && !isLastPage) await this.#warnOfLaterPages(going, around);
     const unmet = await this.#take(going, { plan, around });
-    for (const step of going) outcomes.set(step.known.id, unmet.get(step));
+    for (const step of going) {
+      const { known } = step;
+      const kept = await this.#whyKept(known);
+      // `done` promises that a job is gone (services.PG1), so this refusal says that it was cancelled.
+      outcomes.set(known.id, unmet.get(step) ?? (kept && refused(known, REMOVAL_WARNINGS[kept])));
+    }
     if (going.some((step) => !unmet.has(step))) passes.noteRemoved();
     return outcomes;
   }
@@ -246,11 +256,18 @@ export class Removal {
     return forecasts;
   }
 
+  /** Why a purge of queued jobs can only cancel this job. It reads each flow once. */
+  async #whyKept(known: KnownJob): Promise<"keptByFlow" | "undoing" | undefined> {
+    if (this.request.command !== "purge" || !this.request.filter.queued) return;
+    if (await this.#flowRefusalOf(known.job)) return "keptByFlow";
+    return wouldUndo(known) ? "undoing" : undefined;
+  }
+
   /** The warnings about what a purge leaves of the job itself. */
   async #remainsOf(known: KnownJob, around: Surroundings): Promise<RemovalWarning[]> {
     if (this.request.command !== "purge" || this.request.descendants) return [];
-    if (this.request.filter.queued && await this.#flowRefusalOf(known.job)) return ["keptByFlow"];
-    if (wouldUndo(known)) return ["undoing"];
+    const kept = await this.#whyKept(known);
+    if (kept !== undefined) return [kept];
     const { state, result, error } = known.job;
     if (state === "completed" ? result === "null" : error === null) return [];
     const places = await around.placesOf(known);

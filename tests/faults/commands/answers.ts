@@ -14,6 +14,8 @@ interface Told {
   isUnknown: boolean;
   asOf?: string | undefined;
   done: number;
+  /** Those of `done` that a purge has refused to delete, with the reason that it has cancelled them. */
+  kept: number;
   refused: number;
   undos: number;
   readonly starts: Set<string>;
@@ -28,6 +30,7 @@ interface Effects {
 interface Answer extends Effects {
   readonly done?: number;
   readonly refused?: number;
+  readonly refusals?: readonly { readonly reason: string; readonly count: number }[];
   readonly warnings?: readonly string[];
   readonly preview?: Effects & { readonly total: number };
   readonly cursor?: string | null;
@@ -95,6 +98,7 @@ async function sendAll(scene: Scene, { line, body }: Command): Promise<Told> {
   const told: Told = {
     isUnknown: false,
     done: 0,
+    kept: 0,
     refused: 0,
     undos: 0,
     starts: new Set(),
@@ -105,8 +109,13 @@ async function sendAll(scene: Scene, { line, body }: Command): Promise<Told> {
     const answer: Answer = json;
     const { starts = [], undos = [] } = { ...answer, ...answer.preview };
     told.isUnknown ||= status >= 500;
-    told.done += answer.preview?.total ?? answer.done ?? Number(status < 300);
-    told.refused += answer.refused ?? 0;
+    const kept = (answer.refusals ?? []).filter(({ reason }) =>
+      reason.includes("cancelled, but not deleted")
+    )
+      .reduce((sum, { count }) => sum + count, 0);
+    told.kept += kept;
+    told.done += kept + (answer.preview?.total ?? answer.done ?? Number(status < 300));
+    told.refused += (answer.refused ?? 0) - kept;
     for (const { count = 0 } of undos) told.undos += count;
     for (const id of starts) told.starts.add(id);
     told.warnings.push(...answer.warnings ?? []);
@@ -190,7 +199,7 @@ function checkPurge(
       id.startsWith("f/") && after.get(id)?.state === "cancelled")
   );
   expect(
-    gone.length + kept.length >= told.done,
+    gone.length >= told.done - told.kept && gone.length + kept.length >= told.done,
     "answer",
     `only ${gone.length} of ${told.done} are gone`,
   );
