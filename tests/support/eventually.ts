@@ -15,6 +15,8 @@ const EVERY_MS = 40;
 const PAUSE_PART = 1 / 10;
 /** …of the wait so far, but no longer than this, ms. */
 const PAUSE_MS_MAX = 250;
+/** Keeps all waits of a process together at about 200 polls a second. */
+const PAUSE_MS_PER_WAIT = 5;
 /**
  * The time-out of every wait, ms, for tests that hang. A test says what must become true, not how soon, because
  * machines may be busy; durations are measured in `bench/`.
@@ -38,8 +40,16 @@ export async function eventually<Found>(
       const text = typeof what === "string" ? what : what();
       throw new Error(`not within ${HANGS_AFTER_MS / 1_000} s: ${text}`);
     }
-    await pause(Math.max(everyMs, Math.min(PAUSE_PART * waitedMs, PAUSE_MS_MAX)));
+    await pauseInTurn(Math.max(everyMs, Math.min(PAUSE_PART * waitedMs, PAUSE_MS_MAX)));
   }
+}
+
+let pausing = 0;
+
+/** Pauses between two polls. Hundreds of waits at once would starve the node, so they poll less often. */
+export async function pauseInTurn(ms: number): Promise<void> {
+  await pause(Math.max(ms, ++pausing * PAUSE_MS_PER_WAIT));
+  pausing--;
 }
 
 /** Waits for `ms`, for tests of the passing of time itself. */

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { readJson, writeJson } from "../../../sdk/typescript/client/json_text.ts";
-import { pause } from "../../support/eventually.ts";
+import { pauseInTurn } from "../../support/eventually.ts";
 
 /** A wait that takes longer hangs. It is short enough that the suite still reports the rest. */
 const HANGS_AFTER_MS = 90_000;
@@ -18,7 +18,7 @@ export async function until<Found>(
   for (let waitedMs = 0; waitedMs < HANGS_AFTER_MS; waitedMs = performance.now() - beganMs) {
     const found = await probe();
     if (found !== undefined && found !== false) return found;
-    await pause(Math.min(250, 20 + waitedMs / 5));
+    await pauseInTurn(Math.min(250, 20 + waitedMs / 5));
   }
   throw new Error(`not within ${HANGS_AFTER_MS / 1_000} s: ${what()}`);
 }
@@ -39,6 +39,7 @@ export class Program implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
   readonly #lines: { readonly text: string; readonly atMs: number }[] = [];
+  readonly #parsed: (Said & { readonly event: string })[] = [];
   readonly #reading: Promise<unknown>;
   #status: Deno.CommandStatus | undefined;
 
@@ -80,8 +81,10 @@ export class Program implements AsyncDisposable {
 
   /** What the handlers of all jobs have said so far, in order. */
   allSaid(): Said[] {
-    return this.#lines.map(({ text, atMs }) => ({ ...JSON.parse(text), atMs }))
-      .filter((line) => line.event === "say");
+    for (const { text, atMs } of this.#lines.slice(this.#parsed.length)) {
+      this.#parsed.push({ ...JSON.parse(text), atMs });
+    }
+    return this.#parsed.filter((line) => line.event === "say");
   }
 
   /** Waits until a handler of the job has said `text`. */
