@@ -105,7 +105,7 @@ function edgeOf({ parent }: Tree["job"], to: string): Pick<Planned, "edge"> {
 }
 
 async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {
-  const stored = await linkOf(beside, parent.queue).find(parent.id);
+  const stored = await linkOf(beside, parent.queue).find(parent.id, beside.patientClient);
   if (stored === undefined) throw missingParentError(keyOf(parent), "addJob");
   const { id: jobId, name, queue } = stored;
   const run = openRuns.get(jobId);
@@ -123,7 +123,7 @@ async function isRepeated(
   flows?: readonly string[],
 ): Promise<boolean> {
   const { job: { id, opts, queue: { link } }, children = [] } = tree;
-  const own = opts.jobId && (await unless(403, link.find(id)))?.upfront?.flows;
+  const own = opts.jobId && (await unless(403, link.find(id, link.patientClient)))?.upfront?.flows;
   if (!own || flows?.some((flow) => own.includes(flow)) === false) return false;
   if (!unheld.has(link.queue)) {
     if ((await link.patientClient.queues.get(link.queue)).hasHold) return false;

@@ -124,17 +124,23 @@ export class Link {
   }
 
   /** The job that programs see as `id`. */
-  async find(id: string | undefined): Promise<StoredJob | undefined> {
+  async find(
+    id: string | undefined,
+    client: Client<AnyHandlers> = this.client,
+  ): Promise<StoredJob | undefined> {
     for (const candidate of id ? candidatesOf(this.queue, String(id)) : []) {
-      const job = await this.read(candidate);
+      const job = await this.read(candidate, client);
       if (job?.queue === this.queue) return job;
     }
     return undefined;
   }
 
   /** A job past its retention is gone for BullMQ, although the node may show it for a moment longer. */
-  async read(storedId: string): Promise<StoredJob | undefined> {
-    const job = await unless(404, this.client.job(storedId).get());
+  async read(
+    storedId: string,
+    client: Client<AnyHandlers> = this.client,
+  ): Promise<StoredJob | undefined> {
+    const job = await unless(404, client.job(storedId).get());
     return job && isKept(job) ? job : undefined;
   }
 

@@ -23,12 +23,15 @@ Deno.test("orrery/bullmq in trouble", async (test) => {
       const connection = { url: `http://127.0.0.1:${proxy.addr.port}`, ...options };
       await add(scene.queueWith({ connection }));
     };
+    const { id } = await scene.queue.add("parent", {}, { delay: HOUR_MS });
+    const parent = { id: id!, queue: scene.queue.qualifiedName };
     await Promise.all([
+      addWith({}, (queue) => queue.add("child", {}, { parent })),
       addWith({}, (queue) => queue.add("a", {})),
       addWith({}, (queue) => queue.addBulk(jobs(2))),
       assert.rejects(addWith({ enableOfflineQueue: false }, (queue) => queue.add("a", {}))),
     ]);
-    assert.equal(await scene.queue.count(), 3);
+    assert.equal(await scene.queue.count(), 5);
   });
 
   await test.step("a drain holds the workers back, and only until it ends", async () => {
