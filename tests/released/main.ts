@@ -23,6 +23,8 @@ import { privateTests } from "./selection.ts";
 import { linkReleasesBefore, stageOf } from "./stage.ts";
 
 const RUNS_PER_CORE = 2;
+/** It starts all its workers at once. Beside other files their heartbeats time out, and they rightly leave their nodes. */
+const RUNS_ALONE = "tests/sdk/conformance/sick_node_test.ts";
 
 function refuse(message: string): never {
   console.error(message);
@@ -100,7 +102,9 @@ if (!isShort) await linkReleasesBefore(release, stage);
 await provideRedis();
 for (const line of skippedParts(isInstalled, UPGRADE_PROGRAMS)) console.log(line);
 Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`${stage.folder}.cache/node`, stage.folder));
-const [left, totals] = [runs.values(), [] as TestTotals[]];
+const totals: TestTotals[] = [];
+for (const run of runs) if (run.name === RUNS_ALONE) totals.push(await judge(run));
+const left = runs.filter(({ name }) => name !== RUNS_ALONE).values();
 await Promise.all(
   Array.from({ length: RUNS_PER_CORE * navigator.hardwareConcurrency }, async () => {
     for (const run of left) totals.push(await judge(run));
