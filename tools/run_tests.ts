@@ -162,6 +162,8 @@ const startedMs = performance.now();
 if (asked.words.length === 0 || runs.length >= BUNDLE_FROM_RUNS) {
   Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suites[0]?.name ?? "test"}`));
 }
-const sum = addTotals(await runAll(runs));
+const shared = await Deno.makeTempDir({ prefix: "orrery-run-" });
+Deno.env.set("TEST_RUN_FOLDER", shared);
+const sum = addTotals(await runAll(runs).finally(() => Deno.remove(shared, { recursive: true })));
 console.log(describeTotals(sum, performance.now() - startedMs));
 Deno.exit(sum.failed > 0 || sum.passed === 0 ? 1 : 0);

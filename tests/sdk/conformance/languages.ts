@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { isInstalled } from "../../../tools/programs.ts";
 import { ROOT } from "../../support/node_process.ts";
+import { folderOfRun, prepareOnce } from "../../support/prepared_folder.ts";
 
 /** One client and worker. */
 export interface Language {
@@ -49,16 +50,11 @@ export async function pythonWith(program: string, files: readonly string[]): Pro
     .update(await run([program, "--version"])).digest("hex");
   const folder = `${ROOT}.cache/python-${hash.slice(0, 12)}`;
   const python = `${folder}/bin/python`;
-  await Deno.mkdir(`${ROOT}.cache`, { recursive: true });
-  // Other test files may want it at the same time.
-  using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
-  await lock.lock(true);
-  if (!existsSync(`${folder}/complete`)) {
-    await run([program, "-m", "venv", "--clear", folder]);
+  await prepareOnce(folder, async () => {
+    await run([program, "-m", "venv", folder]);
     const requirements = files.flatMap((file) => ["--requirement", file]);
     await run([python, "-m", "pip", "install", "--quiet", "--no-compile", ...requirements]);
-    await Deno.writeTextFile(`${folder}/complete`, "");
-  }
+  });
   return python;
 }
 
@@ -93,17 +89,11 @@ const ALL: readonly Language[] = [
   { name: "go", needs: "go", build: buildGo },
 ];
 
-const builds = new Map<string, Promise<readonly string[]>>();
-
-/** The command of a language's program from the source at `root`. Each is built once in a test file. */
+/** The command of a language's program from the source at `root`. Each is built once in a run of the tests. */
 export function commandOf({ build }: Language, root = ROOT): Promise<readonly string[]> {
-  const key = `${build.name} ${root}`;
-  if (!builds.has(key)) {
-    const folder = Deno.makeTempDirSync({ prefix: "orrery-program-" });
-    addEventListener("unload", () => Deno.removeSync(folder, { recursive: true }));
-    builds.set(key, build(folder, root));
-  }
-  return builds.get(key)!;
+  const source = createHash("sha1").update(root).digest("hex").slice(0, 12);
+  const folder = `${folderOfRun()}/${build.name}-${source}`;
+  return prepareOnce(folder, () => build(folder, root));
 }
 
 const asked = Deno.env.get("ORRERY_SDKS")?.split(",") ?? ALL.map(({ name }) => name);
