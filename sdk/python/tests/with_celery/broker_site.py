@@ -25,10 +25,12 @@ client = orrery.Client()
 
 
 def until(condition: Callable[[], T | None], seconds: float = PATIENCE) -> T:
-    deadline = time.monotonic() + seconds
+    """The longer it has waited, the less often it asks."""
+    began = time.monotonic()
     while not (found := condition()):
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.05)
+        waited = time.monotonic() - began
+        assert waited < seconds, "the condition never held"
+        time.sleep(min(0.05 + waited / 10, 0.25))
     return found
 
 

@@ -158,10 +158,12 @@ class TestNodeRig(Rig):
 
 
 def until(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + HANGS_AFTER_SECONDS
+    """The longer it has waited, the less often it asks."""
+    began = time.monotonic()
     while not condition():
-        assert time.monotonic() < deadline, "the condition was never met"
-        time.sleep(0.01)
+        waited = time.monotonic() - began
+        assert waited < HANGS_AFTER_SECONDS, "the condition was never met"
+        time.sleep(min(0.01 + waited / 5, 0.25))
 
 
 def until_waiting(job: orrery.JobHandle[Any], name: str) -> None:
