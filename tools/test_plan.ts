@@ -238,8 +238,8 @@ export function planQuick(unit: readonly string[], flags: readonly string[]): Te
   const real = planFiles(QUICK_FILES, flags)
     .map((run) => suiteOf(run.name)?.name === "cluster" ? { ...run, cores: 1 } : run)
     .sort((one, other) => other.cores - one.cores);
-  // The last file of unit tests is the longest. It computes while the real processes wait.
-  return [...runs.slice(-1), ...real, ...runs.slice(0, -1)];
+  // The last file of unit tests is the longest. It computes while the real processes wait. The first is the shortest.
+  return [...runs.slice(-1), ...real, ...runs.slice(0, -1).reverse()];
 }
 
 /** The runs of those `files` that belong to this suite, without the quick ones. */
