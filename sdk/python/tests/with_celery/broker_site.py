@@ -25,12 +25,10 @@ client = orrery.Client()
 
 
 def until(condition: Callable[[], T | None], seconds: float = PATIENCE) -> T:
-    """The longer it has waited, the less often it asks."""
-    began = time.monotonic()
+    deadline = time.monotonic() + seconds
     while not (found := condition()):
-        waited = time.monotonic() - began
-        assert waited < seconds, "the condition never held"
-        time.sleep(min(0.05 + waited / 10, 0.25))
+        assert time.monotonic() < deadline, "the condition never held"
+        time.sleep(0.05)
     return found
 
 
