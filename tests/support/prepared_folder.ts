@@ -10,7 +10,8 @@ export async function prepareOnce<Made>(
   folder: string,
   prepare: () => Promise<Made>,
 ): Promise<Made> {
-  const mark = `${folder}/prepared.json`;
+  // Released tests share Python's environments with these. They look for this name, and leave the file empty.
+  const mark = `${folder}/complete`;
   await Deno.mkdir(dirname(folder), { recursive: true });
   using lock = await Deno.open(`${folder}.lock`, { create: true, write: true });
   await lock.lock(true);
@@ -19,7 +20,7 @@ export async function prepareOnce<Made>(
     await Deno.mkdir(folder);
     await Deno.writeTextFile(mark, JSON.stringify({ made: await prepare() }));
   }
-  return JSON.parse(await Deno.readTextFile(mark)).made;
+  return JSON.parse(await Deno.readTextFile(mark) || "{}").made;
 }
 
 let ownFolder: string | undefined;
