@@ -161,7 +161,11 @@ Deno.test(
       assert.equal((await work("root", "x")).status, 403);
       assert.equal((await work("shop", "x", { queues: [QUEUE] })).status, 403);
       assert.equal((await work("shop", "one")).status, 409);
-      assert.equal((await work("shop", "x")).body.verdicts[0]?.verdict, "stale");
+      const answer = await eventually(async () => {
+        const { verdicts } = (await work("shop", "x")).body;
+        return verdicts[0]?.verdict === "retry" ? undefined : verdicts;
+      }, { what: "a verdict other than retry", everyMs: 250 });
+      assert.equal(answer[0]?.verdict, "stale");
       assert.equal((await as("worker").request("/jobs")).status, 403);
       const call = { request: '{"name":"report","queue":"shop"}', payload: "1", number: 1 };
       assert.deepEqual(await one.report(long.token, { kind: "submit", call }), ["refused"]);

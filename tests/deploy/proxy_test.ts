@@ -34,15 +34,20 @@ async function carriesLargeValues({ url, fetch }: Place): Promise<void> {
   const client = createClient({ url, fetch });
   const text = '"'.repeat(1024 * 1024 - 1);
   assert.ok(await (await client.submit("echo", text)).result() === text);
-  const response = await fetch(`${url}/work`, {
+  const request = {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify({
       worker: { id: "large", handlers: [{ name: "other" }] },
       reports: [{ kind: "completed", token: "gone.1/job", result: JSON.stringify(text) }],
     }),
-  });
-  assert.equal((await response.json()).verdicts[0].verdict, "stale");
+  };
+  // While a shard moves or the store is slow, the protocol asks for the report again.
+  const verdict = await eventually(async () => {
+    const [{ verdict }] = (await (await fetch(`${url}/work`, request)).json()).verdicts;
+    return verdict === "retry" ? undefined : verdict;
+  }, { what: "a verdict other than retry", everyMs: 250 });
+  assert.equal(verdict, "stale");
 }
 
 /** Events arrive one by one, through both APIs. */
