@@ -1,7 +1,8 @@
 /**
  * TestReport: the output about a run of tests.
  *
- * A passed file has one line, and one for each slow or skipped test; a failed one shows its output from the list of errors on.
+ * A passed file has one line, and one for each slow or skipped test. A failed one also shows what its tests printed
+ * last, and its errors.
  * @module
  */
 import { stripVTControlCharacters } from "node:util";
@@ -9,6 +10,7 @@ import type { TestTotals } from "./test_totals.ts";
 
 /** Tests that take longer are listed with their times, s. */
 const SLOW_SECONDS = 10;
+const PRINTED_LINES_MAX = 60;
 
 /** The result of a run. */
 export interface RunReport extends TestTotals {
@@ -63,10 +65,13 @@ function slowTests(output: string): { name: string; took: string }[] {
   return found;
 }
 
-/** The runner's output from its list of errors on; all of it when there is none. */
+/** What the tests printed last, and the runner's output from its list of errors on; all output when there is none. */
 function errorsOf(output: string): string {
   const at = output.indexOf(" ERRORS");
-  return (at === -1 ? output : output.slice(at)).trim();
+  if (at === -1) return output.trim();
+  const blocks = output.slice(0, at).matchAll(/^-+ [\w -]*output -+\n(.*?)\n-+ [\w -]*end -+$/gms);
+  const printed = Array.from(blocks, ([, text = ""]) => text.split("\n")).flat();
+  return [...printed.slice(-PRINTED_LINES_MAX), output.slice(at).trim()].join("\n");
 }
 
 function seconds(ms: number): string {

@@ -23,6 +23,16 @@ Deno.test("describeRun() shows the runner's text about a failure, and the whole 
   assert.match(describeRun("x", { ...failed, output: "no such module" }), /no such module/);
 });
 
+Deno.test("describeRun() shows what the tests of a failed run printed last", () => {
+  const block = (text: string) =>
+    `a ...\n------- output -------\n${text}\n----- output end -----\n`;
+  const output = `${block("old\n".repeat(100))}${block("a node has ended\nits log")} ERRORS\nwhy\n`;
+  const lines = describeRun("x", { ...TOTALS, failed: 1, output, tookMs: 0 }).split("\n");
+  assert.deepEqual(lines.slice(-4), ["a node has ended", "its log", "ERRORS", "why"]);
+  assert.equal(lines.length, 63);
+  assert.equal(describeRun("x", { ...TOTALS, output, tookMs: 0 }).split("\n").length, 1);
+});
+
 Deno.test("describeRun() gives the processor time, if it was measured", () => {
   const run = { ...TOTALS, output: "", tookMs: 26_000, processorMs: 1_600 };
   assert.equal(describeRun("x", run), "ok    26.0 s  x: 3 passed, 1.6 s of processor time");

@@ -6,6 +6,7 @@
  *
  * Invariants: tests.N1. A node that a test leaves running is killed when its scope ends, with its own pid.
  * tests.N2. Every wait has a bound, and fails with the expected condition and the node's last log lines.
+ * tests.N3. If a node has ended unexpectedly, its last log lines are printed when its scope ends.
  * @module
  */
 import { fileURLToPath } from "node:url";
@@ -40,6 +41,7 @@ export interface LaunchOptions {
 /** The folder of this source. */
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const LINES_SHOWN = 20;
+const ENDING_SIGNALS: readonly Deno.Signal[] = ["SIGINT", "SIGTERM", "SIGKILL"];
 
 /** A running or ended node. */
 export class NodeProcess implements AsyncDisposable {
@@ -60,6 +62,7 @@ export class NodeProcess implements AsyncDisposable {
   readonly #heard = new Set<() => void>();
   #url: string | undefined;
   #over = false;
+  #isEndExpected = false;
 
   private constructor({ cwd, args, env, through = [], source }: LaunchOptions) {
     const words = [...through, ...nodeCommand(source), ...args];
@@ -119,6 +122,7 @@ export class NodeProcess implements AsyncDisposable {
 
   /** Sends a signal; nothing happens when it has ended already. */
   signal(name: Deno.Signal): void {
+    this.#isEndExpected ||= ENDING_SIGNALS.includes(name);
     try {
       this.#child.kill(name);
     } catch {
@@ -134,6 +138,7 @@ export class NodeProcess implements AsyncDisposable {
 
   /** Waits for the end (tests.N2). */
   async exit(): Promise<NodeExit> {
+    this.#isEndExpected = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const late = new Promise<"late">((resolve) => {
       timer = setTimeout(() => resolve("late"), HANGS_AFTER_MS);
@@ -155,6 +160,10 @@ export class NodeProcess implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#over && !this.#isEndExpected) { // (tests.N3)
+      const { code, signal } = await this.exited;
+      console.error(`Node ${this.pid} ended by itself, with ${signal ?? code}; ${this.#logEnd()}`);
+    }
     this.signal("SIGCONT");
     if (!this.#over) this.signal("SIGKILL"); // (tests.N1)
     await this.exited;
@@ -200,8 +209,12 @@ export class NodeProcess implements AsyncDisposable {
   }
 
   #missing(what: string): string {
+    return `${what} did not come; ${this.#logEnd()}`;
+  }
+
+  #logEnd(): string {
     const latest = this.lines.slice(-LINES_SHOWN).map((line) => JSON.stringify(line)).join("\n");
-    return `${what} did not come; the node's log ends:\n${latest}\n${this.errors.slice(-2_000)}`;
+    return `the node's log ends:\n${latest}\n${this.errors.slice(-2_000)}`;
   }
 }
 
