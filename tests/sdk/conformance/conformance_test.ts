@@ -93,7 +93,9 @@ async function checkLanguage(
 Deno.test("clients and workers of all languages", { ignore: !await hasRedis() }, async (test) => {
   await using rig = await ClusterRig.start(["a", "b"], {
     key: KEYS.user,
-    config: { security: { keys } },
+    // On a busy machine, a node could be excluded as slow. It would send workers away, which adds to the requests that
+    // cases count. sick_node_test.ts tests that.
+    config: { security: { keys }, node: { excludeWhenSlow: false } },
   });
   await rig.untilBalanced();
   // The cases run side by side, but Deno's steps can't: each step shows a case that has ended.
