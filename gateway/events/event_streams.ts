@@ -111,8 +111,9 @@ export class EventStream {
 
   /** Says goodbye and closes. Idempotent. */
   end(event: string, data: unknown): void {
-    if (this.#ended) return;
     this.write(message(event, data));
+    // If the client has just gone, the server cancels the stream during that write. Closing it then would throw.
+    if (this.#ended) return;
     this.#finish();
     this.#controller?.close();
   }

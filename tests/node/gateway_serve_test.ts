@@ -1,10 +1,11 @@
 /** The gateway over a real port: streams, resuming, stopping, and the command line against it. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { eventResponse, EventStream } from "../../gateway/events/event_streams.ts";
 import { StreamReader } from "../../gateway/testing/setup.ts";
 import { serveGateway } from "../../gateway/serve.ts";
 import { rawExchange, startServer } from "./gateway_server.ts";
-import { HANGS_AFTER_MS } from "../support/eventually.ts";
+import { HANGS_AFTER_MS, pause } from "../support/eventually.ts";
 
 const submit = (url: string) =>
   fetch(`${url}/job`, {
@@ -39,6 +40,33 @@ Deno.test("a client that disconnects ends its event stream", async () => {
   assert.match(await rawExchange(server, { send, until: "hello" }), /text\/event-stream/);
   await gone.promise;
   assert.equal(server.jobs.feed.subscribers, 0);
+});
+
+Deno.test("an event stream can be ended just as its client disconnects", async () => {
+  let stream!: EventStream;
+  const fetch = () => eventResponse((stream = new EventStream(String, 1)).body);
+  const served = serveGateway({ fetch, stop: () => Promise.resolve() }, {
+    host: "127.0.0.1",
+    port: 0,
+  });
+  await using _ = { [Symbol.asyncDispose]: served.stop };
+  // In some of these turns of the event loop the server has noticed the disconnection, but hasn't told the stream.
+  for (let turns = 0; turns < 5; turns++) {
+    const client = await Deno.connect({ hostname: "127.0.0.1", port: served.port });
+    await client.write(new TextEncoder().encode("GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"));
+    await client.read(new Uint8Array(1_024));
+    await pause(5);
+    let ends = 0;
+    stream.onEnd(() => ends++);
+    client.close();
+    for (let turn = 0; turn < turns; turn++) {
+      const nextTurn = pause(1);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+      await nextTurn;
+    }
+    stream.end("bye", {});
+    assert.equal(ends, 1);
+  }
 });
 
 Deno.test("a stop says bye on streams, answers what is under way, and closes the port", async () => {
