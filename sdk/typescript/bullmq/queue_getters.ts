@@ -52,6 +52,13 @@ const ALL_TYPES: readonly JobType[] = [
   "waiting",
   "waiting-children",
 ];
+/** The types of jobs, in the order in which a job passes through them. */
+const STAGES: readonly (readonly JobType[])[] = [
+  ["delayed", "waiting-children"],
+  ["wait", "waiting", "paused", "prioritized"],
+  ["active"],
+  ["completed", "failed"],
+];
 const FILTERS = {
   "active": [{ state: "running" }],
   "completed": [{ state: "completed" }],
@@ -247,15 +254,21 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     return (await this.#list(types, { start, end, asc })).map(({ id }) => id!);
   }
 
+  /** Reads one stage after another, so that a job that moves on meanwhile is found in one of them. */
   async #list(types: readonly JobType[], { start, end, asc }: Range): Promise<Found[]> {
-    const { counts, next } = await this.#count(types, { isForList: true });
     const range = { start: Number(start), end: Number(end), asc };
-    const lists = await Promise.all(
-      types.map((type) =>
-        this.#range(type, range, { count: counts[type]!, next: type === "delayed" ? next : [] })
-      ),
-    );
-    const jobs = new Map(lists.flat().map((stored) => [stored.id, stored]));
+    const lists = new Map<JobType, StoredJob[]>();
+    for (const stage of STAGES) {
+      const asked = stage.filter((type) => types.includes(type));
+      if (asked.length === 0) continue;
+      const { counts, next } = await this.#count(asked, { isForList: true });
+      await Promise.all(asked.map(async (type) => {
+        const known = { count: counts[type]!, next: type === "delayed" ? next : [] };
+        lists.set(type, await this.#range(type, range, known));
+      }));
+    }
+    const found = types.flatMap((type) => lists.get(type) ?? []);
+    const jobs = new Map(found.map((stored) => [stored.id, stored]));
     return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
   }
 
