@@ -160,13 +160,12 @@ export class NodeProcess implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#over && !this.#isEndExpected) { // (tests.N3)
-      const { code, signal } = await this.exited;
-      console.error(`Node ${this.pid} ended by itself, with ${signal ?? code}; ${this.#logEnd()}`);
-    }
+    const [wasEndExpected, wasOver] = [this.#isEndExpected, this.#over];
     this.signal("SIGCONT");
-    if (!this.#over) this.signal("SIGKILL"); // (tests.N1)
-    await this.exited;
+    if (!wasOver) this.signal("SIGKILL"); // (tests.N1)
+    const { code, signal } = await this.exited;
+    if (wasEndExpected || !wasOver && signal === "SIGKILL") return; // (tests.N3)
+    console.error(`Node ${this.pid} ended by itself, with ${signal ?? code}; ${this.#logEnd()}`);
   }
 
   async #readLines(): Promise<void> {
