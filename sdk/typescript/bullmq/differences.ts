@@ -109,7 +109,7 @@ export const APPROXIMATED = {
   ],
   "counts": [
     "counts and lists of finished, retrying or delayed jobs",
-    "A count of more than 20 finished jobs may include jobs that were removed seconds ago. A job that is due, or is retried without a backoff, may appear as delayed until it starts. A list of several types may miss a job that goes back from active to delayed or waiting during the call",
+    "A count of more than 20 finished jobs may include jobs that were removed seconds ago. A job that is due, or is retried without a backoff, may appear as delayed until it starts. A list of several types may miss a job that goes back to an earlier state during the call, as for a retry",
   ],
   "stacktrace": [
     "`stacktrace` after retries, a long `failedReason`",

@@ -54,7 +54,8 @@ const ALL_TYPES: readonly JobType[] = [
 ];
 /** The types of jobs, in the order in which a job passes through them. */
 const STAGES: readonly (readonly JobType[])[] = [
-  ["delayed", "waiting-children"],
+  ["waiting-children"],
+  ["delayed"],
   ["wait", "waiting", "paused", "prioritized"],
   ["active"],
   ["completed", "failed"],
@@ -170,15 +171,19 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const isRough = isPaused && states.scheduled > 0 ||
       states.retrying > 0 && (asksWaiting || asks("delayed")) ||
       states.completed + states.failed > 0 && asks("completed", "failed");
+    // A difference of two counts can be too low. So a list reads such jobs anyway, unless that takes long.
+    const least = (all: number) => Number(isForList && all > 0 && all <= SORTED_JOBS_MAX);
+    const waiting = Math.max(least(states.pending), plain);
+    const scheduled = Math.max(least(states.scheduled), states.scheduled - parents);
     const counts: Record<JobType, number> = {
       "active": states.running,
       "completed": states.completed,
-      "delayed": Math.max(0, states.scheduled - parents) + states.retrying + next.length,
+      "delayed": scheduled + states.retrying + next.length,
       "failed": states.failed + states.cancelled,
-      "paused": isPaused ? plain : 0,
+      "paused": isPaused ? waiting : 0,
       prioritized,
-      "wait": isPaused ? 0 : plain,
-      "waiting": isPaused ? 0 : plain,
+      "wait": isPaused ? 0 : waiting,
+      "waiting": isPaused ? 0 : waiting,
       "waiting-children": parents,
       "repeat": asks("repeat") ? (await this.link.schedules()).length : 0,
     };
@@ -267,9 +272,9 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
         lists.set(type, await this.#range(type, range, known));
       }));
     }
-    const found = types.flatMap((type) => lists.get(type) ?? []);
-    const jobs = new Map(found.map((stored) => [stored.id, stored]));
-    return Array.from(jobs.values(), (stored) => jobOf(this as QueueBase, stored) as Found);
+    const latest = new Map([...lists.values()].flat().map((stored) => [stored.id, stored]));
+    const ids = new Set(types.flatMap((type) => lists.get(type) ?? []).map(({ id }) => id));
+    return Array.from(ids, (id) => jobOf(this as QueueBase, latest.get(id)!) as Found);
   }
 
   getActive(start?: number, end?: number): Promise<Found[]> {
