@@ -160,21 +160,26 @@ export async function workerWithTwoAddresses(
 ): Promise<(takenOver: Promise<unknown>) => Promise<void>> {
   const targets = [scene.nodes.slice(-1), scene.nodes.slice(-1)];
   const balancers = await Promise.all(targets.map((nodes) => scene.balancer(nodes)));
-  let used = 0;
-  balancers.forEach((balancer, at) => balancer.refuses = () => void (used = at));
+  // Only the worker's first address answers for now. On a busy machine, it also tries the other one, and may move there.
+  let used: number | undefined;
+  balancers.forEach((balancer, at) =>
+    balancer.refuses = () => (used ??= at) === at ? undefined : 503
+  );
   const urls = balancers.map(({ url }) => url);
   const worker = await scene.worker({ urls, concurrency: 1, leaseMs: 2_000 });
   const reporting = Array(3_000).fill([CHECKPOINT, { op: "sleep", ms: 200 }]).flat();
   const held = state === "busy" ? await scene.script([say("start"), ...reporting]) : undefined;
   if (held !== undefined) await worker.says(held, "start");
   await until(
-    () => balancers[used]!.seen.slice(1).some((seen) => !isWork(seen)),
+    () => balancers[used ?? 0]!.seen.slice(1).some((seen) => !isWork(seen)),
     () => "the worker checks that its node answers",
   );
 
   return async (takenOver) => {
-    const other = balancers[1 - used]!.seen;
-    targets[1 - used]![0] = scene.nodes[0]!;
+    const unused = 1 - used!;
+    const other = balancers[unused]!.seen;
+    targets[unused]![0] = scene.nodes[0]!;
+    balancers[unused]!.refuses = () => undefined;
     other.length = 0;
     await until(() => other.some(isWork), () => `the move\n${worker.errors}`);
     const alone = other.findIndex(isWork);
