@@ -16,8 +16,6 @@ import { Workspace } from "../support/workspace.ts";
 
 const [ORDERS, CHAINS] = [300, 200];
 const ignore = !await hasRedis();
-/** A busy machine can make one node slow. While its shards move, a command leaves their jobs for its next run. */
-const KEEP_SHARDS = { config: { node: { excludeWhenSlow: false } } };
 
 function until(client: Client, expected: Record<string, number>) {
   return eventually(async () => {
@@ -31,8 +29,6 @@ function until(client: Client, expected: Record<string, number>) {
 async function repairOrders(release?: string): Promise<void> {
   await using rig = await ClusterRig.start(["a", "b"], {
     sourceOf: (name) => name === "b" ? release : undefined,
-    // 0.6.0 lacks the setting, and no node is excluded for being slow beside it.
-    ...(release === undefined && KEEP_SHARDS),
   });
   await rig.untilBalanced();
   const [asked, { client, process: { url } }] = [rig.nodes[0]!, rig.nodes[1]!];
@@ -126,7 +122,7 @@ Deno.test(
   `one command completes ${CHAINS} chains whose first job failed, although a node dies after it`,
   { ignore },
   async () => {
-    await using rig = await ClusterRig.start(["a", "b"], KEEP_SHARDS);
+    await using rig = await ClusterRig.start(["a", "b"]);
     await rig.untilBalanced();
     const [{ client, process: { url } }, other] = [rig.nodes[0]!, rig.nodes[1]!];
     const names = ["fetch", "store", "mail"];

@@ -126,6 +126,7 @@ async function endure(
       handlers: ["blocking"],
       inline: ["ledger", "drill"],
       config: { queues: { ordered: { perKey: { ordered: true } } } },
+      excludeWhenSlow: true,
       sourceOf: () => source,
       storeOf: (name) => name === "b" ? `redis://127.0.0.1:${storeLink.port}` : redis.url,
     }),

@@ -7,6 +7,7 @@ import type { ActorId, NodeName } from "../../runtime/ids.ts";
 import { shardOf } from "../../runtime/ids.ts";
 import { type Bounds, boundsOf } from "../../runtime/ring/placement.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
+import { isOlder } from "../../runtime/version_order.ts";
 import { Client } from "./client.ts";
 import { eventually } from "./eventually.ts";
 import type { NodeProcess } from "./node_process.ts";
@@ -44,6 +45,11 @@ export interface RigOptions extends WorkspaceOptions {
   readonly key?: string;
   /** Further flags of single nodes, by name. */
   readonly args?: Readonly<Record<string, readonly string[]>>;
+  /**
+   * True in tests of slow nodes, and by default in benchmarks. Other tests turn `node.excludeWhenSlow` off, because a
+   * busy machine makes nodes slow by chance.
+   */
+  readonly excludeWhenSlow?: boolean;
 }
 
 /** A node of the rig. */
@@ -86,7 +92,7 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
   /** Starts a Redis and nodes of these names, all at once, and waits until each is ready. */
   static async start(names: readonly string[], options: RigOptions = {}): Promise<ClusterRig> {
     const network = options.apart === true ? await TestNetwork.create() : undefined;
-    const workspace = await Workspace.create(options);
+    const workspace = await createWorkspace(options);
     if (network !== undefined) {
       await Deno.writeTextFile(workspace.path("cluster.key"), keyFileText(await newKeyPair()));
       const security = { curve: { secretKeyFile: "cluster.key", allowed: [] } };
@@ -110,10 +116,10 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
     names: readonly string[],
     options:
       & WorkspaceOptions
-      & Pick<RigOptions, "sourceOf" | "key">
+      & Pick<RigOptions, "sourceOf" | "key" | "excludeWhenSlow">
       & Partial<Pick<Site, "storeOf">> = {},
   ): Promise<ClusterRig<Store>> {
-    const workspace = await Workspace.create(options);
+    const workspace = await createWorkspace(options);
     const { sourceOf, key, storeOf = () => redis.url } = options;
     const rig = new ClusterRig(redis, { workspace, storeOf, sourceOf, key });
     await rig.#begin(names);
@@ -280,11 +286,13 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
   #launch({ name, peer, machine, args }: Omit<RigNode, "process" | "client">): NodeProcess {
     const seeds = [...this.nodes.map((node) => node.peer), peer].slice(0, 3).join(",");
     const http = machine && ["--http", `${machine.address}:${HTTP_PORT}`, "--insecure"];
+    const source = this.site.sourceOf?.(name);
+    const config = source === undefined ? [] : configFlags(this.workspace, { name, source });
     return this.workspace.launch({
       store: this.site.storeOf(name),
-      args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...args],
+      args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...config, ...args],
       env: { LEDGER_NODE: name, ...this.site.envOf?.(name) },
-      source: this.site.sourceOf?.(name),
+      source,
       http: http === undefined && !args.includes("--http"),
       ...(machine !== undefined && { through: machine.through }),
     });
@@ -302,6 +310,28 @@ export function takenForDead(nodes: readonly RigNode[]): ReadonlySet<string> {
         .map(({ node }) => String(node))
     ),
   );
+}
+
+function createWorkspace(
+  { excludeWhenSlow = !Deno.mainModule.endsWith("_test.ts"), ...options }: RigOptions,
+): Promise<Workspace> {
+  return Workspace.create(
+    excludeWhenSlow ? options : { ...options, lastingNodeFields: { excludeWhenSlow } },
+  );
+}
+
+/** A node before 0.7.0 refuses `node.excludeWhenSlow`, so it gets a copy of the configuration without that field. */
+function configFlags(
+  workspace: Workspace,
+  { name, source }: { readonly name: string; readonly source: string },
+): string[] {
+  const read = (path: string) => JSON.parse(Deno.readTextFileSync(path));
+  if (!isOlder(read(`${source}deno.json`).version, "0.7.0")) return [];
+  const config = read(workspace.path("cluster.json"));
+  delete config.node?.excludeWhenSlow;
+  const file = `cluster-${name}.json`;
+  Deno.writeTextFileSync(workspace.path(file), JSON.stringify(config));
+  return ["--config", file];
 }
 
 /** Undefined: all. */

@@ -17,6 +17,8 @@ export interface WorkspaceOptions {
   readonly inline?: readonly string[];
   /** Fields of `cluster.json`, section by section. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /** Fields of the section `node` that stay when {@link Workspace.configure} replaces the rest. */
+  readonly lastingNodeFields?: object;
 }
 
 export interface StartOptions {
@@ -39,11 +41,12 @@ const HANDLERS = fileURLToPath(new URL("../handlers/", import.meta.url));
 export class Workspace implements AsyncDisposable {
   readonly #nodes: NodeProcess[] = [];
 
-  private constructor(readonly dir: string) {}
+  private constructor(readonly dir: string, private readonly lastingNodeFields?: object) {}
 
   /** Creates the folder. */
   static async create(options: WorkspaceOptions = {}): Promise<Workspace> {
-    const workspace = new Workspace(await Deno.makeTempDir({ prefix: "orrery-e2e-" }));
+    const dir = await Deno.makeTempDir({ prefix: "orrery-e2e-" });
+    const workspace = new Workspace(dir, options.lastingNodeFields);
     await Deno.mkdir(workspace.path("handlers"));
     for (const name of ["_gates", ...options.handlers ?? []]) await workspace.addHandler(name);
     for (const name of options.inline ?? []) {
@@ -86,7 +89,12 @@ export class Workspace implements AsyncDisposable {
    * than most tests.
    */
   async configure({ executors, ...config }: Readonly<Record<string, unknown>>): Promise<void> {
-    const text = JSON.stringify({ ...config, executors: { workers: 1, ...executors as object } });
+    const text = JSON.stringify({
+      ...config,
+      ...this.lastingNodeFields &&
+        { node: { ...this.lastingNodeFields, ...config.node as object } },
+      executors: { workers: 1, ...executors as object },
+    });
     await Deno.writeTextFile(this.path("cluster.json"), text);
   }
 

@@ -35,6 +35,7 @@ export async function startSite(owned: AsyncDisposableStack, store: Store, sourc
       key: KEYS.user,
       inline: ["drill"],
       config: { security: { keys }, alerts },
+      excludeWhenSlow: true,
       sourceOf: () => source,
       storeOf: (name) =>
         name === "c" ? store.url.replace(`:${store.port}`, `:${storeLink.port}`) : store.url,
