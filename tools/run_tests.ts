@@ -2,12 +2,14 @@
  * `deno task test [WORD…] [--filter TEXT]`: all tests but the heavy suites; or those whose file, or else whose name,
  * has a word in it. `deno task test:NAME`, which passes `--suite=NAME` first, does the same within a heavy suite.
  * With `--suite=NAME,NAME`, each suite begins on the cores that the last files of the one before leave free.
+ * `deno task test:core`, which passes `--core`, runs a fixed part of the suites (`core_tests.ts`).
  *
  * Prints what is skipped and why, one line for each finished file, failures in full, and the totals last. Exits 1 when
  * a test failed, or when there was none to run; 2 when a word matches nothing.
  * @module
  */
 import { bundleNode } from "./bundle/node_bundle.ts";
+import { CORE_PROGRAMS, planCore } from "./core_tests.ts";
 import { takeChildrenMs } from "./processor_time.ts";
 import { provideRedis } from "./redis.ts";
 import { IS_LINUX, isInstalled, PROGRAMS, skippedParts } from "./programs.ts";
@@ -35,11 +37,11 @@ const RUN_MS_MAX = (Deno.env.get("ORRERY_TESTS") === "long" ? 8 : 1) * 1_800_000
 const SILENCE_MS_MAX = 20_000;
 
 /** Runs one process of Deno's runner; `live`: shows its output as it comes. */
-async function run({ args }: TestRun, live: boolean): Promise<RunReport> {
+async function run({ args, env }: TestRun, live: boolean): Promise<RunReport> {
   const beganMs = performance.now();
   const child = new Deno.Command(Deno.execPath(), {
     args: [...args],
-    env: live ? {} : { NO_COLOR: "1" },
+    env: { ...env, ...!live && { NO_COLOR: "1" } },
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
@@ -109,13 +111,15 @@ function suiteNamed(name: string): HeavySuite {
 }
 
 const suites = /^--suite=(.*)/.exec(Deno.args[0] ?? "")?.[1]?.split(",").map(suiteNamed) ?? [];
-const asked = parseAsked(Deno.args.slice(suites.length === 0 ? 0 : 1));
+const isCore = Deno.args[0] === "--core";
+const asked = parseAsked(Deno.args.slice(suites.length > 0 || isCore ? 1 : 0));
 const isInSuites = (file: string) => suites.some((suite) => suite === suiteOf(file));
 
 /** The tests to run; ends the program when a word matches nothing. */
 function plan(): readonly TestRun[] {
   const files = testFiles().filter((file) => suites.length === 0 || isInSuites(file));
   if (asked.words.length === 0) {
+    if (isCore) return planCore(asked.flags);
     return suites.length === 0
       ? planQuick(writeSuites(unitTestFiles()), asked.flags)
       : suites.flatMap((suite) => planSuite(suite, { files, flags: asked.flags }));
@@ -130,17 +134,17 @@ function plan(): readonly TestRun[] {
 
 /** A line for each part that doesn't run, with the reason. CI fails on "skipped without". */
 function skipped(): string[] {
-  const lines = skippedParts(
-    isInstalled,
-    suites.length === 0 ? PROGRAMS : suites.flatMap(({ programs }) => programs),
-  );
+  const ofSuites = suites.length === 0 ? PROGRAMS : suites.flatMap(({ programs }) => programs);
+  const lines = skippedParts(isInstalled, isCore ? CORE_PROGRAMS : ofSuites);
   if (!IS_LINUX) {
     lines.push("skipped without Linux: terminals, full disks, --processes and others, named below");
   }
   for (const { asRoot } of suites) {
     if (asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${asRoot}`);
   }
+  if (isCore && Deno.uid() !== 0) lines.push("skipped without root: the cut and the full disk");
   if (asked.words.length > 0) return lines;
+  if (isCore) return [...lines, "skipped: the rest of each suite (.ci/run all runs it)"];
   if (suites.length > 0) {
     const quick = QUICK_FILES.filter(isInSuites);
     return [...lines, ...quick.map((file) => `skipped: ${file} (deno task test runs it)`)];
@@ -160,7 +164,8 @@ for (const line of skipped()) console.log(line);
 const startedMs = performance.now();
 // A few chosen files gain nothing by a bundle, and their stack traces should name the source.
 if (asked.words.length === 0 || runs.length >= BUNDLE_FROM_RUNS) {
-  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${suites[0]?.name ?? "test"}`));
+  const name = isCore ? "core" : suites[0]?.name ?? "test";
+  Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`.cache/node-${name}`));
 }
 const shared = await Deno.makeTempDir({ prefix: "orrery-run-" });
 Deno.env.set("TEST_RUN_FOLDER", shared);

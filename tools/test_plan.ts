@@ -21,6 +21,7 @@ import {
   UPGRADE_PROGRAMS,
 } from "./programs.ts";
 import { SHORT_RUN_FLAGS } from "./test_suites.ts";
+import { ALONE_FILES, countNodes } from "./test_weight.ts";
 
 /** Tests that are too heavy for `deno task test`. */
 export interface HeavySuite {
@@ -31,7 +32,7 @@ export interface HeavySuite {
   /** What it tests, for the line that says that it was skipped. */
   readonly tests: string;
   readonly programs: readonly Program[];
-  /** Files that run at once for each core, if fewer than usual: servers that are starved miss their time limits. */
+  /** The most files that run at once for each core, if their nodes would allow more: servers that are starved miss their time limits. */
   readonly runsPerCore?: number;
   /** What runs only as root. */
   readonly asRoot?: string;
@@ -122,7 +123,7 @@ export const QUICK_FILES: readonly string[] = [
 ];
 
 /** Tests with real processes mostly wait. */
-const RUNS_PER_CORE = 3;
+const NODES_PER_CORE = 3;
 
 /** Long files, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
@@ -137,7 +138,9 @@ const LONG_ONES: readonly string[] = [
   "tests/faults/sim_run_test.ts",
   "tests/upgrades/libraries_test.ts",
   "tests/upgrades/stored_test.ts",
+  "tests/upgrades/stored_earlier_test.ts",
   "tests/upgrades/rolling_test.ts",
+  "tests/upgrades/rolling_earlier_test.ts",
   "tests/sdk/conformance/conformance_test.ts",
   "tests/sdk/reference/reference_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",
@@ -191,7 +194,9 @@ export interface TestRun {
   /** The file, or the common name of several. */
   readonly name: string;
   readonly args: readonly string[];
-  /** Its share of the machine, at most 1. */
+  /** Further environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Its share of the machine: at most 1, or `Infinity` if it runs alone. */
   readonly cores: number;
 }
 
@@ -234,10 +239,7 @@ export function planQuick(unit: readonly string[], flags: readonly string[]): Te
     args: [...unitTestArguments([file]), ...flags],
     cores: 1,
   }));
-  // A cluster takes as much memory as three single nodes.
-  const real = planFiles(QUICK_FILES, flags)
-    .map((run) => suiteOf(run.name)?.name === "cluster" ? { ...run, cores: 1 } : run)
-    .sort((one, other) => other.cores - one.cores);
+  const real = planFiles(QUICK_FILES, flags).sort((one, other) => other.cores - one.cores);
   // The last file of unit tests is the longest. It computes while the real processes wait. The first is the shortest.
   return [...runs.slice(-1), ...real, ...runs.slice(0, -1).reverse()];
 }
@@ -294,6 +296,8 @@ export function planAsked(
 }
 
 function runOf(file: string, flags: readonly string[]): TestRun {
-  const cores = 1 / (suiteOf(file)?.runsPerCore ?? RUNS_PER_CORE);
+  const cores = ALONE_FILES.includes(file)
+    ? Infinity
+    : Math.max(countNodes(file) / NODES_PER_CORE, 1 / (suiteOf(file)?.runsPerCore ?? Infinity));
   return { name: file, cores, args: [...RUNNER, "--permit-no-files", ...flags, file] };
 }

@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
+import { CORE_FILES, planCore } from "./core_tests.ts";
 import { testFiles, unitTestFiles } from "./test_files.ts";
 import {
   HEAVY_SUITES,
   parseAsked,
   planAsked,
+  planFiles,
   planQuick,
   planSuite,
   QUICK_FILES,
 } from "./test_plan.ts";
+import { ALONE_FILES } from "./test_weight.ts";
 
 const FILES = ["actors/job/ending_test.ts", "tests/node/a_test.ts", "tests/node/clustered_test.ts"];
 const texts: Record<string, string> = {
@@ -33,7 +36,7 @@ Deno.test("each heavy suite has files and a task", () => {
   }
 });
 
-Deno.test("every suite is a part of CI: by itself, in the whole run, and on GitHub", () => {
+Deno.test("every suite is a part of CI: by itself, in `.ci/run all`, and on GitHub", () => {
   const wordsIn = (path: string, lines: RegExp) =>
     Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |,]+/).sort();
   const parts = ["gate", "test", "released", "oldest", ...HEAVY_SUITES.map(({ name }) => name)]
@@ -49,6 +52,47 @@ Deno.test("every test file is run once: by the test command or by a suite", () =
   const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, { files, flags: [] }));
   const real = [...planQuick([], []), ...heavy].map(({ name }) => name);
   assert.deepEqual([...unitTestFiles(), ...real].sort(), files);
+});
+
+Deno.test("the core set has only files that a suite runs in full, each once", () => {
+  const heavy = HEAVY_SUITES.flatMap((suite) =>
+    planSuite(suite, { files: testFiles(), flags: [] })
+  );
+  const names = planCore([]).map(({ name }) => name);
+  assert.deepEqual(names.filter((name) => !heavy.some((run) => run.name === name)), []);
+  assert.equal(new Set(names).size, names.length);
+  assert.match(Deno.readTextFileSync(".ci/run"), /^run_core\(\)[^}]*^ {2}suite test:core /m);
+});
+
+Deno.test("the core set narrows only the conformance tests to one language", () => {
+  const narrowed = planCore([]).filter(({ env }) => env?.ORRERY_SDKS === "node");
+  assert.deepEqual(
+    narrowed.map(({ name }) => name).sort(),
+    CORE_FILES["conformance in one language"],
+  );
+});
+
+Deno.test("the core set or the unit tests have every store's contract", () => {
+  const run = [...unitTestFiles(), ...planCore([]).map(({ name }) => name)];
+  const contracts = testFiles().filter((file) =>
+    /\bstoreContract\(/.test(Deno.readTextFileSync(file))
+  );
+  assert.notDeepEqual(contracts, []);
+  assert.deepEqual(contracts.filter((file) => !run.includes(file)), []);
+});
+
+Deno.test("a file's share of the machine follows its nodes", () => {
+  const shares = {
+    "tests/node/flow_test.ts": 1 / 3,
+    "tests/cluster/declared_test.ts": 2 / 3,
+    "tests/cluster/kill_test.ts": 1,
+    "tests/faults/guarantees_test.ts": 1,
+    "tests/databases/postgres_contract_test.ts": 2 / 3,
+    "tests/sdk/conformance/deadlines_test.ts": Infinity,
+  };
+  const runs = planFiles(Object.keys(shares), []);
+  assert.deepEqual(Object.fromEntries(runs.map(({ name, cores }) => [name, cores])), shares);
+  assert.deepEqual(ALONE_FILES.filter((file) => !testFiles().includes(file)), []);
 });
 
 Deno.test("planAsked() matches a word with part of a path, else for part of a test's name", () => {

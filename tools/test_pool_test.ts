@@ -15,3 +15,14 @@ Deno.test("runInPool() begins each task in its turn, when its share of the cores
   await all;
   assert.deepEqual(begun, [4, 4, 5, 6, 6, 6, 6]);
 });
+
+Deno.test("runInPool() runs nothing beside a task that needs the whole machine", async () => {
+  const tasks = [1, Infinity, 1, Infinity].map((cores, id) => ({ cores, id }));
+  const events: string[] = [];
+  await runInPool(tasks, 2, async ({ id }) => {
+    events.push(`+${id}`);
+    await eventLoopTurn();
+    events.push(`-${id}`);
+  });
+  assert.equal(events.join(" "), "+1 -1 +3 -3 +0 +2 -0 -2");
+});

@@ -3,7 +3,7 @@
  * the working tree. Only the failures in differences.ts are allowed.
  *
  *     deno task test:released [WORD…]       only the files with such a word in their path
- *     deno task test:released --short       the part that CI runs, without the files that equal today's
+ *     deno task test:released --short       the part that .ci/run all runs, without the files that equal today's
  *     deno task test:released --list        names the runs, and the files that are left out
  *     deno task test:released --release 0.4.0 --against COMMIT
  *
@@ -16,6 +16,7 @@ import { isInstalled, skippedParts, UPGRADE_PROGRAMS } from "../../tools/program
 import { provideRedis } from "../../tools/redis.ts";
 import { describeRun, describeTotals } from "../../tools/test_report.ts";
 import { addTotals, type TestTotals } from "../../tools/test_totals.ts";
+import { ALONE_FILES } from "../../tools/test_weight.ts";
 import { hasRelease, type Release, RELEASES } from "../support/previous_release.ts";
 import { DIFFERENCES } from "./differences.ts";
 import { duplicatesOf, perform, type Run, runsOf } from "./runs.ts";
@@ -23,8 +24,6 @@ import { privateTests } from "./selection.ts";
 import { linkReleasesBefore, stageOf } from "./stage.ts";
 
 const RUNS_PER_CORE = 2;
-/** It starts all its workers at once. Beside other files their heartbeats time out, and they rightly leave their nodes. */
-const RUNS_ALONE = "tests/sdk/conformance/sick_node_test.ts";
 
 function refuse(message: string): never {
   console.error(message);
@@ -103,8 +102,8 @@ await provideRedis();
 for (const line of skippedParts(isInstalled, UPGRADE_PROGRAMS)) console.log(line);
 Deno.env.set("TEST_NODE_BUNDLE", await bundleNode(`${stage.folder}.cache/node`, stage.folder));
 const totals: TestTotals[] = [];
-for (const run of runs) if (run.name === RUNS_ALONE) totals.push(await judge(run));
-const left = runs.filter(({ name }) => name !== RUNS_ALONE).values();
+for (const run of runs) if (ALONE_FILES.includes(run.name)) totals.push(await judge(run));
+const left = runs.filter(({ name }) => !ALONE_FILES.includes(name)).values();
 await Promise.all(
   Array.from({ length: RUNS_PER_CORE * navigator.hardwareConcurrency }, async () => {
     for (const run of left) totals.push(await judge(run));

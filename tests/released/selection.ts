@@ -39,7 +39,7 @@ const PUBLIC_ANYWAY: readonly string[] = ["tests/sdk/bullmq/**"];
 
 /** These are about the repository: they lint it, clone it or run its benchmarks. */
 const ABOUT_THE_SOURCE: readonly string[] = [
-  "tests/sdk/conformance/libraries_test.ts",
+  ...["tests/sdk/conformance/libraries_test.ts", "tests/sdk/conformance/linters_test.ts"],
   ...["tests/sdk/git_install_test.ts", "tests/sdk/package_test.ts", "tests/sdk/wheel_test.ts"],
   "tests/node/bench_load_test.ts",
 ];

@@ -1,19 +1,5 @@
-import { hasRedis } from "../../tools/redis.ts";
-import { THERE_AND_BACK, upgrade } from "../scenarios/upgrade.ts";
-import { isTestedInFull, startsRelease } from "../support/live_releases.ts";
+/** A rolling upgrade from the last release. */
 import { RELEASES } from "../support/previous_release.ts";
-import { LONG } from "../support/test_length.ts";
+import { rollingTest } from "./rolling.ts";
 
-const SIZE = LONG
-  ? { ...THERE_AND_BACK, jobsPerSecond: 500 }
-  : { names: ["a", "b"], upgraded: ["a"], turns: ["b"], jobsPerSecond: 5 };
-/** A node also goes back, so that only old nodes have what it wrote. */
-const FULL_SIZE = LONG ? SIZE : { ...SIZE, turns: ["a", "a", "b"] };
-
-for (const from of RELEASES) {
-  Deno.test(
-    `nodes of ${from} and of this version are one cluster while they replace each other`,
-    { ignore: !await hasRedis() || !await startsRelease(from) },
-    async () => void await upgrade({ ...isTestedInFull(from) ? FULL_SIZE : SIZE, from }),
-  );
-}
+await rollingTest(RELEASES[0]!);

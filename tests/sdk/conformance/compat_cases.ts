@@ -37,6 +37,54 @@ function changingSubmission(scene: Scene) {
 }
 
 export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "with ORRERY_COMPAT=0.3 no checkpoint is given up"(scene) {
+    const worker = await scene.worker({ compat: "0.3" });
+    const charge = [fresh(say("charge")), fresh(CHECKPOINT)];
+    const id = await scene.script([
+      CONTEXT,
+      step("log"),
+      ...charge,
+      step("log"),
+      FAIL_FIRST,
+      say("end"),
+    ]);
+    assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
+  },
+
+  async "the log tells when patched is false only for a checkpoint"(scene) {
+    await scene.worker();
+    const patched = after({ op: "patched", name: "v2" });
+    const resumes = [CONTEXT, fresh(step("load")), fresh(CHECKPOINT)];
+    for (const hasPassed of [false, true]) {
+      const rest = hasPassed ? [step("send"), FAIL_FIRST] : [FAIL_FIRST];
+      const id = await scene.script([...resumes, patched, ...rest]);
+      assert.equal(((await scene.ends(id)).result as unknown[])[1], false);
+      assert.equal(/"v2"\) is false only because/.test(`${await scene.log(id)}`), !hasPassed);
+    }
+  },
+
+  async "the log tells how to run a failed step again that no retry will"(scene) {
+    await scene.worker();
+    for (const end of [FAIL, step("mail", FAIL)]) {
+      const actions = [caught(step("pay", FAIL)), step("record"), end];
+      const id = await scene.submit("strict", { do: actions }, { retry: { attempts: 1 } });
+      await scene.ends(id, "failed");
+      assert.equal(
+        /failed step "pay" again.*--from-step/.test(`${await scene.log(id)}`),
+        end === FAIL,
+      );
+    }
+  },
+
+  async "a worker doesn't start with a wrong ORRERY_COMPAT"(scene) {
+    const worker = scene.launch({ compat: "yes" });
+    assert.notEqual(await worker.exit(), 0);
+    assert.match(worker.errors, /ORRERY_COMPAT is "yes": set it to 0.3 or 0.4/);
+  },
+};
+
+/** These have short timeouts, so `deadlines_test.ts` runs them. */
+export const COMPAT_TIMEOUT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "programs of 0.4.0 that need no setting go on, and the others are told of it"(scene) {
     await scene.worker();
     const picky = await scene.script([{ ...HANGS_ONCE, attempts: 5, on: ["RateLimited"] }], {
@@ -92,50 +140,5 @@ export const COMPAT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const retry = { base: "50ms" };
     await isHeld(scene, await scene.submit("strict", { do: OTHER_WAY }, { retry }), "step:ask");
     assert.deepEqual((await scene.ends(lastTry)).result, [["fetched"]]);
-  },
-
-  async "with ORRERY_COMPAT=0.3 no checkpoint is given up"(scene) {
-    const worker = await scene.worker({ compat: "0.3" });
-    const charge = [fresh(say("charge")), fresh(CHECKPOINT)];
-    const id = await scene.script([
-      CONTEXT,
-      step("log"),
-      ...charge,
-      step("log"),
-      FAIL_FIRST,
-      say("end"),
-    ]);
-    assert.deepEqual(await saidUpTo(worker, id, "end"), ["charge", "end"]);
-  },
-
-  async "the log tells when patched is false only for a checkpoint"(scene) {
-    await scene.worker();
-    const patched = after({ op: "patched", name: "v2" });
-    const resumes = [CONTEXT, fresh(step("load")), fresh(CHECKPOINT)];
-    for (const hasPassed of [false, true]) {
-      const rest = hasPassed ? [step("send"), FAIL_FIRST] : [FAIL_FIRST];
-      const id = await scene.script([...resumes, patched, ...rest]);
-      assert.equal(((await scene.ends(id)).result as unknown[])[1], false);
-      assert.equal(/"v2"\) is false only because/.test(`${await scene.log(id)}`), !hasPassed);
-    }
-  },
-
-  async "the log tells how to run a failed step again that no retry will"(scene) {
-    await scene.worker();
-    for (const end of [FAIL, step("mail", FAIL)]) {
-      const actions = [caught(step("pay", FAIL)), step("record"), end];
-      const id = await scene.submit("strict", { do: actions }, { retry: { attempts: 1 } });
-      await scene.ends(id, "failed");
-      assert.equal(
-        /failed step "pay" again.*--from-step/.test(`${await scene.log(id)}`),
-        end === FAIL,
-      );
-    }
-  },
-
-  async "a worker doesn't start with a wrong ORRERY_COMPAT"(scene) {
-    const worker = scene.launch({ compat: "yes" });
-    assert.notEqual(await worker.exit(), 0);
-    assert.match(worker.errors, /ORRERY_COMPAT is "yes": set it to 0.3 or 0.4/);
   },
 };

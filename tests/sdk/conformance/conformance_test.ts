@@ -1,19 +1,18 @@
 import assert from "node:assert/strict";
-import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { hasRedis } from "../../../tools/redis.ts";
-import { ClusterRig } from "../../support/cluster_rig.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
 import { COMPAT_CASES } from "./compat_cases.ts";
-import { EXCHANGE_CASES, workerWithTwoAddresses } from "./exchange_cases.ts";
+import { EXCHANGE_CASES } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
 import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
-import { commandOf, type Language, LANGUAGES } from "./languages.ts";
+import { type Language, LANGUAGES } from "./languages.ts";
 import { LARGE_CASES } from "./large_cases.ts";
 import { OPTION_CASES } from "./option_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
-import { KEYS, Scene, type Stage } from "./scene.ts";
+import { Scene, type Stage } from "./scene.ts";
+import { buildStage, EndedCases, startCluster, WANTED } from "./setting.ts";
 import { STEP_CASES } from "./step_cases.ts";
 import { UNDO_CASES } from "./undo_cases.ts";
 import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
@@ -21,24 +20,8 @@ import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
 /** How many cases with workers of their own run at once for each language. They mostly wait. */
 const FAULT_LANES = 2;
 
-/** Only the cases whose title has this text run. */
-const WANTED = Deno.env.get("ORRERY_CASES") ?? "";
-
-const keys = [
-  { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
-  { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
-];
-
 /** Runs a case and records how it ended. Never rejects. */
 type Check = (title: string, run: () => Promise<void>) => Promise<void>;
-
-async function build(language: Language, rig: ClusterRig): Promise<Stage> {
-  return {
-    nodes: rig.nodes.map(({ process }) => process.url),
-    command: await commandOf(language),
-    settings: language.settings,
-  };
-}
 
 /** `other` is the stage of another language, unless only one is tested. */
 async function checkLanguage(
@@ -91,22 +74,11 @@ async function checkLanguage(
 }
 
 Deno.test("clients and workers of all languages", { ignore: !await hasRedis() }, async (test) => {
-  await using rig = await ClusterRig.start(["a", "b"], {
-    key: KEYS.user,
-    // On a busy machine, a node could be excluded as slow. It would send workers away, which adds to the requests that
-    // cases count. sick_node_test.ts tests that.
-    config: { security: { keys }, node: { excludeWhenSlow: false } },
-  });
-  await rig.untilBalanced();
-  // The cases run side by side, but Deno's steps can't: each step shows a case that has ended.
-  let shown: Promise<unknown> = Promise.resolve();
-  const stages = LANGUAGES.map((language) => build(language, rig));
+  await using rig = await startCluster();
+  const ended = new EndedCases(test);
+  const stages = LANGUAGES.map((language) => buildStage(language, rig));
   await Promise.all(LANGUAGES.map((language, at) => {
-    const check: Check = async (title, run) => {
-      const ended = run();
-      await ended.catch(() => {});
-      shown = shown.then(() => test.step(`${language.name}: ${title}`, () => ended));
-    };
+    const check: Check = (title, run) => ended.show(`${language.name}: ${title}`, run());
     return check("its program builds and starts", async () => {
       // Two on, because both kinds of Python handlers are next to each other.
       const other = stages[(at + (stages.length > 2 ? 2 : 1)) % stages.length]!;
@@ -116,7 +88,6 @@ Deno.test("clients and workers of all languages", { ignore: !await hasRedis() },
       await checkLanguage(language, { stage: await stages[at]!, other }, checkWanted);
     });
   }));
-  await shown;
   for (const [at, { name }] of LANGUAGES.entries()) {
     const cases = Object.entries(LARGE_CASES).filter(([title]) => title.includes(WANTED));
     if (cases.length === 0) break;
@@ -128,22 +99,4 @@ Deno.test("clients and workers of all languages", { ignore: !await hasRedis() },
       await test.step(`${name}: ${title}`, () => run(scene, client));
     }
   }
-  const title = "idle and busy workers leave a frozen node with all their requests";
-  if (!title.includes(WANTED)) return;
-  await test.step(title, async () => {
-    await using scenes = new AsyncDisposableStack();
-    const moves = await Promise.all(
-      LANGUAGES.flatMap(({ name }, at) =>
-        (["idle", "busy"] as const).map(async (state) =>
-          workerWithTwoAddresses(
-            scenes.use(new Scene(await stages[at]!, `${name}-${state}`)),
-            state,
-          )
-        )
-      ),
-    );
-    rig.nodes.at(-1)!.process.signal("SIGSTOP");
-    const takenOver = rig.untilAgreed(rig.nodes.slice(0, 1));
-    await Promise.all(moves.map((move) => move(takenOver)));
-  });
 });

@@ -83,6 +83,70 @@ async function failOver(
 }
 
 export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "reports count once although they are refused or their answers dropped"(scene) {
+    const balancer = await scene.balancer();
+    const isFirstOfKind = (seen: Set<string>, body: string) => {
+      const { size } = seen;
+      for (const { kind } of JSON.parse(body).reports ?? []) seen.add(kind);
+      return seen.size > size;
+    };
+    const [refused, dropped] = [new Set<string>(), new Set<string>()];
+    balancer.refuses = ({ body }) => isFirstOfKind(refused, body) ? 502 : undefined;
+    balancer.drops = ({ body }) => isFirstOfKind(dropped, body);
+    const worker = await scene.worker({ url: balancer.url });
+    const child = { op: "submit", name: scene.name("echo"), payload: null };
+    const id = await scene.script([{ op: "log", text: "one line" }, step("s", say("ran"), child)]);
+    const job = await scene.ends(id);
+    worker.signal("SIGTERM");
+    assert.equal(await worker.exit(), 0);
+    assert.deepEqual([outcomes(job), job.submitted.length, worker.said(id).length], [["ok"], 1, 1]);
+    assert.deepEqual(await scene.log(id), ["one line"]);
+    // The step's start goes along with another report, if one leaves while it runs.
+    dropped.delete("begun");
+    assert.deepEqual([...dropped].sort(), ["completed", "log", "step", "submit"]);
+  },
+
+  async "a stopping worker gives back the jobs that take too long"(scene) {
+    const worker = await scene.worker({ stopMs: 300 });
+    const ids = await Array.fromAsync(
+      [UNTIL_STOPPED, { op: "ignore", ms: 600_000 }],
+      (wait) =>
+        scene.script([CHECKPOINT, say("start"), { ...wait, fresh: true }], {
+          retry: { attempts: 1 },
+        }),
+    );
+    for (const id of ids) await worker.says(id, "start");
+    worker.signal("SIGTERM");
+    assert.equal(await worker.exit(), 0);
+    await worker.says(ids[0]!, "stopped");
+    const lines = worker.errors.split("\n").filter((line) => line.includes("was interrupted"));
+    for (const id of ids) assert.ok(lines.some((line) => line.includes(id)), worker.errors);
+    await scene.worker();
+    for (const id of ids) assert.deepEqual(outcomes(await scene.ends(id)), ["interrupted", "ok"]);
+  },
+
+  async "a worker keeps to its concurrency and its queues"(scene) {
+    const elsewhere = await scene.script([], { queue: `${scene.queue}-other` });
+    const ids = await Array.fromAsync([1, 2, 3], () => scene.script([say("start"), UNTIL_STOPPED]));
+    const worker = await scene.worker({ concurrency: 2 });
+    const started = () => ids.filter((id) => worker.said(id).length > 0);
+    await until(() => started().length >= 2, () => "two jobs start");
+    await pause(500);
+    assert.equal((await scene.jobs()).filter(({ state }) => state === "running").length, 2);
+    await scene.api("DELETE", `/job/${started()[0]}`);
+    await until(() => started().length === 3, () => "the third job starts in the free slot");
+    assert.equal((await scene.job(elsewhere)).state, "pending");
+  },
+
+  async "a worker with a key that may not work fails to start"(scene) {
+    const worker = scene.launch({ key: KEYS.user });
+    assert.equal(await worker.exit(), 1);
+    assert.ok(!worker.errors.includes(KEYS.user), "the error shows the key");
+  },
+};
+
+/** These have short leases, so `deadlines_test.ts` runs them. */
+export const LEASE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "a job that ends its worker's process fails, and its 50 neighbours don't"(scene) {
     const once = { retry: { attempts: 1 } };
     const killer = await scene.script([{ op: "crash" }], once);
@@ -158,29 +222,6 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(outcomes(await scene.ends(id)), ["ok"]);
   },
 
-  async "reports count once although they are refused or their answers dropped"(scene) {
-    const balancer = await scene.balancer();
-    const isFirstOfKind = (seen: Set<string>, body: string) => {
-      const { size } = seen;
-      for (const { kind } of JSON.parse(body).reports ?? []) seen.add(kind);
-      return seen.size > size;
-    };
-    const [refused, dropped] = [new Set<string>(), new Set<string>()];
-    balancer.refuses = ({ body }) => isFirstOfKind(refused, body) ? 502 : undefined;
-    balancer.drops = ({ body }) => isFirstOfKind(dropped, body);
-    const worker = await scene.worker({ url: balancer.url });
-    const child = { op: "submit", name: scene.name("echo"), payload: null };
-    const id = await scene.script([{ op: "log", text: "one line" }, step("s", say("ran"), child)]);
-    const job = await scene.ends(id);
-    worker.signal("SIGTERM");
-    assert.equal(await worker.exit(), 0);
-    assert.deepEqual([outcomes(job), job.submitted.length, worker.said(id).length], [["ok"], 1, 1]);
-    assert.deepEqual(await scene.log(id), ["one line"]);
-    // The step's start goes along with another report, if one leaves while it runs.
-    dropped.delete("begun");
-    assert.deepEqual([...dropped].sort(), ["completed", "log", "step", "submit"]);
-  },
-
   async "a handler that computes for twice the lease keeps its job"(scene) {
     const worker = await scene.worker(SHORT_LEASE);
     const id = await scene.script([say("start"), { op: "compute", ms: LEASE_MS * 2 }], ONCE);
@@ -208,43 +249,5 @@ export const FAULT_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(outcomes(await scene.job(id)), ["ok"]);
     assert.deepEqual([(await scene.job(late)).state, worker.said(late)], ["pending", []]);
     await until(async () => await listed() === undefined, () => "the worker leaves the list");
-  },
-
-  async "a stopping worker gives back the jobs that take too long"(scene) {
-    const worker = await scene.worker({ stopMs: 300 });
-    const ids = await Array.fromAsync(
-      [UNTIL_STOPPED, { op: "ignore", ms: 600_000 }],
-      (wait) =>
-        scene.script([CHECKPOINT, say("start"), { ...wait, fresh: true }], {
-          retry: { attempts: 1 },
-        }),
-    );
-    for (const id of ids) await worker.says(id, "start");
-    worker.signal("SIGTERM");
-    assert.equal(await worker.exit(), 0);
-    await worker.says(ids[0]!, "stopped");
-    const lines = worker.errors.split("\n").filter((line) => line.includes("was interrupted"));
-    for (const id of ids) assert.ok(lines.some((line) => line.includes(id)), worker.errors);
-    await scene.worker();
-    for (const id of ids) assert.deepEqual(outcomes(await scene.ends(id)), ["interrupted", "ok"]);
-  },
-
-  async "a worker keeps to its concurrency and its queues"(scene) {
-    const elsewhere = await scene.script([], { queue: `${scene.queue}-other` });
-    const ids = await Array.fromAsync([1, 2, 3], () => scene.script([say("start"), UNTIL_STOPPED]));
-    const worker = await scene.worker({ concurrency: 2 });
-    const started = () => ids.filter((id) => worker.said(id).length > 0);
-    await until(() => started().length >= 2, () => "two jobs start");
-    await pause(500);
-    assert.equal((await scene.jobs()).filter(({ state }) => state === "running").length, 2);
-    await scene.api("DELETE", `/job/${started()[0]}`);
-    await until(() => started().length === 3, () => "the third job starts in the free slot");
-    assert.equal((await scene.job(elsewhere)).state, "pending");
-  },
-
-  async "a worker with a key that may not work fails to start"(scene) {
-    const worker = scene.launch({ key: KEYS.user });
-    assert.equal(await worker.exit(), 1);
-    assert.ok(!worker.errors.includes(KEYS.user), "the error shows the key");
   },
 };

@@ -216,27 +216,6 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     assert.deepEqual(outcomes(await scene.ends(id, "cancelled")), ["cancelled"]);
   },
 
-  async "a timeout stops the handler, and counts even if that is caught"(scene, worker) {
-    const id = await scene.script([caught(UNTIL_STOPPED)], {
-      timeout: "2s",
-      retry: { attempts: 1 },
-    });
-    await worker.says(id, "stopped");
-    assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
-  },
-
-  async "a handler that ignores its timeout is given up after its grace period"(scene) {
-    const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], {
-      timeout: "2s",
-      retry: { attempts: 2, backoff: "fixed", base: "1h", max: "1h" },
-    });
-    await scene.reach(id, (job) => job.state === "retrying");
-    // The second attempt may take as long as the machine needs.
-    await scene.api("PATCH", `/job/${id}`, { timeout: null });
-    await scene.api("POST", `/job/${id}/run`);
-    assert.deepEqual(outcomes(await scene.ends(id)), ["timeout", "ok"]);
-  },
-
   async "a job in a flow gets the results of its parents"(scene) {
     const { queue } = scene;
     const child = { name: scene.name("script"), queue, payload: { do: [CONTEXT] } };
@@ -253,11 +232,6 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     );
     const [{ parents }] = (await scene.ends(`${queue}/child`)).result as [Context];
     assert.deepEqual([parents.parent?.state, parents.parent?.result], ["completed", AWKWARD]);
-  },
-
-  async "a handler's declared timeout and retry rules apply"(scene) {
-    const job = await scene.ends(await scene.submit("declared", { do: [UNTIL_STOPPED] }), "failed");
-    assert.deepEqual(outcomes(job), ["timeout", "timeout"]);
   },
 
   async "a handler's declared queue applies to jobs that name none"(scene) {
@@ -287,5 +261,37 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     assert.match(listed.sdk, /^orrery-\w+\/\d/);
     const declared = listed.handlers.find(({ name }) => name === scene.name("declared"));
     assert.deepEqual([listed.handlers.length, declared?.queue], [5, scene.queue]);
+  },
+};
+
+/** These have short timeouts, so `deadlines_test.ts` runs them. */
+export const HANDLER_TIMEOUT_CASES: Record<
+  string,
+  (scene: Scene, worker: Program) => Promise<void>
+> = {
+  async "a timeout stops the handler, and counts even if that is caught"(scene, worker) {
+    const id = await scene.script([caught(UNTIL_STOPPED)], {
+      timeout: "2s",
+      retry: { attempts: 1 },
+    });
+    await worker.says(id, "stopped");
+    assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
+  },
+
+  async "a handler that ignores its timeout is given up after its grace period"(scene) {
+    const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], {
+      timeout: "2s",
+      retry: { attempts: 2, backoff: "fixed", base: "1h", max: "1h" },
+    });
+    await scene.reach(id, (job) => job.state === "retrying");
+    // The second attempt may take as long as the machine needs.
+    await scene.api("PATCH", `/job/${id}`, { timeout: null });
+    await scene.api("POST", `/job/${id}/run`);
+    assert.deepEqual(outcomes(await scene.ends(id)), ["timeout", "ok"]);
+  },
+
+  async "a handler's declared timeout and retry rules apply"(scene) {
+    const job = await scene.ends(await scene.submit("declared", { do: [UNTIL_STOPPED] }), "failed");
+    assert.deepEqual(outcomes(job), ["timeout", "timeout"]);
   },
 };

@@ -104,3 +104,8 @@ if (unknown.length > 0) throw new Error(`ORRERY_SDKS names an unknown language: 
 export const LANGUAGES = ALL.filter(({ name, needs }) =>
   asked.includes(name) && isInstalled(needs)
 );
+
+/** The options of a test that needs this language. */
+export function ignoredWithout(language: string): { readonly ignore: boolean } {
+  return { ignore: !LANGUAGES.some(({ name }) => name === language) };
+}

@@ -87,16 +87,6 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await declares(scene, 6);
   },
 
-  async "options: an idle worker that is paused stays connected"(scene) {
-    const { url, seen } = await scene.balancer();
-    await scene.worker({ url, leaseMs: 2_000 });
-    await scene.ends(await scene.script([{ op: "pause" }]));
-    const since = seen.length;
-    const isIdleBeat = ({ body }: { body: string }) =>
-      JSON.parse(body).heartbeat?.held.length === 0;
-    await until(() => seen.slice(since).filter(isIdleBeat).length >= 4, () => "four heartbeats");
-  },
-
   async "options: a paused worker starts nothing until it resumes"(scene) {
     const worker = await scene.worker();
     const wait: Action = { op: "try", do: [UNTIL_STOPPED] };
@@ -110,5 +100,18 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await scene.ends(id);
     const texts = worker.allSaid().map(({ text }) => text);
     assert.deepEqual(texts, ["paused", "stopped", "start"]);
+  },
+};
+
+/** This has a short lease, so `deadlines_test.ts` runs it. */
+export const OPTION_LEASE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "options: an idle worker that is paused stays connected"(scene) {
+    const { url, seen } = await scene.balancer();
+    await scene.worker({ url, leaseMs: 2_000 });
+    await scene.ends(await scene.script([{ op: "pause" }]));
+    const since = seen.length;
+    const isIdleBeat = ({ body }: { body: string }) =>
+      JSON.parse(body).heartbeat?.held.length === 0;
+    await until(() => seen.slice(since).filter(isIdleBeat).length >= 4, () => "four heartbeats");
   },
 };

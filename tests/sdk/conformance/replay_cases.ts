@@ -143,13 +143,6 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await hasSaid(worker, id, ["begun", "try", "try", "try"]);
   },
 
-  async "the job's timeout uses up a try of a step"(scene, worker) {
-    const hanging = { ...step("pay", say("try"), UNTIL_STOPPED), attempts: 1 };
-    const id = await scene.script([hanging], { timeout: "2s" });
-    assert.equal((await scene.ends(id, "failed")).error?.name, "TimeoutError");
-    await hasSaid(worker, id, ["try", "stopped"]);
-  },
-
   async "a call is undone with its child's result, and a retry calls it again"(scene) {
     const undo = { name: scene.name("echo"), queue: scene.queue };
     // The retry gets the call's outcome with an empty id, so the sleep after that is not required.
@@ -169,5 +162,18 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await scene.api("POST", `/job/${id}/retry`);
     await scene.ends(id);
     assert.equal(new Set(await children("call")).size, 2);
+  },
+};
+
+/** This has a short timeout, so `deadlines_test.ts` runs it. */
+export const REPLAY_TIMEOUT_CASES: Record<
+  string,
+  (scene: Scene, worker: Program) => Promise<void>
+> = {
+  async "the job's timeout uses up a try of a step"(scene, worker) {
+    const hanging = { ...step("pay", say("try"), UNTIL_STOPPED), attempts: 1 };
+    const id = await scene.script([hanging], { timeout: "2s" });
+    assert.equal((await scene.ends(id, "failed")).error?.name, "TimeoutError");
+    await hasSaid(worker, id, ["try", "stopped"]);
   },
 };

@@ -1,18 +1,13 @@
-import { hashOfKey } from "../../../services/keys/key_ring.ts";
 import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../../support/postgres_process.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { LONG } from "../../support/test_length.ts";
 import { commandOf, LANGUAGES } from "./languages.ts";
-import { KEYS, Scene } from "./scene.ts";
+import { Scene } from "./scene.ts";
+import { EndedCases, WITH_KEYS } from "./setting.ts";
 import { beforeFreeze, SICK_NODE_CASES, waitsForSlowAnswers } from "./sick_node_cases.ts";
 import { WAYS } from "./ways.ts";
-
-const keys = [
-  { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
-  { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
-];
 
 const CASES_AT_ONCE = 3;
 
@@ -20,24 +15,18 @@ const CASES_AT_ONCE = 3;
 const LIBRARIES = LANGUAGES.filter(({ name }) => name !== "python-async");
 
 async function check(test: Deno.TestContext, store: RedisProcess | PostgresProcess): Promise<void> {
-  const options = { key: KEYS.user, config: { security: { keys } } };
-  await using rig = await ClusterRig.on(store, ["a", "b"], options);
+  await using rig = await ClusterRig.on(store, ["a", "b"], WITH_KEYS);
   const nodes = rig.nodes.map(({ process }) => process.url);
   const stages = await Promise.all(
     LIBRARIES.map(async (one) => ({ ...one, nodes, command: await commandOf(one), settings: {} })),
   );
   await rig.untilBalanced();
-  // The cases run side by side, but Deno's steps can't: each step shows a case that has ended.
-  let shown: Promise<unknown> = Promise.resolve();
-  const show = async (title: string, ended: Promise<void>) => {
-    await ended.catch(() => {});
-    await (shown = shown.then(() => test.step(title, () => ended)));
-  };
+  const ended = new EndedCases(test);
   let count = 0;
   const inAll = (title: string, run: (scene: Scene) => Promise<void>) =>
     Promise.all(stages.map(async (stage) => {
       await using scene = new Scene(stage, `${stage.name}-${++count}`);
-      await show(`${stage.name}: ${title}`, run(scene));
+      await ended.show(`${stage.name}: ${title}`, run(scene));
     }));
   const slow = inAll("a worker goes on when all answers take 7 s", waitsForSlowAnswers);
   // If all workers started at once, heartbeats would time out, and workers would rightly leave their nodes.
@@ -60,7 +49,7 @@ async function check(test: Deno.TestContext, store: RedisProcess | PostgresProce
   }
   const ids = await rig.idsOf(rig.nodes[0]!, { prefix: "new", count: workers.length });
   rig.nodes[1]!.process.signal("SIGSTOP");
-  await Promise.all(workers.map(({ title, leaves }, at) => show(title, leaves(ids[at]!))));
+  await Promise.all(workers.map(({ title, leaves }, at) => ended.show(title, leaves(ids[at]!))));
   await slow;
 }
 

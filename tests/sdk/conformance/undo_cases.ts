@@ -150,7 +150,10 @@ export const UNDO_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       await judge(scene, { id, workers, mayLoseOne: false });
     }));
   },
+};
 
+/** This has a short lease, so `deadlines_test.ts` runs it. */
+export const UNDO_LEASE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "a job whose worker is killed at any point undoes each step that has finished"(scene) {
     const balancer = await scene.balancer();
     const holder = new Holder(balancer);

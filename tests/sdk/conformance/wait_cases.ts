@@ -229,8 +229,27 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
   },
 };
 
-/** These start workers of their own. `other` is a scene of another language. */
+/** This starts workers of its own. `other` is a scene of another language. */
 export const WAIT_FAULT_CASES: Record<string, (scene: Scene, other: Scene) => Promise<void>> = {
+  async "a child runs in another language, which can also continue the parent"(scene, other) {
+    const [worker] = await Promise.all([scene.worker(), other.worker()]);
+    const id = await scene.script([
+      call(other, "script", { do: [sleep(10), value("Grüße 🔑")] }, { as: "child" }),
+      call(other, "echo", "ключ 🔑"),
+      signal("go"),
+    ]);
+    await suspended(scene, id, "go");
+    worker.signal("SIGTERM");
+    await worker.exit();
+    await other.worker({ prefix: scene.name(""), queues: [scene.queue] });
+    await send(scene, id, "go", 1);
+    const result = [["slept", "Grüße 🔑"], "ключ 🔑", { body: 1 }];
+    assert.deepEqual((await scene.ends(id)).result, result);
+  },
+};
+
+/** This has a short lease, so `deadlines_test.ts` runs it. */
+export const WAIT_LEASE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "a job goes on after its worker is killed during a wait, and between two"(scene) {
     const settings = { leaseMs: 4_000, concurrency: 1 };
     const first = await scene.worker(settings);
@@ -254,21 +273,5 @@ export const WAIT_FAULT_CASES: Record<string, (scene: Scene, other: Scene) => Pr
     assert.ok(outcomes(job).includes("lost"));
     assert.deepEqual([first, second, third].map((one) => timesSaid(one, id, "before")), [1, 0, 0]);
     assert.equal((await scene.jobs()).length, 2);
-  },
-
-  async "a child runs in another language, which can also continue the parent"(scene, other) {
-    const [worker] = await Promise.all([scene.worker(), other.worker()]);
-    const id = await scene.script([
-      call(other, "script", { do: [sleep(10), value("Grüße 🔑")] }, { as: "child" }),
-      call(other, "echo", "ключ 🔑"),
-      signal("go"),
-    ]);
-    await suspended(scene, id, "go");
-    worker.signal("SIGTERM");
-    await worker.exit();
-    await other.worker({ prefix: scene.name(""), queues: [scene.queue] });
-    await send(scene, id, "go", 1);
-    const result = [["slept", "Grüße 🔑"], "ключ 🔑", { body: 1 }];
-    assert.deepEqual((await scene.ends(id)).result, result);
   },
 };
