@@ -11,21 +11,39 @@ import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** @type {(keyof api.Job & keyof api.JobRequest)[]} */
-const COPIED = [
-  "name",
-  "payload",
-  "queue",
-  "priority",
-  "retry",
-  "timeout",
-  "tags",
-  "concurrencyKey",
-  "delivery",
-  "retention",
-  "metadata",
-  "maxPostponements",
-];
+/**
+ * What a copy does with each field of a request. The compiler asks for each field of the schema, and allows "copied" only
+ * for one that jobs show under its name.
+ * @type {{ [Name in keyof api.JobRequest]-?: (Name extends keyof api.Job ? "copied" : never) | "converted" | "left out" }}
+ */
+const REQUEST_FIELDS = {
+  name: "copied",
+  payload: "copied",
+  queue: "copied",
+  priority: "copied",
+  retry: "copied",
+  timeout: "copied",
+  tags: "copied",
+  concurrencyKey: "copied",
+  delivery: "copied",
+  retention: "copied",
+  metadata: "copied",
+  maxPostponements: "copied",
+  expires: "converted",
+  sla: "converted",
+  // A copy is a new job, with its own id, time, key and trace.
+  id: "left out",
+  runAt: "left out",
+  delay: "left out",
+  schedule: "left out",
+  unique: "left out",
+  debounce: "left out",
+  throttle: "left out",
+  traceContext: "left out",
+};
+const COPIED = new Set(
+  Object.entries(REQUEST_FIELDS).flatMap(([name, how]) => how === "copied" ? name : []),
+);
 
 /** @param {import("../app.js").Page} page */
 export function newJobPage(page) {
@@ -91,7 +109,7 @@ function notCopied(job) {
 function copyOf(job) {
   /** @type {Partial<api.Writable<api.JobRequest>>} */
   const copy = Object.fromEntries(
-    COPIED.filter((name) => name in job && job[name] !== null).map((name) => [name, job[name]]),
+    Object.entries(job).filter(([name, value]) => COPIED.has(name) && value !== null),
   );
   if (!isDueAsAsked(job)) return copy;
   /** @param {string} iso */

@@ -6,16 +6,65 @@
  * @module
  */
 import type { Document } from "../../sdk/typescript/client.ts";
+import type * as api from "../../sdk/typescript/client/api_types.ts";
 
-/** What the API adds to a schedule that was asked for. */
-const SCHEDULE_STATE_FIELDS: readonly string[] = [
-  ...["state", "pauseNote", "createdAt", "fired", "last", "waiting", "nextAt", "version"],
-  ...["failures", "declaredBy", "orphaned", "problems", "warnings"],
-];
+/** What the API adds to a schedule that was asked for. The compiler asks for each such field. */
+const SCHEDULE_STATE_FIELDS: Readonly<
+  Record<Exclude<keyof api.Schedule, keyof api.ScheduleRequest>, true>
+> = {
+  state: true,
+  pauseNote: true,
+  createdAt: true,
+  fired: true,
+  last: true,
+  waiting: true,
+  nextAt: true,
+  version: true,
+  failures: true,
+  declaredBy: true,
+  orphaned: true,
+  problems: true,
+  warnings: true,
+};
 
-const ASKED_OF_JOB = [
-  ...["id", "name", "payload", "queue", "priority", "runAt", "retry", "delivery", "tags"],
-];
+/**
+ * How each field of a request comes from an exported job. The compiler asks for each field of the schema, and allows
+ * "copied" only for one that jobs show under its name.
+ */
+const REQUEST_FIELDS: {
+  readonly [Name in keyof api.JobRequest]-?:
+    | (Name extends keyof api.Job ? "copied" : never)
+    | "converted"
+    | "not shown";
+} = {
+  id: "copied",
+  name: "copied",
+  payload: "copied",
+  queue: "copied",
+  priority: "copied",
+  runAt: "copied",
+  retry: "copied",
+  delivery: "copied",
+  tags: "copied",
+  concurrencyKey: "copied",
+  metadata: "copied",
+  maxPostponements: "copied",
+  timeout: "converted",
+  retention: "converted",
+  expires: "converted",
+  sla: "converted",
+  delay: "not shown",
+  // A job shows its unique key, but not the window and the rules that belong to it.
+  unique: "not shown",
+  debounce: "not shown",
+  throttle: "not shown",
+  schedule: "not shown",
+  traceContext: "not shown",
+};
+const COPIED = Object.entries(REQUEST_FIELDS).flatMap(([name, how]) =>
+  how === "copied" ? name : []
+);
+
 const WAITS = ["scheduled", "pending", "retrying"];
 
 /** The items of a page of the API, or `value` alone. */
@@ -30,26 +79,24 @@ const SCHEDULE =
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
-  const { state, createdAt, maxAttempts, runAt, expiresAt, concurrencyKey, sla, metadata = null } =
-    job;
+  const { state, createdAt, maxAttempts, runAt, expiresAt, sla } = job;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
   if (!WAITS.includes(String(state))) return `is ${state}: only waiting jobs can be imported`;
+  // Only a payload can be null; in an option, null means that the job has none.
+  const copied = COPIED.filter((name) => name === "payload" || job[name] != null);
   return {
-    ...Object.fromEntries(ASKED_OF_JOB.map((name) => [name, job[name]])),
+    ...Object.fromEntries(copied.map((name) => [name, job[name]])),
     ...withUnits(job),
     ...(expiresAt !== null && { expires: expiresAt }),
-    ...(concurrencyKey !== null && { concurrencyKey }),
-    ...(metadata !== null && { metadata }),
-    ...("maxPostponements" in job && { maxPostponements: job["maxPostponements"] }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };
 }
 
 /** The fields of a schedule that were asked for. */
 export function requestFields(schedule: Document): [string, unknown][] {
-  return Object.entries(schedule).filter(([name]) => !SCHEDULE_STATE_FIELDS.includes(name));
+  return Object.entries(schedule).filter(([name]) => !Object.hasOwn(SCHEDULE_STATE_FIELDS, name));
 }
 
 /** The request that makes an exported schedule again; any other is one itself. */
