@@ -12,9 +12,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -279,24 +276,6 @@ func (w *Worker) announce(ctx context.Context) error {
 		}
 	}
 	return errStoppedWhileStarting
-}
-
-var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(schedule\.)?(priority|retry|timeout|expires|sla|delivery|tags|retention|concurrencyKey|metadata)$`)
-
-// withUpgradeAdvice explains why a node takes the job options of a handler or its schedule for unknown fields.
-func withUpgradeAdvice(err error) error {
-	var refusal *RefusedError
-	if errors.As(err, &refusal) && slices.ContainsFunc(refusal.Fields, func(field FieldError) bool {
-		return strings.HasSuffix(field.Path, ".maxPostponements") && strings.HasPrefix(field.Message, "unknown field")
-	}) {
-		return fmt.Errorf("%w; MaxPostponements needs nodes of 0.8.0 or later", err)
-	}
-	if refusal != nil && slices.ContainsFunc(refusal.Fields, func(field FieldError) bool {
-		return optionPath.MatchString(field.Path) && strings.HasPrefix(field.Message, "unknown field")
-	}) {
-		return fmt.Errorf("%w; JobType.Defaults and Schedule.Options need nodes of 0.6.0 or later", err)
-	}
-	return err
 }
 
 // Stop takes no more jobs and waits until the running ones have finished and are reported. If ctx

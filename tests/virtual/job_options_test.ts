@@ -4,6 +4,7 @@ import { sources } from "../../config/brokers.ts";
 import { jobOptionsShape } from "../../gateway/jobs/job_options.ts";
 import type { JobDefinition, JobOptions } from "../../mod.ts";
 import type { AnyHandlers, Client, Job } from "../../sdk/typescript/client.ts";
+import { jobRequestOf } from "../../services/import/exported.ts";
 import { JOB_FIELD_OPTIONS } from "../../services/import/job_fields.ts";
 import { createTestNode } from "../../testing.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
@@ -102,6 +103,13 @@ Deno.test("every way to a job takes every option", async () => {
   }
 });
 
+Deno.test("an exported job is imported with every option", async () => {
+  const [from, to] = [await protocolNode(), await protocolNode()];
+  const exported = await from.submit({ ...ALL, delay: "1h" });
+  const imported = await to.ask<Job>("POST /job", jobRequestOf({ ...exported }));
+  assert.deepEqual(optionsOf(imported), ALL);
+});
+
 Deno.test("a handler's options apply on every way to its jobs", async () => {
   const places = { ...waysWith({}), "a declared schedule": { handler: { schedule: EVERY } } };
   for (const [name, place] of Object.entries<Place>(places)) {
@@ -171,10 +179,16 @@ Deno.test("the other places have every option, or a reason", async () => {
     sources.safeParse({ s: { connection: "c", from: "t", job: { name: "a", [name]: ALL[name] } } })
       .error?.issues.every(({ path }) => path[1] !== "job") ?? true;
   const sql = "runtime/store/postgres/sql";
+  const knownToAll: Record<string, Name[]> = { "every node knows it": ["queue"] };
   const places: Record<string, { has: readonly string[]; lacks?: Record<string, Name[]> }> = {
     "GraphQL": { has: await inputFields("JobInput") },
     "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/postponements.sql`) },
     "Go": { has: namesIn("sdk/go/options.go") },
+    "Go's versions of nodes": { has: namesIn("sdk/go/field_versions.go"), lacks: knownToAll },
+    "Python's versions of nodes": {
+      has: namesIn("sdk/python/src/orrery/_worker/field_versions.py"),
+      lacks: knownToAll,
+    },
     "the command line": {
       has: Object.values(JOB_FIELD_OPTIONS).map(({ field }) => field.split(".")[0]!),
       lacks: { "it holds a program's values; `apply` takes it from a file": ["metadata"] },

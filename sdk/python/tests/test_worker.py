@@ -137,7 +137,8 @@ class OlderNode(Node):
     def answer(self, request: dict[str, Any]) -> dict[str, Any]:
         errors = [
             {"path": f"worker.handlers[0].{name}", "message": "unknown field"}
-            for name in request["worker"]["handlers"][0].keys() & {"delivery", "priority"}
+            for name in ("delivery", "priority", "maxPostponements")
+            if name in request["worker"]["handlers"][0]
         ]
         return {"status": 400, "errors": errors} if errors else super().answer(request)
 
@@ -154,6 +155,9 @@ def test_an_older_node_is_spared_delivery_but_no_other_option() -> None:
         urgent = orrery.handler(delivery="at-most-once", priority=9)(run)
         with pytest.raises(orrery.RefusedError, match=r"too old .* priority: it needs 0\.6\.0"):
             orrery.Worker([urgent], url=node.url).start()
+        limited = orrery.handler(priority=9, max_postponements=1)(run)
+        with pytest.raises(orrery.RefusedError, match=r"Postponements, priority: it needs 0\.8\.0"):
+            orrery.Worker([limited], url=node.url).start()
 
 
 @pytest.mark.parametrize("slots", [0, 1])

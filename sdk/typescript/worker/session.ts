@@ -16,11 +16,11 @@ import { hostname } from "node:os";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
-import { DEFAULT_OPTIONS } from "../../../handler/description.ts";
 import { behavesAs } from "../../../runtime/compat_driver.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
+import { withUpgradeAdvice } from "../client/field_versions.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
 import { stackText } from "../../../handler/attempt/error_report.ts";
@@ -399,27 +399,6 @@ export class Session {
       this.#onChange();
     });
   }
-}
-
-/** A node before 0.6.0 takes `fallback`, and the job options of handlers and their schedules, for unknown fields. */
-function withUpgradeAdvice(error: RefusedError): RefusedError {
-  const options: readonly string[] = [...DEFAULT_OPTIONS, "retry", "timeout"];
-  const unknown = error.problem.errors?.filter(({ message }) =>
-    message.startsWith("unknown field")
-  );
-  const lacksFallback = unknown?.some(({ path }) => path === "worker.fallback");
-  const isTooOld = lacksFallback ||
-    unknown?.some(({ path }) =>
-      options.includes(/^worker\.handlers\[\d+\]\.(?:schedule\.)?(\w+)$/.exec(path)?.[1] ?? "")
-    );
-  if (!isTooOld) return error;
-  const what = lacksFallback
-    ? "workers that take jobs of any name"
-    : "the job options of handlers and of their schedules";
-  const detail = unknown?.some(({ path }) => path.endsWith(".maxPostponements"))
-    ? "this node doesn't know maxPostponements: upgrade all nodes to 0.8.0 or later"
-    : `this node doesn't know ${what}: upgrade all nodes to 0.6.0 or later`;
-  return new RefusedError({ ...error.problem, detail });
 }
 
 /** The session's declaration. */

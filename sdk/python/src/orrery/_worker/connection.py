@@ -16,11 +16,11 @@ from typing import Any, Literal, NamedTuple, get_args
 
 from .._errors import RefusedError, UnreachableError
 from .._protocol.http import SMALL_BYTES_MAX, OnLine, OnTransfer, Response, Transport
-from .._protocol.options import JobDefaults, camel_case
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
 from .._values.parsing import parse
+from .field_versions import FIELD_VERSIONS, version_for
 from .slow_requests import SlowRequests
 from .streaming import Streaming
 from .time_limits import TimeLimits
@@ -39,7 +39,6 @@ _PROBE_SECONDS = 4
 _RETRY_AFTER_SECONDS_MAX = 60
 """A longer one is cut to this, so that the worker notices when its key's rate is raised."""
 _OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
-_NEW_OPTIONS = frozenset(map(camel_case, JobDefaults.__annotations__))
 
 Kind = Literal["poll", "report"]
 """A worker that stops ends its polls before its reports. A heartbeat counts as a report."""
@@ -282,9 +281,9 @@ class Connection:
             if "delivery" in _unknown_options(response):
                 older = _declaration(_without_delivery(declared))
                 response = self._post(transport, request, older)
-        if unknown := ", ".join(sorted(_unknown_options(response))):
-            advice = "it needs 0.8.0" if "maxPostponements" in unknown else "it needs 0.6.0"
-            detail = f"this node is too old for a handler's or schedule's {unknown}: {advice}"
+        if unknown := sorted(_unknown_options(response)):
+            advice = f"{', '.join(unknown)}: it needs {version_for(unknown)}"
+            detail = f"this node is too old for a handler's or schedule's {advice}"
             raise RefusedError(response.status, {**response.body, "detail": detail})
         if names := ", ".join(map(repr, _refused_handlers(response, declared))):
             detail = f"{response.body.get('detail', '')} (in the declaration of {names})"
@@ -356,10 +355,10 @@ def _refused_handlers(response: Response, worker: Mapping[str, Any]) -> list[str
 
 
 def _unknown_options(response: Response) -> set[str]:
-    """The options of jobs that a node before 0.6.0 has refused in a declaration."""
+    """The options of jobs that an older node has refused in a declaration."""
     unknown = set()
     for error in response.body.get("errors", ()) if response.status == 400 else ():
         found = _OF_HANDLER.fullmatch(error.get("path", ""))
         if found and error.get("message", "").startswith("unknown field"):
-            unknown |= {found[2]} & {*_NEW_OPTIONS, "retry", "timeout", "delivery"}
+            unknown |= {found[2]} & FIELD_VERSIONS.keys()
     return unknown

@@ -1,0 +1,51 @@
+package orrery
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// fieldVersions has the first version of the nodes that know each option of a handler or its schedule.
+var fieldVersions = map[string][]int{
+	"priority":         {0, 6, 0},
+	"retry":            {0, 6, 0},
+	"timeout":          {0, 6, 0},
+	"expires":          {0, 6, 0},
+	"sla":              {0, 6, 0},
+	"delivery":         {0, 6, 0},
+	"tags":             {0, 6, 0},
+	"retention":        {0, 6, 0},
+	"concurrencyKey":   {0, 6, 0},
+	"metadata":         {0, 6, 0},
+	"maxPostponements": {0, 8, 0},
+}
+
+var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?(\w+)$`)
+
+// withUpgradeAdvice explains why a node takes the job options of a handler or its schedule for
+// unknown fields. It names the option that needs the newest version.
+func withUpgradeAdvice(err error) error {
+	var refusal *RefusedError
+	if !errors.As(err, &refusal) {
+		return err
+	}
+	var option string
+	var needed []int
+	for _, field := range refusal.Fields {
+		match := optionPath.FindStringSubmatch(field.Path)
+		if match == nil || !strings.HasPrefix(field.Message, "unknown field") {
+			continue
+		}
+		if version := fieldVersions[match[1]]; slices.Compare(version, needed) > 0 {
+			option, needed = strings.ToUpper(match[1][:1])+match[1][1:], version
+		}
+	}
+	if needed == nil {
+		return err
+	}
+	return fmt.Errorf("%w; in JobType.Defaults and Schedule.Options, %s needs nodes of %d.%d.%d or later",
+		err, option, needed[0], needed[1], needed[2])
+}

@@ -1,0 +1,16 @@
+package orrery
+
+import (
+	"errors"
+	"testing"
+)
+
+func TestAdviceNamesTheNewestVersionThatAnOptionNeeds(t *testing.T) {
+	refusal := &RefusedError{Status: 400}
+	for _, option := range []string{"priority", "schedule.maxPostponements", "tags"} {
+		refusal.Fields = append(refusal.Fields, FieldError{Path: "worker.handlers[0]." + option, Message: "unknown field"})
+	}
+	err := withUpgradeAdvice(refusal)
+	contains(t, err.Error(), "MaxPostponements needs nodes of 0.8.0 or later")
+	equal(t, errors.Is(err, refusal), true)
+}

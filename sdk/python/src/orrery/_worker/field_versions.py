@@ -1,0 +1,23 @@
+"""The first version of the nodes that know each option in a handler's declaration."""
+
+from collections.abc import Iterable
+from typing import Final
+
+FIELD_VERSIONS: Final = {
+    "priority": (0, 6, 0),
+    "retry": (0, 6, 0),
+    "timeout": (0, 6, 0),
+    "expires": (0, 6, 0),
+    "sla": (0, 6, 0),
+    "delivery": (0, 6, 0),
+    "tags": (0, 6, 0),
+    "retention": (0, 6, 0),
+    "concurrencyKey": (0, 6, 0),
+    "metadata": (0, 6, 0),
+    "maxPostponements": (0, 8, 0),
+}
+
+
+def version_for(fields: Iterable[str]) -> str:
+    """The first version that knows all of these fields."""
+    return ".".join(map(str, max(FIELD_VERSIONS[name] for name in fields)))

@@ -1,0 +1,53 @@
+/**
+ * FieldVersions: the first version of the nodes that know a field, to explain why an older node refuses it.
+ * @module
+ */
+import type * as api from "./api_types.ts";
+import { RefusedError } from "./failures.ts";
+
+/** The fields of a schedule's job, apart from those that are only refused. */
+type TemplateField = keyof {
+  [
+    Name in keyof api.JobTemplateRequest as api.JobTemplateRequest[Name] extends undefined ? never
+      : Name
+  ]: unknown;
+};
+
+/** The options that a handler or its schedule declares. Every node knows `queue`. */
+type DeclaredOption = Exclude<TemplateField, "name" | "payload" | "queue" | "traceContext">;
+
+/** The compiler asks for each new option of jobs here. */
+const FIELD_VERSIONS: Readonly<Record<string, string>> = {
+  fallback: "0.6.0",
+  priority: "0.6.0",
+  retry: "0.6.0",
+  timeout: "0.6.0",
+  expires: "0.6.0",
+  sla: "0.6.0",
+  delivery: "0.6.0",
+  tags: "0.6.0",
+  retention: "0.6.0",
+  concurrencyKey: "0.6.0",
+  metadata: "0.6.0",
+  maxPostponements: "0.8.0",
+  ids: "0.9.0",
+  asOf: "0.9.0",
+} satisfies Record<DeclaredOption | "fallback" | "ids" | "asOf", string>;
+
+/** The places of these fields: in a count's query, or in a worker, one of its handlers or that handler's schedule. */
+const FIELD_PATH = /^(?:worker\.(?:handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?)?)?(\w+)$/;
+/** A node refuses a repeated parameter before it looks at the name. */
+const UNKNOWN = /^(unknown field|must be given once)/;
+
+/** The refusal of a declaration or a count, which names the version that is needed if the node is too old. */
+export function withUpgradeAdvice(error: RefusedError): RefusedError {
+  const fields = (error.problem.errors ?? []).filter(({ message }) => UNKNOWN.test(message))
+    .map(({ path }) => FIELD_PATH.exec(path)?.[1] ?? "")
+    .filter((field) => Object.hasOwn(FIELD_VERSIONS, field));
+  const version = fields.map((field) => FIELD_VERSIONS[field]!)
+    .sort((one, other) => one.localeCompare(other, "en", { numeric: true })).at(-1);
+  if (version === undefined) return error;
+  const names = [...new Set(fields)].join(", ");
+  const detail = `this node doesn't know ${names}: upgrade all nodes to ${version} or later`;
+  return new RefusedError({ ...error.problem, detail });
+}
