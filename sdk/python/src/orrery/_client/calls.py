@@ -113,7 +113,7 @@ def _with_query(path: str, query: Mapping[str, object]) -> str:
         for name, value in query.items()
         if value is not None
     }
-    return f"{path}?{urlencode(given)}" if given else path
+    return f"{path}?{urlencode(given, doseq=True)}" if given else path
 
 
 def _backoff(attempt: int) -> float:

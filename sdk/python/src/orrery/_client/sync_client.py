@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
 from .._errors import UnreachableError
 from .._handler.definition import Handler
-from .._job import Job, JobState
+from .._job import Job
 from .._protocol import stand_in
 from .._protocol.http import Response, Transport
 from .._protocol.keys import Key
@@ -22,6 +22,7 @@ from .._protocol.tls import client_tls
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
+from .job_filter import JobFilter, list_query
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -109,16 +110,9 @@ class Client:
         """Cancels the job of `find_unique`, and returns it. `None`: there is none."""
         return self._run(self._calls.by_unique_key("DELETE", key, queue))
 
-    def jobs(
-        self,
-        *,
-        state: JobState | None = None,
-        name: str | None = None,
-        queue: str | None = None,
-        tag: str | None = None,
-    ) -> Iterator[Job]:
+    def jobs(self, **filters: Unpack[JobFilter]) -> Iterator[Job]:
         """The jobs that match, read page by page."""
-        query = {"state": state, "name": name, "queue": queue, "tag": tag}
+        query = list_query(filters)
         cursor = None
         while True:
             jobs, cursor = self._run(self._calls.page_of_jobs(query, cursor))
