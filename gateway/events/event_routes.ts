@@ -50,7 +50,7 @@ const CONTROL =
 const OTHER_BOOT = "the node has restarted, or the event id is from another node";
 const GAP = "the events are no longer buffered, or never reached this node";
 /** Other parameters are passed over: browsers and proxies are given some to keep answers apart. */
-const eventsQuery = z.object({
+export const eventsQuery = z.object({
   queue: simpleName.optional(),
   name: simpleName.optional(),
   state: jobStateName.optional(),

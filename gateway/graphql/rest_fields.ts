@@ -5,6 +5,7 @@
  * that needs something is a request of a route, and there is nothing here that a key could get around.
  * @module
  */
+import { withQuery } from "../../sdk/typescript/client/address.ts";
 
 /** One request of the HTTP API. */
 export interface RestRequest {
@@ -48,7 +49,7 @@ export const QUERIES: RestFields = {
   alerts: { request: (args) => get("/alerts", args), pick: pageOf("alerts") },
   alertRules: { request: () => get("/alerts/rules"), pick: ({ rules }) => rules },
   alertChannels: { request: () => get("/alerts/channels"), pick: ({ channels }) => channels },
-  jobMatches: { request: (args) => get("/jobs/matches", actionOf(args)) },
+  jobMatches: { request: (args) => get("/jobs/matches", matchesOf(args)) },
   failures: { request: (args) => get("/failures", args) },
   nodes: { request: () => get("/cluster"), pick: ({ nodes }) => nodes },
   handlers: { request: () => get("/handlers"), pick: ({ handlers }) => handlers },
@@ -96,13 +97,14 @@ export const MUTATIONS: RestFields = {
   },
   deleteSchedule: { request: ({ id }) => remove(one("schedule", id)) },
   pauseSchedule: {
-    request: ({ id, note }) =>
-      post(`${one("schedule", id)}/pause`, note == null ? undefined : { note }),
+    request: ({ id, ...how }) => post(`${one("schedule", id)}/pause`, given(how)),
   },
   resumeSchedule: { request: ({ id }) => post(`${one("schedule", id)}/resume`) },
-  triggerSchedule: { request: ({ id }) => post(`${one("schedule", id)}/trigger`) },
+  triggerSchedule: {
+    request: ({ id, ...query }) => post(withQuery(`${one("schedule", id)}/trigger`, query)),
+  },
   backfillSchedule: {
-    request: ({ id, from, to }) => post(`${one("schedule", id)}/backfill`, { from, to }),
+    request: ({ id, ...period }) => post(`${one("schedule", id)}/backfill`, given(period)),
   },
   submitFlow: { request: ({ flow, idempotencyKey }) => post("/flow", flow, idempotencyKey) },
   cancelFlow: { request: ({ id }) => remove(one("flow", id)) },
@@ -114,8 +116,7 @@ export const MUTATIONS: RestFields = {
     request: ({ id, ...how }) => post(`${one("alerts", id)}/silence`, given(how)),
   },
   closeAlert: {
-    request: ({ id, note }) =>
-      post(`${one("alerts", id)}/close`, note == null ? undefined : { note }),
+    request: ({ id, ...how }) => post(`${one("alerts", id)}/close`, given(how)),
   },
   putAlertRule: {
     request: ({ name, rule }) => put(one("alerts/rules", name), rule),
@@ -169,17 +170,14 @@ export const REST_FIELD_NAMES: ReadonlySet<string> = new Set(
   [QUERIES, MUTATIONS, ...Object.values(NESTED)].flatMap((fields) => Object.keys(fields)),
 );
 
-/** The stream of events that a subscription is. */
-export function streamPath(field: "jobEvents" | "job", { id }: Args): string {
-  return field === "job" ? `${one("job", id)}/events` : "/events";
+/** The stream of events that a subscription is. Its resolver filters by state, name and queue. */
+export function streamPath(field: "jobEvents" | "job", { id, ...args }: Args): string {
+  if (field === "job") return `${one("job", id)}/events`;
+  return withQuery("/events", { ...args, state: null, name: null, queue: null });
 }
 
 function get(path: string, query: Args = {}): RestRequest {
-  const given = Object.entries(query).filter(([, value]) => value != null);
-  const text = new URLSearchParams(
-    given.flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])),
-  );
-  return { method: "GET", path: text.size === 0 ? path : `${path}?${text}` };
+  return { method: "GET", path: withQuery(path, query) };
 }
 
 function post(path: string, body?: unknown, idempotencyKey?: unknown): RestRequest {
@@ -211,9 +209,15 @@ function actionOf({ filter, ...terms }: Args): Args {
   return given({ ...filter as Args | null, ...terms });
 }
 
+/** A URL can't hold an empty list, and without `ids` every job would count. */
+function matchesOf(args: Args): Args {
+  const { ids, ...terms } = actionOf(args);
+  return { ...terms, ids: Array.isArray(ids) && ids.length === 0 ? "" : ids };
+}
+
 /** A page with its list under the one name that all pages have. */
 function pageOf(list: string): (answer: RestResponse) => unknown {
-  return ({ [list]: nodes, cursor }) => ({ nodes, cursor });
+  return ({ [list]: nodes, cursor, previous }) => ({ nodes, cursor, previous });
 }
 
 /** Lists in place of objects whose keys are data, which GraphQL cannot select from. */

@@ -1,17 +1,37 @@
 /**
  * TypeDefs: the GraphQL schema. Names, states and shapes are those of the HTTP API, so docs/reference/api.md holds for both: the
- * types are written from its schemas (type_writer.ts); what is here is what GraphQL has besides.
+ * types and arguments are written from its schemas (type_writer.ts); what is here is what GraphQL has besides.
  *
  * Fields are nullable but for ids: a key that may write and not read is told no more of what it wrote.
  * @module
  */
-import { alertResponseSchema } from "../alerts/alert_schemas.ts";
+import type { z } from "../../deps.ts";
+import {
+  alertListQuery,
+  alertResponseSchema,
+  closeSchema,
+  silenceSchema,
+} from "../alerts/alert_schemas.ts";
 import { channelResponseSchema, channelSchema } from "../alerts/channel_request.ts";
 import { ruleResponseSchema } from "../alerts/rule_view.ts";
-import { failuresResponseSchema } from "../jobs/failure_routes.ts";
+import { eventsQuery } from "../events/event_routes.ts";
+import { failureListQuery, failuresResponseSchema } from "../jobs/failure_routes.ts";
+import { flowListQuery } from "../flows/flow_request.ts";
 import { flowResponseSchema } from "../flows/flow_responses.ts";
+import { historyQuery } from "../history/history_route.ts";
 import { historyResponseSchema } from "../history/history_view.ts";
-import { jobRequestSchema } from "../jobs/job_request.ts";
+import {
+  countsQuery,
+  jobActionSchema,
+  jobListQuery,
+  jobPurgeActionSchema,
+  jobRetryActionSchema,
+  jobRunActionSchema,
+  logQuery,
+  matchesQuery,
+  selectionSchema,
+} from "../jobs/job_filter.ts";
+import { jobRequestSchema, retryRequestSchema } from "../jobs/job_request.ts";
 import {
   actionResponseSchema,
   bulkResponseSchema,
@@ -19,8 +39,17 @@ import {
   matchesResponseSchema,
 } from "../jobs/job_responses.ts";
 import { jobUpdateSchema } from "../jobs/job_update_request.ts";
+import { uniqueQuery } from "../jobs/unique_routes.ts";
 import { queueSettingsSchema } from "../queues/queue_settings.ts";
-import { scheduleRequestSchema } from "../schedules/schedule_request.ts";
+import {
+  backfillSchema,
+  nextQuery,
+  occurrencesQuery,
+  pauseSchema,
+  scheduleListQuery,
+  scheduleRequestSchema,
+  triggerQuery,
+} from "../schedules/schedule_request.ts";
 import {
   backfillResponseSchema,
   nextResponseSchema,
@@ -34,7 +63,7 @@ import {
   queueResponseSchema,
 } from "../schemas/responses.ts";
 import { jobEventSchema, jobResponseSchema } from "../jobs/job_view.ts";
-import { type TypeHints, TypeWriter } from "./type_writer.ts";
+import { type TypeHints, type TypeSource, TypeWriter } from "./type_writer.ts";
 
 /** How GraphQL calls what has another name, or none, in the schemas; other objects are JSON. */
 const NAMES: TypeHints["names"] = {
@@ -100,15 +129,50 @@ const ALWAYS: TypeHints["always"] = {
   NodeHandlers: ["node"],
 };
 
+/** The same for arguments and filters. Many are text in a URL, and others have had their type since a release. */
+const ARGUMENT_NAMES: TypeHints["names"] = {
+  JobStateName: "JobState",
+  "*.failure": "ID",
+  "*.where": "[String!]",
+  "*.queued": "Boolean",
+  "*.order": "Order",
+  "*.rerunId": "String",
+  "history.range": "HistoryRange",
+  "history.by": "HistoryGrouping",
+  "jobMatches.by": "MatchGrouping",
+  "jobEvents.outcomes": "Boolean",
+  "occurrences.after": "String",
+  "logs.after": "Int",
+};
+
+const ARGUMENTS = new TypeWriter({ names: ARGUMENT_NAMES, always: {} })
+  .input("JobFilter", { schema: selectionSchema });
+
+/** A field whose arguments are the query or the body of its route. */
+function field(name: string, schema: z.ZodType, options: Omit<TypeSource, "schema"> = {}): string {
+  return `${name}${ARGUMENTS.arguments(name, { schema, ...options })}`;
+}
+
+/** The same for a route that has an id in its path. */
+function byId(name: string, schema: z.ZodType): string {
+  return field(name, schema, { more: "id: ID!" });
+}
+
+/** The same for a route over many jobs. The filters that all of these share are one argument. */
+function byFilter(name: string, schema: z.ZodType, without: readonly string[] = []): string {
+  const shared = Object.keys(selectionSchema.shape);
+  return field(name, schema, { more: "filter: JobFilter", without: [...shared, ...without] });
+}
+
 const JOB_FIELDS = `
-  logs(after: Int, limit: Int): LogPage
+  ${field("logs", logQuery)}: LogPage
   schedule: Schedule
   flow: Flow
 `;
 const SCHEDULE_FIELDS = `
-  next(count: Int): [Fire!]
-  occurrences(limit: Int, after: String, order: Order): OccurrencePage
-  jobs(state: JobState, limit: Int, cursor: String): JobPage
+  ${field("next", nextQuery)}: [Fire!]
+  ${field("occurrences", occurrencesQuery)}: OccurrencePage
+  ${field("jobs", jobListQuery, { without: ["scheduleId"] })}: JobPage
 `;
 
 /** The types that are those of the API. */
@@ -153,13 +217,13 @@ const SCALARS = /* GraphQL */ `
   enum Order { newest oldest }
   enum HistoryRange { hour day week }
   enum HistoryGrouping { name queue }
-  enum MatchGrouping { concurrencyKey waitingFor }
+  enum MatchGrouping { concurrencyKey priority waitingFor }
 `;
 
 /** Lists in place of pages and of objects whose keys are data, which GraphQL cannot select from. */
 const LISTS = /* GraphQL */ `
   "A page may be short, even empty, before the end: only a null cursor ends a list."
-  type JobPage { nodes: [Job!]! cursor: String }
+  type JobPage { nodes: [Job!]! cursor: String previous: String }
   type SchedulePage { nodes: [Schedule!]! cursor: String }
   type OccurrencePage { nodes: [Occurrence!]! cursor: String }
   type FlowPage { nodes: [Flow!]! cursor: String }
@@ -168,41 +232,26 @@ const LISTS = /* GraphQL */ `
   type StateCount { state: JobState! count: Int! }
   type QueueCount { queue: String! states: [StateCount!]! }
   type Drained { id: ID state: String }
-  input JobFilter {
-    state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-    concurrencyKey: String failure: ID waitingFor: String search: String ids: [ID!]
-    where: [String!] worker: String level: String finishedFrom: DateTime finishedTo: DateTime
-  }
 `;
-
-const ACTION =
-  "filter: JobFilter, all: Boolean, limit: Int, cursor: String, dryRun: Boolean, asOf: DateTime";
-const RERUN =
-  "fromStep: String, fromTurn: Int, rerunId: String, onlyItems: Boolean, onlyFailed: Boolean, submitChanged: Boolean";
 
 const ROOTS = /* GraphQL */ `
   type Query {
     "Null if the job does not exist or the key may not see it."
     job(id: ID!): Job
     "The latest job of a unique key, while it is unfinished or holds the key. An API key with namespaces must give the queue."
-    uniqueJob(key: String!, queue: String): Job
-    jobs(
-      state: JobState name: String queue: String tag: String scheduleId: ID flowId: ID
-      concurrencyKey: String failure: ID waitingFor: String search: String
-      where: [String!] worker: String level: String finishedFrom: DateTime finishedTo: DateTime
-      from: DateTime to: DateTime order: Order limit: Int cursor: String
-    ): JobPage
-    history(range: HistoryRange, name: String, queue: String, by: HistoryGrouping): JobHistory
-    counts(queue: String): Counts
-    jobMatches(filter: JobFilter, by: MatchGrouping, cursor: String): JobMatches
-    failures(queue: String, dismissed: Boolean, retrying: Boolean, limit: Int): FailureGroups
+    ${field("uniqueJob", uniqueQuery)}: Job
+    ${field("jobs", jobListQuery)}: JobPage
+    ${field("history", historyQuery)}: JobHistory
+    ${field("counts", countsQuery)}: Counts
+    ${byFilter("jobMatches", matchesQuery)}: JobMatches
+    ${field("failures", failureListQuery)}: FailureGroups
     queue(name: ID!): Queue
     queues: [Queue!]
     schedule(id: ID!): Schedule
-    schedules(state: String, name: String, search: String, limit: Int, cursor: String): SchedulePage
+    ${field("schedules", scheduleListQuery)}: SchedulePage
     flow(id: ID!): Flow
-    flows(state: String, limit: Int, cursor: String): FlowPage
-    alerts(status: String, limit: Int, cursor: String): IncidentPage
+    ${field("flows", flowListQuery)}: FlowPage
+    ${field("alerts", alertListQuery)}: IncidentPage
     alertRules: [AlertRule!]
     alertChannels: [AlertChannel!]
     nodes: [Node!]
@@ -216,38 +265,38 @@ const ROOTS = /* GraphQL */ `
     submitJobs(jobs: [JobInput!]!): BulkSubmission
     cancelJob(id: ID!): Job
     "Null if no job has the unique key."
-    cancelUniqueJob(key: String!, queue: String): Job
+    ${field("cancelUniqueJob", uniqueQuery)}: Job
     "fromStart discards saved steps and checkpoints, and also reruns a completed job. acceptChange lets a held job go on with its new code. fromStep runs that step again, and what came after it."
-    retryJob(id: ID!, payload: JSON, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, resumeFlow: Boolean): Job
+    ${byId("retryJob", retryRequestSchema)}: Job
     runJob(id: ID!): Job
     revokeJob(id: ID!): Job
     "Updates a waiting job."
     updateJob(id: ID!, changes: JobUpdateInput!): Job
     "Permanently deletes a finished job and returns its id."
     purgeJob(id: ID!): ID
-    cancelJobs(${ACTION}, cancelDependents: Boolean): BulkAction
-    retryJobs(${ACTION}, fromStart: Boolean, acceptChange: Boolean, ${RERUN}, spread: Duration, keepTime: Boolean, resumeFlow: Boolean, stepBefore: DateTime, stepAfter: DateTime): BulkAction
-    runJobs(${ACTION}, spread: Duration): BulkAction
-    purgeJobs(${ACTION}, descendants: Boolean, cancelDependents: Boolean): BulkAction
-    dismissJobs(${ACTION}): BulkAction
-    restoreJobs(${ACTION}): BulkAction
-    silenceFailure(id: ID!, for: Duration!, note: String): FailureGroup
+    ${byFilter("cancelJobs", jobActionSchema)}: BulkAction
+    ${byFilter("retryJobs", jobRetryActionSchema)}: BulkAction
+    ${byFilter("runJobs", jobRunActionSchema)}: BulkAction
+    ${byFilter("purgeJobs", jobPurgeActionSchema)}: BulkAction
+    ${byFilter("dismissJobs", jobActionSchema, ["cancelDependents"])}: BulkAction
+    ${byFilter("restoreJobs", jobActionSchema, ["cancelDependents"])}: BulkAction
+    ${byId("silenceFailure", silenceSchema)}: FailureGroup
     "Creates a schedule. Fails if the id is already in use."
     createSchedule(schedule: ScheduleInput!): Schedule
     "Creates or replaces a schedule. Safe to retry."
     putSchedule(id: ID!, schedule: ScheduleInput!): Schedule
     deleteSchedule(id: ID!): Schedule
-    pauseSchedule(id: ID!, note: String): Schedule
+    ${byId("pauseSchedule", pauseSchema)}: Schedule
     resumeSchedule(id: ID!): Schedule
-    triggerSchedule(id: ID!): Triggered
-    backfillSchedule(id: ID!, from: DateTime!, to: DateTime!): Backfilled
+    ${byId("triggerSchedule", triggerQuery)}: Triggered
+    ${byId("backfillSchedule", backfillSchema)}: Backfilled
     "flow is the body of POST /flow."
     submitFlow(flow: JSON!, idempotencyKey: String): Flow
     cancelFlow(id: ID!): Flow
     retryFlow(id: ID!): Flow
     setQueue(name: ID!, settings: QueueInput!): Queue
-    silenceAlert(id: ID!, for: Duration!, note: String): Incident
-    closeAlert(id: ID!, note: String): Incident
+    ${byId("silenceAlert", silenceSchema)}: Incident
+    ${byId("closeAlert", closeSchema)}: Incident
     "rule is the body of PUT /alerts/rules/{name}."
     putAlertRule(name: ID!, rule: JSON!): AlertRule
     deleteAlertRule(name: ID!): ID
@@ -259,11 +308,11 @@ const ROOTS = /* GraphQL */ `
   }
   type Subscription {
     "The changes of all jobs that the key may see."
-    jobEvents(state: JobState, name: String, queue: String): JobEvent
+    ${field("jobEvents", eventsQuery)}: JobEvent
     "One job's changes: its current state, then each change until it finishes."
     job(id: ID!): JobEvent
   }
 `;
 
 /** The schema as text. */
-export const TYPE_DEFS: string = [SCALARS, apiTypes(), LISTS, ROOTS].join("\n");
+export const TYPE_DEFS: string = [SCALARS, apiTypes(), ARGUMENTS.text, LISTS, ROOTS].join("\n");

@@ -18,7 +18,7 @@ import {
 /** One type. */
 export interface TypeSource {
   readonly schema: z.ZodType;
-  /** Fields that ask for more, as GraphQL writes them. */
+  /** Further fields, as GraphQL writes them. */
   readonly more?: string;
   /** Fields that GraphQL has no use for. */
   readonly without?: readonly string[];
@@ -26,7 +26,7 @@ export interface TypeSource {
 
 /** What the schemas don't say. */
 export interface TypeHints {
-  /** How GraphQL calls things: by their place (`Job.waiting`), or by the name of their schema. */
+  /** How GraphQL calls things: by their place (`Job.waiting`, or `*.order` for all), or by the name of their schema. */
   readonly names: Readonly<Record<string, string>>;
   /** By type, fields of answers that are there whoever asks; of others it is `id`. */
   readonly always: Readonly<Record<string, readonly string[]>>;
@@ -55,6 +55,12 @@ export class TypeWriter {
     return this;
   }
 
+  /** Returns the fields of what is sent as the arguments of `field`, in parentheses. */
+  arguments(field: string, { schema, ...options }: TypeSource): string {
+    const { root, named } = jsonSchemaOf(schema, "input");
+    return `(\n${this.#fieldsOf(root, { name: field, kind: "input", ...options }, named)})`;
+  }
+
   #write({ name, kind, schema, ...options }: Definition & { readonly schema: z.ZodType }): void {
     const io = kind === "type" ? "output" : "input";
     const { root, named } = jsonSchemaOf(schema, io);
@@ -62,9 +68,14 @@ export class TypeWriter {
   }
 
   #define(schema: JsonSchema, definition: Definition, defs: NamedSchemas): void {
-    const { name, kind, more = "", without = [] } = definition;
+    const { name, kind } = definition;
     if (this.#written.has(name)) return;
     this.#written.set(name, ""); // It may hold itself.
+    this.#written.set(name, `${kind} ${name} {\n${this.#fieldsOf(schema, definition, defs)}}`);
+  }
+
+  #fieldsOf(schema: JsonSchema, definition: Definition, defs: NamedSchemas): string {
+    const { name, kind, more = "", without = [] } = definition;
     const { [name]: always = ["id"] } = this.hints.always;
     const fields = Object.entries(schema.properties ?? {})
       .filter(([field, { not }]) => not === undefined && !without.includes(field))
@@ -75,14 +86,15 @@ export class TypeWriter {
         const about = description === undefined ? "" : `  ${JSON.stringify(description)}\n`;
         return `${about}  ${field}: ${type}${isSure ? "!" : ""}\n`;
       });
-    this.#written.set(name, `${kind} ${name} {\n${fields.join("")}${more}}`);
+    return `${fields.join("")}${more}`;
   }
 
   #typeOf(schema: JsonSchema, at: Place): string {
     const { place, defs } = at;
     const named = nameOf(schema);
     const { names } = this.hints;
-    const known = names[place] ?? (named === undefined ? undefined : names[named]);
+    const known = names[place] ?? names[place.replace(/^\w+/, "*")] ??
+      (named === undefined ? undefined : names[named]);
     const whole = resolved(schema, defs);
     const [first, ...others] = (whole.anyOf ?? []).filter(({ type }) => type !== "null");
     if (first !== undefined && others.length === 0) return this.#typeOf(first, at);

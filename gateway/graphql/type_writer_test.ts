@@ -28,6 +28,13 @@ Deno.test("fields are typed by their schemas; only ids are sure in answers", () 
   ]);
 });
 
+Deno.test("arguments are written as what is sent, and a name may hold in every place", () => {
+  const schema = z.strictObject({ to: z.string(), order: z.string().optional(), tag: z.string() });
+  const text = new TypeWriter({ names: { "*.order": "Order" }, always: {} })
+    .arguments("parcels", { schema, without: ["tag"], more: "id: ID!" });
+  assert.equal(text, "(\n  to: String!\n  order: Order\nid: ID!)");
+});
+
 Deno.test("what is sent is sure where it is required, and never what is only refused", () => {
   const schema = z.strictObject({
     name: z.string(),

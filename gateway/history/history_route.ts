@@ -9,6 +9,15 @@ import { type Route, route } from "../http/route.ts";
 import { simpleName } from "../schemas/fields.ts";
 import { historyResponseSchema, historyView } from "./history_view.ts";
 
+/** The query of `GET /history`. */
+export const historyQuery = z.strictObject({
+  range: z.enum(RANGE_NAMES, "must be hour, day or week").optional().meta({ default: "hour" }),
+  name: simpleName.optional(),
+  queue: simpleName.optional(),
+  by: z.enum(["name", "queue"], "must be name or queue").optional()
+    .describe("Also break the figures down by handler or by queue."),
+});
+
 /** `GET /history`. A key with namespaces gets the figures of its own queues. */
 export function historyRoute(history: HistoryService): Route {
   return route({
@@ -18,13 +27,7 @@ export function historyRoute(history: HistoryService): Route {
     id: "getHistory",
     tag: "jobs",
     summary: "Throughput, failures, start lag and run times of the last hour, day or week",
-    query: z.strictObject({
-      range: z.enum(RANGE_NAMES, "must be hour, day or week").optional().meta({ default: "hour" }),
-      name: simpleName.optional(),
-      queue: simpleName.optional(),
-      by: z.enum(["name", "queue"], "must be name or queue").optional()
-        .describe("Also break the figures down by handler or by queue."),
-    }),
+    query: historyQuery,
     responses: {
       200: { description: "Totals for the whole cluster", schema: historyResponseSchema },
     },

@@ -236,19 +236,17 @@ function readParams(schema: z.ZodObject, context: Context): unknown {
   return checked.ok ? checked.value : invalid(checked.errors);
 }
 
-/** The one parameter that may be repeated. */
-const LIST_PARAMETER = "where";
+/** The parameters that may be repeated. */
+const LIST_PARAMETERS = ["where", "ids"];
 
 function readQuery(schema: z.ZodObject, { url }: Request): unknown {
   const parameters = new URL(url).searchParams;
-  const names = [...parameters.keys()].filter((name) => name !== LIST_PARAMETER);
-  const list = parameters.getAll(LIST_PARAMETER);
+  const names = [...parameters.keys()].filter((name) => !LIST_PARAMETERS.includes(name));
+  const lists = LIST_PARAMETERS.filter((name) => parameters.has(name))
+    .map((name) => [name, parameters.getAll(name)]);
   const repeated = names.find((name, at) => names.indexOf(name) !== at);
   const checked = repeated === undefined
-    ? check(schema, {
-      ...Object.fromEntries(parameters),
-      ...(list.length > 0 && { [LIST_PARAMETER]: list }),
-    })
+    ? check(schema, Object.fromEntries([...parameters, ...lists]))
     : refused(repeated, "must be given once");
   return checked.ok ? checked.value : invalid(checked.errors);
 }

@@ -64,7 +64,8 @@ export const failuresResponseSchema = z.strictObject({
   unlisted: z.int().meta({ description: "Jobs in other groups, or not grouped yet." }),
 }).meta({ id: "FailureGroups" });
 
-const listQuery = z.strictObject({
+/** The query of `GET /failures`. */
+export const failureListQuery = z.strictObject({
   queue: simpleName.optional(),
   dismissed: booleanText.optional()
     .meta({ description: "If true, list groups of dismissed jobs instead of open ones." }),
@@ -91,7 +92,7 @@ export function failureRoutes(settings: AlertSettingsService, clock: Clock): Rou
       id: "listFailures",
       tag: "jobs",
       summary: "List failed and held jobs grouped by error, the latest first",
-      query: listQuery,
+      query: failureListQuery,
       responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
       handle: async ({ query }, { jobs }) => {
         const { queue, dismissed = false, retrying, limit = GROUPS_DEFAULT } = query;

@@ -108,6 +108,12 @@ export const jobListQuery = z.strictObject({
 export const matchesQuery = z.strictObject({
   ...filterShape,
   id: jobId.optional(),
+  ids: z.array(z.union([jobId, z.literal("")])).max(ACTION_LIMIT_MAX).optional().meta({
+    description: "Only these jobs. Repeat the parameter for each id. An empty one names no job.",
+  }),
+  asOf: instant.optional().meta({
+    description: "Leave out jobs that were submitted or have ended since this time.",
+  }),
   queued: queuedText,
   by: z.enum(
     ["concurrencyKey", "priority", "waitingFor"],
@@ -121,11 +127,16 @@ export const matchesQuery = z.strictObject({
   cursor,
 });
 
-const actionShape = {
+/** The filters that counts and all commands on many jobs share. */
+export const selectionSchema = z.strictObject({
   ...filterShape,
   ids: z.array(jobId).min(1).max(ACTION_LIMIT_MAX).optional().meta({
     description: "Only these jobs.",
   }),
+});
+
+const actionShape = {
+  ...selectionSchema.shape,
   all: z.boolean().optional().meta({ description: ALL_RULE }),
   limit: whole(1, ACTION_LIMIT_MAX).optional().meta({
     description: "The maximum number of jobs to change in one call.",

@@ -14,7 +14,8 @@ import { jobJson, jobResponseSchema } from "./job_view.ts";
 
 const QUEUE_RULE = "is required: an API key with namespaces has its unique keys by queue";
 
-const uniqueQuery = z.strictObject({
+/** The query of `/jobs/unique`. */
+export const uniqueQuery = z.strictObject({
   key: sharedKey.meta({ description: "The job's `unique.key`." }),
   queue: simpleName.optional().meta({
     description: "The queue that it was submitted to. Required for an API key with namespaces.",

@@ -435,7 +435,8 @@ export class Client<Handlers extends object> {
       readonly waitingFor?: "any" | undefined;
     } = {},
   ): Promise<JobCounts> {
-    return await this.#requester.call("GET", withQuery("/jobs/counts", { queue, waitingFor }));
+    const query: Record<keyof QueryOf<"countJobs">, unknown> = { queue, waitingFor };
+    return await this.#requester.call("GET", withQuery("/jobs/counts", query));
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */

@@ -6176,6 +6176,8 @@ export interface operations {
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly id?: components["schemas"]["JobId"];
+                readonly ids?: readonly (components["schemas"]["JobId"] | "")[];
+                readonly asOf?: components["schemas"]["Instant"];
                 readonly queued?: "true";
                 readonly by?: "concurrencyKey" | "priority" | "waitingFor";
                 readonly cursor?: string;

@@ -6,11 +6,61 @@ import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts"
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
 import { RefusedError } from "./failures.ts";
+import { withUpgradeAdvice } from "./field_versions.ts";
 import type { Requester } from "./requester.ts";
-import type { JobFilter } from "./requests.ts";
+import type { JobFilter, QueryOf } from "./requests.ts";
 
 /** What can be done with many jobs. */
 export type JobCommand = "retry" | "run" | "cancel" | "purge" | "dismiss" | "restore";
+
+/** The fields that counts don't send. The compiler asks for each one that commands take and `GET /jobs/matches` doesn't. */
+const ONLY_OF_COMMANDS: Readonly<
+  Record<Exclude<keyof JobFilter, keyof QueryOf<"countMatchingJobs">>, true>
+> = {
+  all: true,
+  // It is the size of one request's batch, and `apply` goes on to the last batch.
+  limit: true,
+  dryRun: true,
+  fromStart: true,
+  acceptChange: true,
+  resumeFlow: true,
+  fromStep: true,
+  fromTurn: true,
+  rerunId: true,
+  onlyItems: true,
+  onlyFailed: true,
+  submitChanged: true,
+  keepTime: true,
+  spread: true,
+  descendants: true,
+  cancelDependents: true,
+  // These two select jobs, but only a retry can apply them: see `count`.
+  stepBefore: true,
+  stepAfter: true,
+};
+
+/** The ids of one count's URL. Even of the longest ids, so many fit the 8 KiB that proxies commonly allow. */
+const IDS_PER_URL = 12;
+
+/** The queries of `GET /jobs/matches` whose counts add up to the jobs of `filter`. */
+function* countQueries({ ids, ...filter }: JobFilter): Generator<Record<string, unknown>> {
+  const query = Object.fromEntries(
+    Object.entries(filter).filter(([name]) => !Object.hasOwn(ONLY_OF_COMMANDS, name)),
+  );
+  const { asOf, to, fromStep } = filter;
+  // A rerun leaves out only the jobs that were submitted since `asOf`, and not those that have ended.
+  if (asOf != null && fromStep != null) {
+    Object.assign(query, {
+      asOf: null,
+      to: to != null && new Date(to) < new Date(asOf) ? to : asOf,
+    });
+  }
+  if (ids == null) return yield query;
+  const distinct = [...new Set([ids].flat())];
+  for (let at = 0; at < distinct.length; at += IDS_PER_URL) {
+    yield { ...query, ids: distinct.slice(at, at + IDS_PER_URL) };
+  }
+}
 
 /** Deletes one job with the options of a bulk purge. Rejects with a `RefusedError` if it stays, or doesn't exist. */
 export async function purgeWithOptions(
@@ -40,8 +90,10 @@ export async function purgeWithOptions(
 export class MatchingJobs {
   constructor(private readonly requester: Requester, private readonly filter: JobFilter) {}
 
-  /** How many there are. */
+  /** How many there are: the jobs that {@link apply} selects, including those that would refuse its command. */
   async count(): Promise<number> {
+    const inPeriod = this.filter.stepBefore == null ? undefined : await this.#countByDryRun();
+    if (inPeriod !== undefined) return inPeriod;
     let sum = 0;
     for await (const { total } of this.#matches()) sum += total;
     return sum;
@@ -72,34 +124,36 @@ export class MatchingJobs {
     return merged([], counts, ({ priority }) => String(priority));
   }
 
-  async *#matches(by?: "waitingFor" | "priority" | "concurrencyKey"): AsyncGenerator<JobMatches> {
-    const {
-      all: _all,
-      fromStart: _fromStart,
-      acceptChange: _acceptChange,
-      fromStep: _fromStep,
-      fromTurn: _fromTurn,
-      rerunId: _rerunId,
-      onlyItems: _onlyItems,
-      onlyFailed: _onlyFailed,
-      submitChanged: _submitChanged,
-      descendants: _descendants,
-      cancelDependents: _cancelDependents,
-      spread: _spread,
-      keepTime: _keepTime,
-      resumeFlow: _resumeFlow,
-      stepBefore: _stepBefore,
-      stepAfter: _stepAfter,
-      dryRun: _dryRun,
-      ...filter
-    } = this.filter;
-    for (let query = filter;;) {
-      const { body } = await this.requester.send<JobMatches>({
-        path: withQuery("/jobs/matches", { ...query, by }),
-      });
-      yield body;
-      if (body.cursor === null) return;
-      query = { ...filter, cursor: body.cursor };
+  /** The jobs that a retry selects. Undefined: the node refuses that retry, or the key may only read. */
+  async #countByDryRun(): Promise<number | undefined> {
+    const dryRun = new MatchingJobs(this.requester, { ...this.filter, dryRun: true });
+    let matched = 0;
+    try {
+      for await (const sum of dryRun.progress("retry")) matched = sum.matched;
+      return matched;
+    } catch (error) {
+      if (error instanceof RefusedError && [400, 403].includes(error.status)) return undefined;
+      throw error;
+    }
+  }
+
+  async *#matches(by?: QueryOf<"countMatchingJobs">["by"]): AsyncGenerator<JobMatches> {
+    if ((this.filter.stepBefore ?? this.filter.stepAfter) != null) {
+      console.warn(
+        "orrery: this count ignores stepBefore and stepAfter; a dry run of the retry applies them",
+      );
+    }
+    for (let query of countQueries(this.filter)) {
+      for (;;) {
+        const { body } = await this.requester.send<JobMatches>({
+          path: withQuery("/jobs/matches", { ...query, by }),
+        }).catch((error) => {
+          throw error instanceof RefusedError ? withUpgradeAdvice(error) : error;
+        });
+        yield body;
+        if (body.cursor === null) break;
+        query = { ...query, cursor: body.cursor };
+      }
     }
   }
 

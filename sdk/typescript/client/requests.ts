@@ -64,5 +64,5 @@ export type KeyChange = Input<api.KeyChange>;
  * `descendants` to `purge`, and `cancelDependents` to `purge` and `cancel`.
  */
 export type JobFilter = Input<
-  api.JobRetryAction & Pick<api.JobPurgeAction, "descendants" | "queued" | "cancelDependents">
+  api.JobAction & api.JobRetryAction & api.JobRunAction & api.JobPurgeAction
 >;

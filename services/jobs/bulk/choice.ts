@@ -24,7 +24,9 @@ import type { BulkRequest, Needless, Unmet } from "../requests.ts";
  */
 export function isSpared(
   job: JobState,
-  { command, filter, fromStep, asOfMs = Infinity }: BulkRequest,
+  { command, filter, fromStep, asOfMs = Infinity }:
+    & Pick<BulkRequest, "filter" | "fromStep" | "asOfMs">
+    & Partial<Pick<BulkRequest, "command">>,
 ): boolean {
   if (command === "run" || filter.queued) return lastActiveMs(job) >= asOfMs;
   return Math.max(job.createdAtMs, fromStep ? 0 : job.finishedAtMs ?? 0) >= asOfMs;

@@ -2,16 +2,19 @@
  * Matches: how many jobs a filter means, for whoever is about to act on them.
  *
  * States, queues, failure groups and whether jobs wait are counted by the store. For other conditions their index entries
- * are read, page by page; only those of compare.ts read the jobs themselves.
+ * are read, page by page; only those of compare.ts, and `asOfMs`, read the jobs themselves.
  * @module
  */
-import { JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
 import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
 import { type JobTally, keyOfLane, priorityOfTally } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
-import type { Indexing } from "../../../runtime/snapshot.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
+import { isSpared } from "../bulk/choice.ts";
+import { readEach } from "../read_each.ts";
 import type { JobListQuery } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import type { Clock } from "../../../runtime/clock.ts";
@@ -24,8 +27,10 @@ const STEPS_MAX = 40;
 
 /** Which jobs to count, and where to go on. */
 export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
-  /** Only this one. */
-  readonly id?: string | undefined;
+  /** Only these. */
+  readonly ids?: readonly string[] | undefined;
+  /** Leaves out the jobs that a bulk request with this moment spares. */
+  readonly asOfMs?: number | undefined;
   /** Also counts the jobs of each concurrency key. */
   readonly byKey?: boolean;
   readonly byPriority?: boolean;
@@ -65,10 +70,12 @@ export async function countMatches(
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
   const { failure } = query.filter;
-  if (query.id !== undefined) {
-    const indexOnly = Object.keys(query.filter).length === 0;
-    const [one] = isJobId(query.id) ? await system.readAll([query.id], { indexOnly }) : [];
-    if (one !== undefined && isOfFilter(one, query.filter)) sums.addJob(one.index);
+  if (query.ids !== undefined) {
+    const ids = [...new Set(query.ids)].filter(isJobId);
+    const indexOnly = Object.keys(query.filter).length === 0 && query.asOfMs === undefined;
+    for await (const one of readEach(system, ids, { indexOnly })) {
+      if (isOfFilter(one, query.filter)) sums.addJob(one);
+    }
   } else if (!isCountedByStore(query)) {
     return await countPages(system, query, clock);
   } else if (failure === undefined) {
@@ -84,10 +91,10 @@ export async function countMatches(
 }
 
 function isCountedByStore(
-  { filter, byKey, byPriority, byWait, within, cursor }: MatchQuery,
+  { filter, byKey, byPriority, byWait, within, cursor, asOfMs }: MatchQuery,
 ): boolean {
   const { state = "scheduled", queue, failure, waitingFor = NOTHING, ...others } = filter;
-  if (Object.keys(others).length > 0 || byKey) return false;
+  if (Object.keys(others).length > 0 || byKey || asOfMs !== undefined) return false;
   if (byPriority && (failure ?? cursor) !== undefined) return false;
   // Held jobs, and those that wait for a retry, are in several states.
   if (failure !== undefined && (isHeldGroup(failure) || isRetryingGroup(failure))) return false;
@@ -108,9 +115,9 @@ async function countPages(
       ...next,
       order: "newest",
       limit: STEP,
-      indexOnly: true,
+      indexOnly: query.asOfMs === undefined,
     }, clock);
-    for (const { index } of snapshots) sums.addJob(index);
+    for (const one of snapshots) sums.addJob(one);
     if (cursor === null || snapshots.length < STEP || steps === STEPS_MAX) return sums.upTo(cursor);
     next = { ...query, cursor };
   }
@@ -144,8 +151,13 @@ class Sums {
     return of;
   }
 
-  addJob(index: Indexing): void {
-    const { byKey, byWait } = this.query;
+  addJob(snapshot: Snapshot): void {
+    const { index } = snapshot;
+    const { byKey, byWait, filter, asOfMs } = this.query;
+    if (asOfMs !== undefined) {
+      const job = ifReadable(() => decodeJob(snapshot));
+      if (job !== undefined && isSpared(job, { filter, asOfMs })) return;
+    }
     const of = this.add(index.tally, 1, index.rank);
     if (of === undefined) return;
     if (byWait) { for (const term of termsIn(index)) increase(this.waits, term, 1); }

@@ -1,0 +1,271 @@
+/** The client and GraphQL take every filter and argument of the routes over many jobs, and give those routes' results. */
+import assert from "node:assert/strict";
+import { TYPE_DEFS } from "../../gateway/graphql/type_defs.ts";
+import { Kind, parse } from "../../gateway/graphql/deps.ts";
+import { declared, type OpenApi } from "../../gateway/testing/api_fields.ts";
+import { setup } from "../../gateway/testing/setup.ts";
+import { createClient, type JobFilter, RefusedError } from "../../sdk/typescript/client.ts";
+import { withQuery } from "../../sdk/typescript/client/address.ts";
+import type { JobActionAnswer, JobMatches } from "../../sdk/typescript/client/api_types.ts";
+import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+
+const COMMANDS = ["retry", "run", "cancel", "purge", "dismiss", "restore"] as const;
+/** Some jobs are submitted and end before this time, and some after it. */
+const MIDDLE = "2027-01-01T00:30:00Z";
+const STEP = { fromStep: "tax" };
+
+const API = declared(
+  (await setup().ask("GET /openapi.json?exact=true")).json as unknown as OpenApi,
+);
+
+/** The names of an operation's parameters, or of its body's fields. */
+function fieldsOf(operation: string): string[] {
+  const names = API.filter((part) => part.startsWith(`${operation} `));
+  assert.notEqual(names.length, 0, operation);
+  return [...new Set(names.map((part) => part.split(" ")[2]!))];
+}
+
+/** GraphQL's counts and commands take these in their argument `filter`. */
+const IN_FILTER = parse(TYPE_DEFS).definitions
+  .filter((one) => one.kind === Kind.INPUT_OBJECT_TYPE_DEFINITION)
+  .find(({ name }) => name.value === "JobFilter")!.fields!.map(({ name }) => name.value);
+
+/** The terms as GraphQL's arguments. */
+function argumentsOf(terms: Json, { hasFilter = false } = {}): string {
+  const entries = Object.entries(terms);
+  const write = ([name, value]: [string, unknown]) =>
+    `${name}: ${["state", "order", "by"].includes(name) ? value : JSON.stringify(value)}`;
+  if (!hasFilter) return entries.map(write).join();
+  const filter = entries.filter(([name]) => IN_FILTER.includes(name)).map(write);
+  const others = entries.filter(([name]) => !IN_FILTER.includes(name)).map(write);
+  return `filter: {${filter.join()}} ${others.join()}`;
+}
+
+/** A node with jobs that each filter tells apart. */
+async function scene() {
+  const { ask, send, until, pass, submit, workerOf } = await protocolNode();
+  const worker = workerOf("w");
+  const fail = async () => {
+    const error = { name: "Error", message: "no" };
+    await worker.report(only(await worker.poll()), { kind: "failed", error });
+  };
+  const once = { retry: { attempts: 1 } };
+  await submit({ id: "failed", ...once });
+  await fail();
+  await submit({ id: "early", name: "far", tags: ["eu"], payload: { n: 17 }, priority: 3 });
+  await submit({ id: "ends-late", name: "far", queue: "mail", concurrencyKey: "acme" });
+  await submit({ id: "retries-late", retry: { attempts: 2, base: "1d", max: "1d" } });
+  await pass(3_600_000);
+  await fail();
+  await ask("DELETE /job/ends-late");
+  await submit({ id: "late", name: "far", delay: "1d" });
+  await ask("PUT /schedule/s", { every: "1d", job: { name: "far" } });
+  await ask("POST /schedule/s/trigger");
+  await ask("POST /flow", { id: "f", jobs: [{ job: { name: "far" } }] });
+  await pass(1_000);
+
+  const { failure } = await ask<Json>("GET /job/failed");
+  const filters: Json = {
+    ...{ state: "failed", name: "far", queue: "mail", tag: "eu", concurrencyKey: "acme" },
+    ...{ scheduleId: "s", flowId: "f", failure, waitingFor: "any", search: "late", worker: "w" },
+    ...{ where: ["n=17"], level: "child", id: "early", all: true },
+    ...{ from: MIDDLE, to: MIDDLE, finishedFrom: MIDDLE, finishedTo: MIDDLE },
+    ids: ["early", "failed", "early", "missing"],
+  };
+  const page = await ask<Json>("GET /jobs?level=top&limit=2");
+  const others: Readonly<Record<string, Json>> = {
+    ...Object.fromEntries(
+      [
+        ...["dryRun", "fromStart", "acceptChange", "resumeFlow", "keepTime"],
+        ...["descendants", "cancelDependents", "queued"],
+      ].map((name) => [name, { [name]: true }]),
+    ),
+    ...Object.fromEntries(
+      ["onlyItems", "onlyFailed", "submitChanged"].map((name) => [name, { ...STEP, [name]: true }]),
+    ),
+    asOf: { asOf: MIDDLE },
+    limit: { limit: 2 },
+    order: { order: "oldest" },
+    by: { by: "priority" },
+    before: { before: page["cursor"] },
+    spread: { spread: "1h" },
+    fromStep: STEP,
+    fromTurn: { ...STEP, fromTurn: 2 },
+    rerunId: { ...STEP, rerunId: "r" },
+    stepBefore: { ...STEP, stepBefore: MIDDLE },
+    stepAfter: { ...STEP, stepBefore: MIDDLE, stepAfter: "2027-01-01T00:00:00Z" },
+  };
+
+  /** Valid terms with each field of the operation. Cursors come from answers, so the tests follow them instead. */
+  const termsOf = (operation: string): [string, Json][] =>
+    fieldsOf(operation).filter((name) => name !== "cursor").map((name) => {
+      if (name in filters) return [name, { [name]: filters[name] }];
+      assert.ok(others[name], `${operation} has ${name}: give this test an example of it`);
+      return [name, { level: "top", ...others[name] }];
+    });
+  const graphql = async (query: string) => {
+    const { data, errors } = await ask<{ data: Json; errors: unknown }>("POST /graphql", { query });
+    assert.equal(errors, undefined, `${query}: ${JSON.stringify(errors)}`);
+    return Object.values(data)[0] as Json;
+  };
+  const fetch: typeof globalThis.fetch = async (url, { method = "GET", body } = {}) => {
+    const { pathname, search } = new URL(String(url));
+    const json: unknown = body ? JSON.parse(String(body)) : undefined;
+    const answer = await until(send(`${method} ${pathname}${search}`, json));
+    return Response.json(answer.body, { status: answer.status });
+  };
+  return { ask, graphql, termsOf, fetch, client: createClient({ url: "http://node", fetch }) };
+}
+
+Deno.test("lists and counts take every parameter of their routes", async () => {
+  const { ask, graphql, termsOf, client } = await scene();
+  for (const [name, terms] of termsOf("GET /jobs")) {
+    const { jobs, ...cursors } = await ask<{ jobs: Json[] }>(withQuery("GET /jobs", terms));
+    const nodes = jobs.map(({ id }) => ({ id }));
+    assert.deepEqual((await client.jobs(terms)).jobs.map(({ id }) => ({ id })), nodes, name);
+    const page = await graphql(`{ jobs(${argumentsOf(terms)}) { nodes { id } cursor previous } }`);
+    assert.deepEqual(page, { nodes, ...cursors }, name);
+  }
+  for (const [name, terms] of termsOf("GET /jobs/counts")) {
+    const counts = await ask<Json>(withQuery("GET /jobs/counts", terms));
+    assert.deepEqual(await client.counts(terms), counts, name);
+    const { total } = await graphql(`{ counts(${argumentsOf(terms)}) { total } }`);
+    assert.equal(total, counts["total"], name);
+  }
+  for (const [name, terms] of termsOf("GET /jobs/matches")) {
+    const { total, priorities = null } = await ask<JobMatches>(
+      withQuery("GET /jobs/matches", terms),
+    );
+    const args = argumentsOf(terms, { hasFilter: true });
+    const matches = await graphql(`{ jobMatches(${args}) { total priorities } }`);
+    assert.deepEqual(matches, { total, priorities }, name);
+    assert.equal(await client.matching(terms).count(), total, name);
+  }
+});
+
+Deno.test("commands take every field of their routes", async () => {
+  const { ask, graphql, termsOf, client } = await scene();
+  for (const command of COMMANDS) {
+    for (const [name, own] of termsOf(`POST /jobs/${command}`)) {
+      // The route refuses it.
+      if (name === "cancelDependents" && command !== "cancel" && command !== "purge") continue;
+      const terms = { ...own, dryRun: true };
+      const countsIn = ({ matched, refused, cursor }: JobActionAnswer) => ({
+        matched,
+        refused,
+        cursor,
+      });
+      const counts = countsIn(await ask(`POST /jobs/${command}`, terms));
+      const first = await client.matching(terms).progress(command).next();
+      assert.deepEqual(countsIn(first.value), counts, `${command} ${name}`);
+      const args = argumentsOf(terms, { hasFilter: true });
+      const answer = await graphql(
+        `mutation { ${command}Jobs(${args}) { matched refused cursor } }`,
+      );
+      assert.deepEqual(answer, counts, `${command} ${name}`);
+    }
+  }
+});
+
+Deno.test("a count has the jobs that a command selects", async (test) => {
+  const { termsOf, client } = await scene();
+  for (const command of ["retry", "purge"] as const) {
+    for (const [name, terms] of termsOf(`POST /jobs/${command}`)) {
+      // How a job is rerun is no filter, although a rerun passes over jobs without the step.
+      if ("fromStep" in terms && !("stepBefore" in terms)) continue;
+      await test.step(`${command} ${name}`, async () => {
+        const sums = client.matching({ ...terms, dryRun: true }).progress(command);
+        const { matched } = (await Array.fromAsync(sums)).at(-1)!;
+        assert.equal(await client.matching(terms).count(), matched);
+      });
+    }
+  }
+});
+
+Deno.test("ids and asOf narrow every count, together with other filters", async () => {
+  const { graphql, client } = await scene();
+  const count = (filter: JobFilter) => client.matching(filter).count();
+  const many = Array.from({ length: 497 }, (_, at) => `${at}`.padEnd(200, "x"));
+  const ids = ["early", ...many, "ends-late", "early"];
+  assert.equal(await count({ ids }), 2);
+  assert.equal(await count({ ids, queue: "mail" }), 1);
+  assert.equal(await count({ ids, asOf: MIDDLE }), 1);
+  assert.equal(await count({ ids: [] }), 0);
+  assert.deepEqual(await client.matching({ ids: ["early"] }).priorities(), [
+    { priority: 3, count: 1 },
+  ]);
+  assert.deepEqual(await client.matching({ ids }).tenants(), [
+    { queue: "mail", concurrencyKey: "acme", count: 1 },
+  ]);
+  for (const [list, total] of [[ids, 2], [[], 0]] as const) {
+    const args = argumentsOf({ ids: list }, { hasFilter: true });
+    assert.deepEqual(await graphql(`{ jobMatches(${args}) { total } }`), { total });
+  }
+  assert.equal(await count({ all: true, asOf: MIDDLE }), 3);
+  // For queued jobs the end of an attempt counts, and for a rerun no end does.
+  assert.equal(await count({ queued: true, asOf: MIDDLE }), 1);
+  assert.equal(await count({ all: true, asOf: MIDDLE, ...STEP }), 4);
+  assert.equal(await count({ to: new Date(0), asOf: MIDDLE, ...STEP }), 0);
+});
+
+Deno.test("a count that can't apply the period of a step says so", async () => {
+  const { fetch, client } = await scene();
+  const filter = { name: "far", ...STEP, stepBefore: MIDDLE };
+  const reader = createClient({
+    url: "http://node",
+    fetch: (url, init) =>
+      init?.method === "POST"
+        ? Promise.resolve(Response.json({ status: 403 }, { status: 403 }))
+        : fetch(url, init),
+  });
+  const { warn } = console;
+  const warnings: string[] = [];
+  console.warn = (text: string) => warnings.push(text);
+  try {
+    assert.equal(await client.matching(filter).count(), 0);
+    assert.equal(warnings.length, 0);
+    assert.equal(await reader.matching(filter).count(), 5);
+    assert.equal((await client.matching(filter).tenants()).length, 1);
+  } finally {
+    console.warn = warn;
+  }
+  assert.deepEqual(warnings.map((text) => text.includes("ignores stepBefore")), [true, true]);
+});
+
+Deno.test("a node that can't count by a field is named as the cause", async () => {
+  const cases: [JobFilter, string, string][] = [
+    [{ ids: ["a"] }, "ids", "unknown field"],
+    [{ ids: ["a", "b"] }, "ids", "must be given once"],
+    [{ asOf: MIDDLE }, "asOf", "unknown field"],
+  ];
+  for (const [filter, path, message] of cases) {
+    const errors = [{ path, message }];
+    const problem = {
+      type: "urn:orrery:problem:invalid",
+      status: 400,
+      title: "Invalid",
+      detail: "",
+      errors,
+    };
+    const fetch = () => Promise.resolve(Response.json(problem, { status: 400 }));
+    await assert.rejects(
+      createClient({ url: "http://old", fetch }).matching(filter).count(),
+      (error) =>
+        error instanceof RefusedError && error.status === 400 &&
+        error.message.includes(`${path}: upgrade all nodes to 0.9.0`),
+    );
+  }
+});
+
+Deno.test("Python's list of jobs has every filter of its route", () => {
+  const source = Deno.readTextFileSync(
+    new URL("../../sdk/python/src/orrery/_client/job_filter.py", import.meta.url),
+  );
+  const names = Array.from(
+    source.matchAll(/^ {4}(?:created_)?(\w+): /gm),
+    ([, name]) => name!.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
+  );
+  // It reads all pages by itself.
+  const ofPages = ["limit", "cursor", "before"];
+  assert.deepEqual([...names, ...ofPages].toSorted(), fieldsOf("GET /jobs").toSorted());
+});
