@@ -157,9 +157,7 @@ export class JobEnds {
 
   /** Asks the store's index first, so that a backlog of large jobs isn't read whole with every request. */
   async #readIfEnded(id: string): Promise<string> {
-    const counts = await this.#options.caller.jobs.matches({ ids: [id], filter: {} }).catch(() =>
-      null
-    );
+    const counts = await this.#options.caller.jobs.matches({ id, filter: {} }).catch(() => null);
     const [state] = counts?.states.keys() ?? [];
     if (state === undefined || isFinal(state)) return await this.#read(id);
     return "";

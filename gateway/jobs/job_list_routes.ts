@@ -100,10 +100,10 @@ function matchesRoute(clock: Clock): Route {
       const cursor = query.cursor === undefined ? null : openCursor(query.cursor, terms);
       if (cursor === undefined) return BAD_CURSOR;
       const at = iso(Math.min(clock.wallMs() + 1, filter.toMs ?? Infinity));
-      const { id, ids } = query;
       const found = await jobs.matches({
         filter,
-        ids: id === undefined ? ids : (ids ?? [id]).filter((one) => one === id),
+        id: query.id,
+        ids: query.ids,
         asOfMs: query.asOf,
         byKey: query.by === "concurrencyKey",
         ...(query.by === "priority" && { byPriority: true }),

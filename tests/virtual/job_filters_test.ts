@@ -201,6 +201,10 @@ Deno.test("ids and asOf narrow every count, together with other filters", async 
     const args = argumentsOf({ ids: list }, { hasFilter: true });
     assert.deepEqual(await graphql(`{ jobMatches(${args}) { total } }`), { total });
   }
+  for (const [id, total] of [["early", 1], ["late", 0]] as const) {
+    const args = argumentsOf({ id, ids }, { hasFilter: true });
+    assert.deepEqual(await graphql(`{ jobMatches(${args}) { total } }`), { total });
+  }
   assert.equal(await count({ all: true, asOf: MIDDLE }), 3);
   // For queued jobs the end of an attempt counts, and for a rerun no end does.
   assert.equal(await count({ queued: true, asOf: MIDDLE }), 1);

@@ -27,6 +27,8 @@ const STEPS_MAX = 40;
 
 /** Which jobs to count, and where to go on. */
 export type MatchQuery = Pick<JobListQuery, "filter" | "cursor" | "within"> & {
+  /** Only this one. */
+  readonly id?: string | undefined;
   /** Only these. */
   readonly ids?: readonly string[] | undefined;
   /** Leaves out the jobs that a bulk request with this moment spares. */
@@ -70,8 +72,9 @@ export async function countMatches(
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
   const { failure } = query.filter;
-  if (query.ids !== undefined) {
-    const ids = [...new Set(query.ids)].filter(isJobId);
+  const { id, ids: named = id === undefined ? undefined : [id] } = query;
+  if (named !== undefined) {
+    const ids = [...new Set(named)].filter(isJobId).filter((one) => one === (id ?? one));
     const indexOnly = Object.keys(query.filter).length === 0 && query.asOfMs === undefined;
     for await (const one of readEach(system, ids, { indexOnly })) {
       if (isOfFilter(one, query.filter)) sums.addJob(one);
