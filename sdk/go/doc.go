@@ -25,4 +25,4 @@
 package orrery
 
 // Version is the version of this library.
-const Version = "0.8.0"
+const Version = "0.9.0"
