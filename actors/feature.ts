@@ -8,7 +8,7 @@ import type { StoredKinds } from "../runtime/unreadable.ts";
 import type { ReportEvents } from "./alert/event.ts";
 import type { ActorHost } from "./host_driver.ts";
 import type { BeginTrace } from "./job/job_trace.ts";
-import type { Quotas } from "./job/quota/quotas_driver.ts";
+import type { FanOutQuotas, QuotaAccount } from "./job/quota/quota_counter.ts";
 import type { IsForWorkers } from "./job/worker_lanes.ts";
 
 export interface Feature<Parts = unknown> {
@@ -53,8 +53,7 @@ export interface ReservedIds {
 /** What features get of their node. */
 export interface FeatureNode {
   readonly host: ActorHost;
-  /** Absent: there are none. */
-  readonly quotas?: Quotas | undefined;
+  readonly quotas: QuotaAccount & FanOutQuotas;
   /** Turns events into alerts. */
   readonly report: ReportEvents;
   /** Absent: tracing is off. */

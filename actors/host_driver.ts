@@ -34,7 +34,7 @@ export interface HostedKind<State, Message, Reply, Effect> {
   readonly admission?: number | KindAdmission;
 }
 
-export interface ActorHostOptions extends Omit<SystemOptions, "admission"> {
+export interface ActorHostOptions extends Omit<SystemOptions, "admission" | "roundTripMs"> {
   readonly log: Log;
   readonly nodes: Nodes;
   /** For the simulator: returns what is registered in place of a kind. */

@@ -14,6 +14,7 @@ import { openZmqTransport } from "../runtime/transport/zmq/driver.ts";
 import { keyFileText, newKeyPair } from "../runtime/transport/zmq/key_file.ts";
 import { parseKeys } from "../runtime/transport/zmq/keys.ts";
 import { links } from "../tests/scenarios/links.ts";
+import { log } from "../runtime/telemetry/log.ts";
 
 const CHILD = "--echo";
 const DEADLINE_MS = 10_000;
@@ -30,6 +31,7 @@ function open(node: string, keys: string) {
     boot: `${Deno.pid}` as InstanceId,
     bind: "127.0.0.1:0",
     clock: systemClock,
+    log,
     ...(keys !== "" && { curve: parseKeys(keys, "bench", []) }),
   });
 }

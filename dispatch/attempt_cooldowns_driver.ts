@@ -10,7 +10,7 @@ import { PAUSE_SCOPES, type PauseScope } from "../actors/job/attempt/postponemen
 
 interface CooldownParts {
   /** Returns why there is no cooldown, or resolves when it is stored or that takes long. */
-  begin(scope: PauseScope, untilMs: number): string | Promise<void> | undefined;
+  begin(scope: PauseScope, untilMs: number): string | Promise<void>;
   log(line: string): void;
 }
 

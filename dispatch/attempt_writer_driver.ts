@@ -55,10 +55,9 @@ export interface AttemptWriterOptions {
   readonly clock: Clock;
   readonly system: Pick<ActorSystem, "append" | "journal">;
   readonly signal: SignalJob;
-  /** False while the job's owner may be a node that would drop the lines of an end; absent: never. */
-  readonly mayEndWithLog?: (() => boolean) | undefined;
-  /** Absent: there are none. */
-  readonly quotas?: FanOutQuotas | undefined;
+  /** False while the job's owner may be a node that would drop the lines of an end. */
+  readonly mayEndWithLog: () => boolean;
+  readonly quotas: FanOutQuotas;
   /** Called once, when the attempt is found not to be its job's current one. */
   readonly outdated: (key: AttemptKey) => void;
   readonly logLost: (key: AttemptKey, error: unknown) => void;
@@ -259,7 +258,7 @@ export class AttemptWriter {
   #takeLastLines({ kind }: AttemptOutcome): readonly string[] | undefined {
     if (this.#logState !== "gathering" || this.#pending > 0) return undefined;
     if (this.#backlog.some(mayRepeat)) return undefined;
-    if (kind !== "ok" && kind !== "error" || this.#options.mayEndWithLog?.() === false) {
+    if (kind !== "ok" && kind !== "error" || !this.#options.mayEndWithLog()) {
       return undefined;
     }
     const lines = this.#backlog.flatMap((batch) => batch.lines);

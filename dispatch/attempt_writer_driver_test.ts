@@ -6,6 +6,7 @@ import { VirtualClock } from "../runtime/testing/virtual_clock.ts";
 import type { AttemptOutcome } from "../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../actors/job/messages.ts";
 import { AttemptWriter, SLOW_WRITE_MS } from "./attempt_writer_driver.ts";
+import { NO_QUOTAS } from "../actors/job/testing/wiring.ts";
 
 const KEY = { jobId: "j", token: "t", attempt: 1 };
 const TIMEOUT: AttemptOutcome = { kind: "timeout", error: { name: "TimeoutError", message: "-" } };
@@ -45,6 +46,7 @@ function setup() {
         const reply = { kind: job === "current" ? "done" : "refused" };
         settle({ kind: "handled", reply } as MessageOutcome<JobReply>);
       },
+      quotas: NO_QUOTAS,
       mayEndWithLog: () => !world.hasOldNodes,
       outdated: () => seen.outdated++,
       logLost: () => seen.logsLost++,

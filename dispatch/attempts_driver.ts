@@ -131,24 +131,23 @@ export interface AttemptsOptions {
   /** True: other nodes may give up attempts that run here (dispatch.X7). */
   readonly isInCluster?: boolean;
   /** See {@link AttemptWriterOptions}. */
-  readonly mayEndWithLog?: AttemptWriterOptions["mayEndWithLog"];
-  readonly quotas?: AttemptWriterOptions["quotas"];
-  /** Returns why there is no cooldown, or resolves when it is stored or that takes long. Absent: there are none. */
-  readonly coolDown?: ((request: CooldownRequest) => string | Promise<void>) | undefined;
-  /** Why jobs can't wait at present: another node is too old. Absent, or null: they can. */
-  readonly whyNoWaits?: (() => string | null) | undefined;
-  /** False while a node doesn't know the worker protocol's present revision; absent: never. */
-  readonly hasRevision?: (() => boolean) | undefined;
+  readonly mayEndWithLog: AttemptWriterOptions["mayEndWithLog"];
+  readonly quotas: AttemptWriterOptions["quotas"];
+  /** Returns why there is no cooldown, or resolves when it is stored or that takes long. */
+  readonly coolDown: (request: CooldownRequest) => string | Promise<void>;
+  /** Why jobs can't wait at present: another node is too old. Null: they can. */
+  readonly whyNoWaits: () => string | null;
+  /** False while a node doesn't know the worker protocol's present revision. */
+  readonly hasRevision: () => boolean;
   /** The same for the later revisions. */
-  readonly hasHoldRevision?: (() => boolean) | undefined;
-  readonly hasStartsRevision?: (() => boolean) | undefined;
-  readonly hasOrderRevision?: (() => boolean) | undefined;
+  readonly hasHoldRevision: () => boolean;
+  readonly hasStartsRevision: () => boolean;
+  readonly hasOrderRevision: () => boolean;
   /** As in an attempt's order. */
-  readonly valueBytesMax?: (() => number | undefined) | undefined;
-  /** Bounds large payloads and results in memory; absent: nothing does. */
-  readonly histories?: HistoryGate | undefined;
-  /** Absent: they are only in the logs of their jobs. */
-  readonly replayWarnings?: { note(line: string, source: WarningSource): void };
+  readonly valueBytesMax: () => number | undefined;
+  /** Bounds large payloads and results in memory. */
+  readonly histories: HistoryGate;
+  readonly replayWarnings: { note(line: string, source: WarningSource): void };
   readonly log: (
     level: "warn" | "error",
     message: string,
@@ -170,7 +169,7 @@ export interface Execution {
   run(order: AttemptOrder): void;
   abort(token: string, reason: "cancelled" | "drain"): void;
   /** The attempt has ended, perhaps before `run`. */
-  ended?(key: AttemptKey): void;
+  ended(key: AttemptKey): void;
   /** Its job has handled its end; no reply: there is no such job. */
   acknowledged?(reply: JobReply | undefined): void;
 }
@@ -282,16 +281,16 @@ export class Attempts implements AttemptReports {
     if (hasHistory || inputChars > 0) {
       const isCounted = hasHistory && execution.histories !== undefined;
       this.#options.histories
-        ?.began(key.jobId, { token: key.token, lane, inputChars, hasHistory: isCounted });
+        .began(key.jobId, { token: key.token, lane, inputChars, hasHistory: isCounted });
     }
     if (hasHistory) return void this.#runWithSteps(attempt, order);
-    const valueBytesMax = this.#options.valueBytesMax?.();
+    const valueBytesMax = this.#options.valueBytesMax();
     execution.run({ ...order, steps: [], revision: this.#revision(), valueBytesMax });
   }
 
   /** A worker has the attempt's input, which needs no more room here (dispatch.HG4). */
   inputReceived({ token }: AttemptKey): void {
-    this.#options.histories?.release(token);
+    this.#options.histories.release(token);
   }
 
   progress({ token }: AttemptKey, percent: number): void {
@@ -325,7 +324,7 @@ export class Attempts implements AttemptReports {
   #noteWarning({ id, handler, lane, execution }: Attempt, line: string): void {
     const isRemote = execution.supervisor !== undefined;
     const source = { handler, queue: queueOfLane(lane)!, jobId: id, isRemote };
-    this.#options.replayWarnings?.note(line, source);
+    this.#options.replayWarnings.note(line, source);
   }
 
   async step(key: AttemptKey, ...step: KeptStep): Promise<void> {
@@ -349,7 +348,7 @@ export class Attempts implements AttemptReports {
     const attempt = this.#opened(key);
     const writer = this.#writerOf(attempt);
     const request = asked.kind === "wait" ? withFailures(asked, attempt.failures) : asked;
-    const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits?.();
+    const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits();
     if (!message) return await writer.wait(request);
     writer.whyUpgradeFirst = message;
     return { refusal: { message, retryable: true } };
@@ -369,9 +368,8 @@ export class Attempts implements AttemptReports {
     if (attempt.isAtMostOnce) this.#remember(key, "ended");
     this.#unacknowledged++;
     const resultChars = outcome.kind === "ok" ? largeChars(outcome.result) : 0;
-    attempt.holdsRoom = this.#options.histories?.ended({ token: key.token, lane }, resultChars) ??
-      false;
-    execution.ended?.(key);
+    attempt.holdsRoom = this.#options.histories.ended({ token: key.token, lane }, resultChars);
+    execution.ended(key);
     execution.slots.ended(lane);
     this.#news.ended(attempt, { isPostponed: isPostponed(outcome) });
     if (cooldown === undefined) this.#finish(attempt, outcome);
@@ -389,7 +387,7 @@ export class Attempts implements AttemptReports {
     const { key, lane } = attempt;
     const job = { jobId: key.jobId, queue: queueOfLane(lane)!, key: keyOfLane(lane) };
     return attempt.cooldowns ??= new AttemptCooldowns({
-      begin: (scope, untilMs) => this.#options.coolDown?.({ ...job, scope, untilMs }),
+      begin: (scope, untilMs) => this.#options.coolDown({ ...job, scope, untilMs }),
       log: (line) => this.log(key, [line]),
     });
   }
@@ -512,15 +510,15 @@ export class Attempts implements AttemptReports {
     const { whyNoWaits, hasRevision } = this.#options;
     switch (outcome.kind) {
       case "interrupted":
-        return outcome.waits && whyNoWaits?.();
+        return outcome.waits && whyNoWaits();
       case "error": {
         // The child of a call may have been refused before its wait came here.
         const isRefusal = outcome.retryable && outcome.error.name === WAIT_REFUSED;
-        return writer?.whyUpgradeFirst ?? (isRefusal ? whyNoWaits?.() : null);
+        return writer?.whyUpgradeFirst ?? (isRefusal ? whyNoWaits() : null);
       }
       case "ok":
         // An older owner would complete the job.
-        return outcome.continues && hasRevision?.() === false ? NO_CONTINUING : null;
+        return outcome.continues && !hasRevision() ? NO_CONTINUING : null;
       default:
         return null;
     }
@@ -604,16 +602,16 @@ export class Attempts implements AttemptReports {
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
-    const valueBytesMax = this.#options.valueBytesMax?.();
+    const valueBytesMax = this.#options.valueBytesMax();
     attempt.execution.run({ ...order, ...history, revision: this.#revision(), valueBytesMax });
   }
 
   #revision(): AttemptOrder["revision"] {
     const { hasRevision, hasHoldRevision, hasStartsRevision, hasOrderRevision } = this.#options;
-    if (hasRevision?.() === false) return undefined;
-    if (hasHoldRevision?.() === false) return REVISION;
-    if (hasStartsRevision?.() === false) return HOLD_REVISION;
-    return hasOrderRevision?.() === false ? STARTS_REVISION : ORDER_REVISION;
+    if (!hasRevision()) return undefined;
+    if (!hasHoldRevision()) return REVISION;
+    if (!hasStartsRevision()) return HOLD_REVISION;
+    return hasOrderRevision() ? ORDER_REVISION : STARTS_REVISION;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {
@@ -650,7 +648,7 @@ export class Attempts implements AttemptReports {
       if (!("state" in sender)) return;
       this.#attempts.delete(key.token);
       this.#unacknowledged--;
-      if (sender.holdsRoom) this.#options.histories?.release(key.token);
+      if (sender.holdsRoom) this.#options.histories.release(key.token);
       execution.acknowledged?.(reply);
     });
   }

@@ -42,12 +42,11 @@ export interface DispatcherOptions
   readonly boot: InstanceId;
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
-  /** Absent: nothing is paused. After a change, the system must be told that limits have changed. */
-  readonly pauses?: Pick<NamedPauses, "holdsJobs" | "over"> | undefined;
-  /** Absent: there are none. */
-  readonly remoteWorkers?:
-    | Runner & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "dispatcher">
-    | undefined;
+  /** After a change, the system must be told that limits have changed. */
+  readonly pauses: Pick<NamedPauses, "holdsJobs" | "over">;
+  readonly remoteWorkers:
+    & Runner
+    & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "dispatcher">;
 }
 
 /** One per node. */
@@ -84,7 +83,7 @@ export class Dispatcher implements WakeAdmission {
 
   /** Tells whether no live node or remote worker runs jobs of this name: in `queue`, or without one, in any. */
   isMissing(name: string, queue?: string): boolean {
-    if (this.#options.remoteWorkers?.registry.serves(name, queue)) return false;
+    if (this.#options.remoteWorkers.registry.serves(name, queue)) return false;
     if (this.#options.slots.total > 0 && this.hasHandler(name)) return false;
     return (this.#peers?.handlers.nodesWith(name) ?? []).length === 0;
   }
@@ -92,7 +91,7 @@ export class Dispatcher implements WakeAdmission {
   /** Tells whether only a remote worker can run such a job, now or when one connects. */
   isForWorkers({ name, queue }: { readonly name: string; readonly queue: string }): boolean {
     if (this.here.knows(name)) return false;
-    return this.#options.remoteWorkers?.registry.serves(name, queue) ||
+    return this.#options.remoteWorkers.registry.serves(name, queue) ||
       !this.#peers?.handlers.isElsewhere(name);
   }
 
@@ -101,45 +100,45 @@ export class Dispatcher implements WakeAdmission {
     const { slots, histories, remoteWorkers } = this.#options;
     const name = handlerOfLane(lane);
     const hasPausedWorker = name !== undefined &&
-      remoteWorkers?.registry.hasPaused({ name, queue: queueOfLane(lane) ?? "" });
+      remoteWorkers.registry.hasPaused({ name, queue: queueOfLane(lane) ?? "" });
     if (hasPausedWorker && this.poolOf(lane) === NOBODY) return { kind: "paused-workers" };
     const limit = slots.refusalOf(baseLane(lane));
     if (limit !== null) return { kind: limit };
     if (name === undefined) return { kind: "slot" };
     if (!this.here.knows(name)) {
-      const shortage = histories?.shortageOf(lane);
+      const shortage = histories.shortageOf(lane);
       if (shortage) return { kind: "shortage", shortage };
-      const cause = remoteWorkers?.dispatcher.causeOf(lane, name) ?? { kind: "slot" };
+      const cause = remoteWorkers.dispatcher.causeOf(lane, name) ?? { kind: "slot" };
       return hasPausedWorker && cause.kind === "worker"
         ? { ...cause, kind: "other-workers" }
         : cause;
     }
     const shortage = this.here.sandboxes.shortageOf({ name, exclusive: isAtMostOnceLane(lane) }) ??
-      histories?.shortageOf(lane);
+      histories.shortageOf(lane);
     return shortage ? { kind: "shortage", shortage } : { kind: "slot" };
   }
 
   poolOf(lane: string): string {
     const handler = handlerOfLane(lane);
-    return this.here.poolOf(lane, handler) ?? this.#options.remoteWorkers?.poolOf(lane, handler) ??
+    return this.here.poolOf(lane, handler) ?? this.#options.remoteWorkers.poolOf(lane, handler) ??
       this.#peers?.poolOf(lane, handler) ?? NOBODY;
   }
 
   /** (dispatch.D2) */
   isPaused(lane: string): boolean {
     const { pauses } = this.#options;
-    if (!pauses?.holdsJobs) return false;
+    if (!pauses.holdsJobs) return false;
     const [queue, name] = [queueOfLane(lane) ?? "", handlerOfLane(lane)];
     return pauses.over({ queue, name, concurrencyKey: keyOfLane(lane) }) !== undefined;
   }
 
   match(due: DueActors): void {
     const { remoteWorkers } = this.#options;
-    if (remoteWorkers?.orphans.holdsBack) return; // (worker.O2)
+    if (remoteWorkers.orphans.holdsBack) return; // (worker.O2)
     const peers = this.#peers;
     const matching = this.#matching(due);
     const own = this.here.demand(matching, peers && ((run) => peers.reserveHere(run)));
-    const polls = remoteWorkers?.dispatcher.beginMatch(matching);
+    const polls = remoteWorkers.dispatcher.beginMatch(matching);
     due.match({
       waitingFor: (pool) => own.pools.includes(pool) ? [own] : polls?.waitingFor(pool) ?? [],
       limitOf: this.#limitOf,
@@ -194,7 +193,7 @@ export class Dispatcher implements WakeAdmission {
       case "confirm":
         return this.#runnerOf(effect)?.confirm(effect);
       case "take-over":
-        return this.#options.remoteWorkers?.takeOver(effect, snapshot.index.lane);
+        return this.#options.remoteWorkers.takeOver(effect, snapshot.index.lane);
       default:
         return unreachable(effect);
     }

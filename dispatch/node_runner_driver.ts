@@ -34,8 +34,7 @@ import { SandboxGate } from "./sandbox_gate_driver.ts";
 export interface NodeRunnerOptions {
   readonly slots: Slots;
   readonly attempts: Attempts;
-  /** Absent: jobs never wait for room for their histories. */
-  readonly histories?: HistoryGate | undefined;
+  readonly histories: HistoryGate;
   /** A sandbox has become free. */
   readonly vacancy: () => void;
 }
@@ -131,12 +130,12 @@ export class NodeRunner implements Runner {
     if (name !== undefined) {
       const need = { name, exclusive: isAtMostOnceLane(first.lane) };
       if (!this.knows(name) || this.sandboxes.shortageOf(need) !== null) return "no-slot";
-      if (histories?.admits(first, name) === false) return "no-key";
+      if (!histories.admits(first, name)) return "no-key";
     }
     const wanted = name === undefined ? run.length : 1;
     const hold = holdSlots(slots, { lane: baseLane(first.lane), wanted });
     if (typeof hold === "string") {
-      histories?.withdrawn(first.id);
+      histories.withdrawn(first.id);
       return hold;
     }
     if (name !== undefined) this.sandboxes.admitted(first, name);
@@ -170,11 +169,11 @@ export class NodeRunner implements Runner {
       run: ({ order, repeated }) => {
         const { jobId } = order.key;
         attempts.begin({ order, lane, repeated }, this.#execution);
-        histories?.settled(jobId);
+        histories.settled(jobId);
         this.sandboxes.wakeEnded(jobId, { started: true });
       },
       release: ({ id }) => {
-        histories?.settled(id);
+        histories.settled(id);
         this.sandboxes.wakeEnded(id, { started: false });
         release();
       },

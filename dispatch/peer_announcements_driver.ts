@@ -24,7 +24,7 @@ export interface PeerAnnouncementsOptions {
   readonly nodes: Nodes;
   readonly channel: string;
   /** Called when the result of `all` may have changed. */
-  readonly changed?: () => void;
+  readonly changed: () => void;
 }
 
 /** One per node of a cluster and channel. Values are JSON. */
@@ -45,7 +45,7 @@ export class PeerAnnouncements<Value> {
       const isNew = version !== known?.version;
       const atMs = clock.monotonicMs();
       this.#heard.set(boot, isNew ? { version, value, atMs } : { ...known, atMs });
-      if (isNew) options.changed?.();
+      if (isNew) options.changed();
     });
     this.#check();
   }
@@ -89,7 +89,7 @@ export class PeerAnnouncements<Value> {
       this.#send(present);
       this.#check();
       const isSame = before.size === present.size && [...before].every((one) => present.has(one));
-      if (!isSame) this.options.changed?.();
+      if (!isSame) this.options.changed();
     });
   }
 

@@ -27,7 +27,7 @@ export interface JobLink {
   readonly stepStream: string;
   /** The job's; undefined: its owner is too old to tell. */
   readonly queue: string | undefined;
-  readonly quotas: FanOutQuotas | undefined;
+  readonly quotas: FanOutQuotas;
   readonly nowMs: () => number;
   /** The steps that the job has stored. */
   readonly steps: () => number;
@@ -80,7 +80,7 @@ export class WaitRequests {
     const { token, ask, queue, quotas } = this.job;
     const line = JSON.stringify(payloads);
     let noRoom: string | undefined;
-    if (queue !== undefined && quotas?.holds({ queue })) {
+    if (queue !== undefined && quotas.holds({ queue })) {
       // What an earlier attempt has stored must not take the room for itself.
       if (await this.#lastLineOf(itemsStream(batch, page)) === line) return {};
       // If the count fails, the previous one is used.

@@ -89,7 +89,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
     ...operationRoutes(services),
-    limitsRoute(valueBytesMax, () => parts.versions?.allows("large-values") ?? true),
+    limitsRoute(valueBytesMax, () => parts.versions.allows("large-values")),
     ...workerRoutes({
       workers: services.workers,
       clock,
@@ -180,7 +180,7 @@ function defaultsOf(
   return {
     retention: retention ?? RETENTION_DEFAULT,
     inheritsRetry,
-    retryOf: retryOf ?? (() => undefined),
+    retryOf,
     queueOf,
     optionsOf,
   };

@@ -15,7 +15,6 @@
  * @module
  */
 import type { Hono } from "../deps.ts";
-import { MemoryBudget } from "../runtime/memory/budget.ts";
 import { apiRoutes } from "./api.ts";
 import { Guard } from "./auth/guard.ts";
 import { EventStreams } from "./events/event_streams.ts";
@@ -28,7 +27,6 @@ import { mount } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
 import { GATEWAY_LIMITS, type GatewayLimits } from "./limits.ts";
-import type { GatewayLog } from "./log.ts";
 import type { GatewayOptions, GatewayServices } from "./options.ts";
 import { healthRoutes } from "./routes/operations.ts";
 
@@ -47,8 +45,7 @@ export interface Gateway {
 /** Makes a gateway. */
 export function createGateway(services: GatewayServices, options: GatewayOptions): Gateway {
   const limits: GatewayLimits = { ...GATEWAY_LIMITS, ...options.limits };
-  const { clock } = options;
-  const log: GatewayLog = options.log ?? (() => {});
+  const { clock, log } = options;
   const lifecycle = new Lifecycle();
   const streams = new EventStreams(clock, limits);
   const bodyDeadlines = new Deadlines(clock, limits.requestBodyMs);
@@ -62,7 +59,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const parts = { audit, limits, lifecycle, streams, bodies, idle, unexpected, dispatch };
   const guard = new Guard(services, { security, clock, declaredRetry, inheritsRetry });
   const { bodyBytesMax } = limits;
-  const memory = { budget: options.memory ?? new MemoryBudget(clock), deadlines: bodyDeadlines };
+  const memory = { budget: options.memory, deadlines: bodyDeadlines };
   const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
   const app: Hono<RequestEnv> = options.api === false
     ? mount(healthRoutes(services.node), { ...common, hint: NO_API })

@@ -32,29 +32,28 @@ import type { GatewayLimits } from "./limits.ts";
 import type { GatewayLog } from "./log.ts";
 import type { WebhookRules } from "./webhooks/webhook_request.ts";
 
-/** What a gateway is made with beside its services; all but the clock has a default. */
+/** What a gateway is made with beside its services. */
 export interface GatewayOptions {
   readonly limits?: Partial<GatewayLimits>;
-  readonly log?: GatewayLog;
+  readonly log: GatewayLog;
   readonly clock: Clock;
-  /** The node's memory budget; absent: one of its own, of the usual size. */
-  readonly memory?: MemoryBudget;
-  /** Absent: no node is too old for anything. */
-  readonly versions?: Pick<VersionGate, "allows">;
+  /** The node's memory budget. */
+  readonly memory: MemoryBudget;
+  readonly versions: Pick<VersionGate, "allows">;
   /** For jobs that say nothing about it. */
   readonly retention?: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */
-  readonly retryOf?: (name: string) => RetryPolicy | undefined;
+  readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** The queue that the handler of this name declares. */
-  readonly queueOf?: QueueOf;
+  readonly queueOf: QueueOf;
   /** The other options that it declares for its jobs. */
-  readonly optionsOf?: OptionsOf;
+  readonly optionsOf: OptionsOf;
   /** The default of `retry.inherit` in new jobs. */
   readonly inheritsRetry?: boolean;
   /** The default of `perKey.inherit` in queues. */
   readonly inheritsKeys?: boolean;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
-  readonly declaredRetry?: DeclaredRetry;
+  readonly declaredRetry: DeclaredRetry;
   /** What webhooks may do; absent: https alone, and no files of secrets. */
   readonly webhooks?: WebhookRules;
   /** False: health is all that is answered. For a node without the role `gateway`. */
@@ -94,16 +93,11 @@ export interface GatewayServices extends FeatureServices {
   readonly alerts: AlertService;
   readonly webhooks: WebhookService;
   readonly keys: KeyService;
-  /** Absent: remote workers are refused. */
-  readonly workers?: WorkerService;
-  /** Absent: pauses with an end are refused. */
-  readonly timedPauses?: TimedPauses;
-  /** Absent: trial replays are refused. */
-  readonly replays?: ReplayService;
-  /** Absent: unreadable records can't be deleted. */
-  readonly records?: RecordService;
-  /** Absent: there are none. */
-  readonly replayWarnings?: ReplayWarnings["list"];
+  readonly workers: WorkerService;
+  readonly timedPauses: TimedPauses;
+  readonly replays: ReplayService;
+  readonly records: RecordService;
+  readonly replayWarnings: ReplayWarnings["list"];
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
 }

@@ -32,7 +32,7 @@ export interface ServeOptions {
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
   /** Called while no connection can be accepted, as without file descriptors. */
-  readonly onClosed?: (error: Error) => void;
+  readonly onClosed: (error: Error) => void;
 }
 
 /** A gateway that listens. */

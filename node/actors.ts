@@ -43,8 +43,7 @@ export interface ActorsOptions extends
   Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce" | "maxPostponementsOf">,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
-  /** Absent: no job inherits a key. */
-  readonly keyRules?: KeyRules;
+  readonly keyRules: KeyRules;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
   /** Absent: `PERMIT_GATES_MAX`. */
@@ -75,7 +74,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
   const { host, slots, claimant, beginTrace, isOrdered, pauses, keyRules } = options;
   const { clock, log, nodes, system, events } = host;
   const isForWorkers: IsForWorkers = (job) =>
-    dispatcher.isForWorkers(job) || pauses?.over(job)?.kind === "handler";
+    dispatcher.isForWorkers(job) || pauses.over(job)?.kind === "handler";
   const features = installFeatures({ ...options, isForWorkers });
   const toJob: AttemptsOptions["signal"] = (id, message, settle) =>
     system.signal({ kind: JOB_KIND, id }, message, settle as never);
@@ -128,7 +127,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
-    isPaused: (spec) => pauses?.over(spec) !== undefined,
+    isPaused: (spec) => pauses.over(spec) !== undefined,
     isForWorkers,
     events,
     beginTrace,
@@ -136,7 +135,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     runsAtMostOnce: options.runsAtMostOnce,
     maxPostponementsOf: options.maxPostponementsOf,
   });
-  const keyed = keyRules ? withInheritedKeys(jobs, keyRules) : jobs;
+  const keyed = withInheritedKeys(jobs, keyRules);
   host.register({
     behaviour: withTurns(withRoutedJobs(keyed, isForWorkers), isOrdered),
     perform: (effect, snapshot) => dispatcher.perform(effect, snapshot),

@@ -22,6 +22,9 @@ import { NodeSystem } from "../runtime/system/node_system.ts";
 import { settle, VirtualClock } from "../runtime/testing/virtual_clock.ts";
 import { claimantOf, ControlledStore } from "../runtime/testing/controlled_store.ts";
 import { forAllKinds } from "../runtime/testing/due_model.ts";
+import { PLAIN_SYSTEM } from "../runtime/testing/wiring.ts";
+import { PLAIN_FLOWS, PLAIN_SCHEDULES } from "../services/testing/wiring.ts";
+import { NO_QUOTAS } from "../actors/job/testing/wiring.ts";
 
 const SHARDS = 4;
 /** More than one page of a search. */
@@ -65,6 +68,7 @@ function endedFlow(id: string, queue: string, nowMs: number): Draft {
 
 function nodeOn(wire: ControlledStore, clock: VirtualClock) {
   const system = new NodeSystem({
+    ...PLAIN_SYSTEM,
     clock,
     store: wire.store,
     claimant: claimantOf("a1"),
@@ -73,16 +77,20 @@ function nodeOn(wire: ControlledStore, clock: VirtualClock) {
     log: () => {},
     admission: forAllKinds({ reserve: () => "no-slot", wakeEnded: () => {} }),
   });
-  const recurrences = new Recurrences();
+  const recurrences = new Recurrences(() => false);
   system.register(
-    scheduleBehaviour((spec, { id, anchorMs }) =>
-      new Timetable(recurrences.of(spec, anchorMs), { id, jitterMs: 0 })
+    scheduleBehaviour(
+      (spec, { id, anchorMs }) =>
+        new Timetable(recurrences.of(spec, anchorMs), { id, jitterMs: 0 }),
+      { report: () => [], quotas: NO_QUOTAS },
     ),
     () => {},
   );
   system.register(flowBehaviour, () => {});
   const ids = new IdMaker((count) => new Uint8Array(count));
   const deps = {
+    ...PLAIN_FLOWS,
+    ...PLAIN_SCHEDULES,
     system,
     clock,
     ids,

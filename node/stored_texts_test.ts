@@ -9,7 +9,6 @@ import { DEADLINES } from "../actors/deadline/behaviour.ts";
 import { decodeLine } from "../actors/job/attempt/step_journal.ts";
 import { flowBehaviour } from "../actors/flow/behaviour.ts";
 import { decodeFlow, encodeFlowBody } from "../actors/flow/codec.ts";
-import { jobBehaviour } from "../actors/job/behaviour.ts";
 import { decodeJob, encodeSpec } from "../actors/job/codec.ts";
 import { type Outbox, outboxBehaviour } from "../actors/outbox/outbox.ts";
 import { queueBehaviour } from "../actors/queue/behaviour.ts";
@@ -20,6 +19,7 @@ import { WEBHOOK_OUTBOX } from "../actors/webhook/outbox.ts";
 import type { Stored } from "../runtime/actor/behaviour.ts";
 import { actorId } from "../runtime/ids.ts";
 import type { Snapshot } from "../runtime/snapshot.ts";
+import { plainJobBehaviour } from "../actors/job/testing/wiring.ts";
 
 /** When all of them were created (ms). */
 const MADE_MS = 1_800_000_000_000;
@@ -118,7 +118,7 @@ Deno.test("jobs of the first version are read completely, in every state, with t
   for (const kept of JOBS) {
     const job = decodeJob(snapshotOf(kept, "job"));
     assert.equal(job.state, kept.state, kept.id);
-    assertSame(kept, jobBehaviour().encode(job));
+    assertSame(kept, plainJobBehaviour().encode(job));
     assert.equal(encodeSpec(job), kept.body);
   }
   assert.deepEqual(decodeLine('["charge",{"n":1}]'), {

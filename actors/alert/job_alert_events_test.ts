@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../job/behaviour.ts";
 import { type JobEvent, JobEvents } from "../job/events.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobState } from "../job/state.ts";
 import { contextOf, jobEventOf, jobIn, NOW_MS, specOf, TOKEN } from "../job/testing/samples.ts";
 import { alertEventsOf } from "./job_alert_events.ts";
+import { plainJobBehaviour } from "../job/testing/wiring.ts";
 
 const RETRY_ONCE = { ...specOf().retry, attempts: 1 };
 
@@ -16,7 +16,7 @@ function told(job: JobState, ...messages: readonly JobMessage[]): string[] {
     lines.push(...alertEventsOf(event).map(({ kind, status }) => `${kind} ${status}`));
     return undefined;
   };
-  const behaviour = jobBehaviour({ events: new JobEvents([{ messages: alerted }]) });
+  const behaviour = plainJobBehaviour({ events: new JobEvents([{ messages: alerted }]) });
   for (const [at, message] of messages.entries()) {
     const context = contextOf({ nowMs: NOW_MS + at * 1_000, unique: TOKEN, nextVersion: at + 2 });
     state = behaviour.receive(state, message, context).state;

@@ -10,12 +10,13 @@ import { everyMinute, ID, MINUTE_MS, specOf } from "../schedule/testing/samples.
 import { Timetable } from "../schedule/timetable.ts";
 import type { AlertEvent } from "./event.ts";
 import { draftOfAlertEvents } from "./outbox.ts";
+import { NO_QUOTAS } from "../job/testing/wiring.ts";
 
 /** What a schedule brings about when it is woken `minutes` after its creation, with nobody there in between. */
 function wakeAfter(minutes: number, spec: ScheduleSpec, waiting: ScheduleState["waiting"] = []) {
   const behaviour = scheduleBehaviour(
     ({ jitterMs }, { id, anchorMs }) => new Timetable(everyMinute(anchorMs), { id, jitterMs }),
-    { report: (events, context) => [draftOfAlertEvents(events, context)] },
+    { quotas: NO_QUOTAS, report: (events, context) => [draftOfAlertEvents(events, context)] },
   );
   const draft = draftOfSchedule(spec, { id: ID, nowMs: NOW_MS });
   const begun = behaviour.decode({ ...draft, shard: 0 as ShardId, version: 1 });

@@ -57,9 +57,9 @@ const CALENDARS: SettingKind<CalendarUpdate> = {
 /** What the cache tells its node. */
 export interface CalendarListener {
   /** Called once for each name that a schedule goes by and nobody knows. */
-  readonly missing?: (name: string) => void;
+  readonly missing: (name: string) => void;
   /** The stored calendars were read again. */
-  readonly reread?: () => void;
+  readonly reread: () => void;
 }
 
 export class CalendarCache {
@@ -71,7 +71,7 @@ export class CalendarCache {
   readonly #used = new Map<string, string | null>();
   #files: ReadonlyMap<string, ReadonlySet<string>> = new Map();
 
-  constructor(private readonly listener: CalendarListener = {}) {
+  constructor(private readonly listener: CalendarListener) {
     this.stored = new SettingsCache(CALENDARS, {
       changed: (changes) => changes.forEach(([, after]) => after && this.#take(after)),
       unreadable: ({ id, createdAtMs, version, index }) => {
@@ -95,7 +95,7 @@ export class CalendarCache {
         "until the calendar is replaced or deleted";
       throw new InvalidRuleError("exclude.calendars", message);
     }
-    if (!this.#missing.has(name)) this.listener.missing?.(name);
+    if (!this.#missing.has(name)) this.listener.missing(name);
     this.#missing.add(name);
     return false;
   };

@@ -3,6 +3,8 @@ import { draftOfCalendar } from "./behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { CalendarCache, type CalendarUpdate } from "./cache.ts";
 
+const UNHEARD = { missing: () => {}, reread: () => {} };
+
 const XMAS = "2027-12-25";
 const NEW_YEAR = "2028-01-01";
 const DE: CalendarUpdate = {
@@ -15,7 +17,7 @@ const DE: CalendarUpdate = {
 
 Deno.test("CalendarCache excludes the dates of what it knows, and tells once of what it does not", () => {
   const missing: string[] = [];
-  const cache = new CalendarCache({ missing: (name) => missing.push(name) });
+  const cache = new CalendarCache({ ...UNHEARD, missing: (name) => missing.push(name) });
   assert.equal(cache.isExcluded("de", XMAS), false);
   assert.equal(cache.isExcluded("de", XMAS), false);
   cache.stored.apply(DE);
@@ -26,7 +28,7 @@ Deno.test("CalendarCache excludes the dates of what it knows, and tells once of 
 });
 
 Deno.test("CalendarCache heeds no news that is older than what it knows (settings.SE1)", () => {
-  const book = new CalendarCache();
+  const book = new CalendarCache(UNHEARD);
   book.stored.apply(DE);
   book.stored.apply({ ...DE, version: 1, dates: [NEW_YEAR] });
   book.stored.apply({ ...DE, createdAtMs: 6, version: 9, dates: [NEW_YEAR] });
@@ -36,7 +38,7 @@ Deno.test("CalendarCache heeds no news that is older than what it knows (setting
 });
 
 Deno.test("CalendarCache goes by files before the store (calendars.K2)", () => {
-  const book = new CalendarCache();
+  const book = new CalendarCache(UNHEARD);
   book.stored.apply(DE);
   book.setFiles(new Map([["de", [NEW_YEAR]], ["at", [XMAS]]]));
   assert.deepEqual(book.list(), [
@@ -53,7 +55,7 @@ Deno.test("CalendarCache.load() reads every calendar, page by page, and forgets 
   for (let n = 0; n < 5; n++) {
     system.insert(draftOfCalendar({ name: `calendar-${n}`, dates: [XMAS] }, 0));
   }
-  const book = new CalendarCache();
+  const book = new CalendarCache(UNHEARD);
   book.stored.apply({ ...DE, deleted: true });
   await book.stored.load(system);
   assert.equal(book.storedCount, 5);
@@ -61,7 +63,7 @@ Deno.test("CalendarCache.load() reads every calendar, page by page, and forgets 
 });
 
 Deno.test("a calendar in use is reported once when its dates have run out", () => {
-  const cache = new CalendarCache();
+  const cache = new CalendarCache(UNHEARD);
   cache.setFiles(new Map([["used", ["2027-01-01", "2027-12-25"]], ["unused", ["2020-01-01"]]]));
   cache.isExcluded("used", "2027-06-01");
   assert.deepEqual(cache.newlyRunOut("2027-12-25"), []);

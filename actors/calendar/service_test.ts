@@ -13,7 +13,7 @@ const NEW_YEAR = "2028-01-01";
 
 function setup() {
   const system = new FakeSystem(7).host(calendarBehaviour);
-  const cache = new CalendarCache();
+  const cache = new CalendarCache({ missing: () => {}, reread: () => {} });
   const told: CalendarUpdate[] = [];
   const nodes = fakeNodes("a1", {
     others: () => [{ boot: "b1" as InstanceId }],

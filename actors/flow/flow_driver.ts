@@ -49,14 +49,12 @@ export interface FlowDriverOptions {
   readonly clock: Clock;
   /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
-  /** Absent: every end is read. */
-  readonly recentEnds?: Pick<RecentEnds, "get">;
-  /** Absent: there are no upfront flows. */
-  readonly upfront?: Pick<UpfrontDriver, "make" | "release">;
+  readonly recentEnds: Pick<RecentEnds, "get">;
+  readonly upfront: Pick<UpfrontDriver, "make" | "release">;
   /** Sends a flow a message about its own work. */
   readonly send: (flow: ActorId, message: FlowMessage) => void;
   /** Tells a schedule that this flow of it has ended. */
-  readonly notifySchedule?: (scheduleId: string, flow: ActorId) => void;
+  readonly notifySchedule: (scheduleId: string, flow: ActorId) => void;
   /** Sends a message to a job. */
   readonly sendToJob: (
     job: ActorId,
@@ -115,11 +113,11 @@ export class FlowDriver {
         this.#toCancel.delete(snapshot.id); // They were meant for its earlier run.
         return this.#retry(effect, snapshot);
       case "make":
-        return this.options.upfront?.make(snapshot);
+        return this.options.upfront.make(snapshot);
       case "release":
-        return this.options.upfront?.release(snapshot.id, effect.jobs);
+        return this.options.upfront.release(snapshot.id, effect.jobs);
       case "notify-schedule":
-        return this.options.notifySchedule?.(effect.scheduleId, snapshot.id);
+        return this.options.notifySchedule(effect.scheduleId, snapshot.id);
       default:
         return unreachable(effect);
     }
@@ -166,7 +164,7 @@ export class FlowDriver {
     if (!isOnly || only === undefined || children.some(({ parents }) => parents.length > 1)) {
       return undefined;
     }
-    const job = this.options.recentEnds?.get(only.jobId);
+    const job = this.options.recentEnds.get(only.jobId);
     if (job === undefined || !isOwn(job, flowAsMaker(flow))) return undefined;
     const { end, result, error } = remainsOf(job);
     if (end === null) return undefined;

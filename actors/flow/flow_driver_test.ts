@@ -13,7 +13,7 @@ import { FlowDriver, FLOWS_READ_MAX, GATHERED_CHARS_MAX, JOBS_READ_MAX } from ".
 import { flowActorId, flowJobId } from "./ids.ts";
 import type { ChildQuery, FlowMessage } from "./messages.ts";
 import type { NodeEnd } from "./state.ts";
-import { planOf } from "./testing/samples.ts";
+import { PLAIN_DRIVER, planOf } from "./testing/samples.ts";
 
 const SHARD = { shard: 0 as ShardId, version: 1 };
 
@@ -35,6 +35,7 @@ function setup(stored: readonly Snapshot[] = []) {
   const reads: string[][] = [];
   const store = { down: false };
   const driver = new FlowDriver({
+    ...PLAIN_DRIVER,
     clock,
     read: (ids) => {
       reads.push([...ids]);

@@ -72,22 +72,20 @@ import { type IsForWorkers, routed } from "./worker_lanes.ts";
 export interface JobOptions {
   /** How far ahead of its time a start may be committed, ms. */
   readonly armAheadMs?: number;
-  /** The message for a job that is being woken, which says who runs it; absent or undefined: this node does. */
-  readonly startOf?: (id: ActorId) => StartMessage | undefined;
-  /** Tells whether that node, by default this one, has a handler; absent: every node has all. */
-  readonly hasHandler?: (name: string, executor?: ExecutorPlace) => boolean;
-  /** Tells whether the job's handler or tenant is paused; absent: none is. */
-  readonly isPaused?: (spec: JobState["spec"]) => boolean;
-  /** Absent: no handler declares that. */
-  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
-  /** For jobs that were accepted before their handler declared a limit. Absent: no handler declares one. */
-  readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
-  /** Absent: none is. */
-  readonly isForWorkers?: IsForWorkers;
-  /** Asks this node for a sandbox for a job that is about to start; absent: there always is one. */
-  readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
-  /** Who hears of its changes; absent: nobody. */
-  readonly events?: Pick<JobEvents, "withMessages"> | undefined;
+  /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
+  readonly startOf: (id: ActorId) => StartMessage | undefined;
+  /** Tells whether that node, by default this one, has a handler. */
+  readonly hasHandler: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Tells whether the job's handler or tenant is paused. */
+  readonly isPaused: (spec: JobState["spec"]) => boolean;
+  readonly runsAtMostOnce: RunsAtMostOnce;
+  /** For jobs that were accepted before their handler declared a limit. */
+  readonly maxPostponementsOf: DeclaredMaxPostponements;
+  readonly isForWorkers: IsForWorkers;
+  /** Asks this node for a sandbox for a job that is about to start. */
+  readonly claimSandbox: (job: StartingJob) => SandboxAnswer;
+  /** Who hears of its changes. */
+  readonly events: Pick<JobEvents, "withMessages">;
   /** Begins the trace of a job's next run; absent: that is not traced. */
   readonly beginTrace?: BeginTrace | undefined;
   /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
@@ -99,8 +97,8 @@ export function jobBehaviour(
   {
     armAheadMs = ARM_AHEAD_MS,
     startOf,
-    hasHandler = () => true,
-    isPaused = () => false,
+    hasHandler,
+    isPaused,
     runsAtMostOnce,
     maxPostponementsOf,
     isForWorkers,
@@ -108,7 +106,7 @@ export function jobBehaviour(
     events,
     beginTrace,
     failsOnMismatch,
-  }: JobOptions = {},
+  }: JobOptions,
 ): Behaviour<JobState, JobMessage, JobReply, JobEffect> {
   const terms = {
     armAheadMs,
@@ -135,7 +133,6 @@ export function jobBehaviour(
       const warned = withSignalWarningLogged(timed, job);
       const changed = withAftermath(withChangedBy(warned, message), job, context);
       const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
-      if (events === undefined) return step;
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
     },
@@ -149,7 +146,7 @@ export function jobBehaviour(
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakesOnInsert: true,
     wakes: {
-      wake: (id, lane) => startOf?.(id) ?? { kind: "start", lane },
+      wake: (id, lane) => startOf(id) ?? { kind: "start", lane },
       overdue: () => ({ kind: "overdue" }),
     },
     adopts: { label: "state=running", message: { kind: "adopted" } },

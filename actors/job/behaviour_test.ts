@@ -3,18 +3,18 @@ import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
 import type { Submission } from "./submitting/submission.ts";
-import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob, newJob } from "./codec.ts";
 import { isExpired } from "./deadlines/expiry.ts";
 import type { JobMessage } from "./messages.ts";
 import { contextOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "./state.ts";
 import { NO_WAITS } from "./waits/state.ts";
+import { plainJobBehaviour } from "./testing/wiring.ts";
 
 /** Dismissing changes no state: tests/node/failures_test.ts has it. */
 type Kind = Exclude<JobMessage["kind"], "dismiss" | "restore">;
 
-const behaviour = jobBehaviour();
+const behaviour = plainJobBehaviour();
 
 /**
  * Every state × every message. A cell is `next state · reply · effects`; `=` means the same object. The samples:

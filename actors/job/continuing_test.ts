@@ -1,13 +1,18 @@
 import assert from "node:assert/strict";
 import { alertEventsOf } from "../alert/job_alert_events.ts";
 import type { TraceOrigin } from "./job_trace.ts";
-import { jobBehaviour, type JobOptions } from "./behaviour.ts";
+import type { JobOptions } from "./behaviour.ts";
 import type { JobState } from "./state.ts";
 import { contextOf, jobIn, TOKEN } from "./testing/samples.ts";
+import { plainJobBehaviour } from "./testing/wiring.ts";
 
-function continued(job: JobState, options?: JobOptions): JobState {
+function continued(job: JobState, options?: Partial<JobOptions>): JobState {
   const outcome = { kind: "ok", result: "2", continues: { unread: [] } } as const;
-  return jobBehaviour(options).receive(job, { kind: "ended", token: TOKEN, outcome }, contextOf())
+  return plainJobBehaviour(options).receive(
+    job,
+    { kind: "ended", token: TOKEN, outcome },
+    contextOf(),
+  )
     .state;
 }
 

@@ -19,12 +19,12 @@ export type RunsAtMostOnce = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 /** The step of `start`, for the job with its handler's delivery (job.DD1). */
 export function withDeclaredDelivery(
   job: JobState,
-  runsAtMostOnce: RunsAtMostOnce | undefined,
+  runsAtMostOnce: RunsAtMostOnce,
   start: (job: JobState) => JobStep,
 ): JobStep {
   const { spec } = job;
   const mustChange = spec.delivery === "at-least-once" && !spec.hasOwnDelivery &&
-    isUntouched(job) && runsAtMostOnce?.(spec) && !asksForRetries(spec.retry);
+    isUntouched(job) && runsAtMostOnce(spec) && !asksForRetries(spec.retry);
   if (!mustChange) return start(job);
   return withBody(start({ ...job, spec: { ...spec, delivery: "at-most-once" } }));
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { actorId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
-import { jobBehaviour } from "./behaviour.ts";
 import { draftOfJob } from "./codec.ts";
 import { ended } from "./ending.ts";
 import { type JobEvent, JobEvents, type JobSubscriber, observersBy } from "./events.ts";
 import { contextOf, jobEventOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
+import { plainJobBehaviour } from "./testing/wiring.ts";
 
 const OK: AttemptOutcome = { kind: "ok", result: "1" };
 const error = { name: "Error", message: "no" };
@@ -35,7 +35,7 @@ Deno.test("a subscriber that throws keeps no other from hearing of the batch", (
 Deno.test("what subscribers have to tell is committed with the change, and the job knows its ordered messages", () => {
   const asked: JobEvent[] = [];
   const entry = (id: string) => draftOfJob(specOf(), { id: actorId(id), nowMs: NOW_MS });
-  const behaviour = jobBehaviour({
+  const behaviour = plainJobBehaviour({
     events: new JobEvents([
       { messages: () => ({ entries: [entry("a"), entry("b")] }) },
       {

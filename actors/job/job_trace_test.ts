@@ -18,6 +18,7 @@ import { draftOfSchedule } from "../schedule/codec.ts";
 import { everyMinute, MINUTE_MS, specOf as scheduleOf } from "../schedule/testing/samples.ts";
 import { Timetable } from "../schedule/timetable.ts";
 import { type BeginTrace, type TraceOrigin, traceparentOf } from "./job_trace.ts";
+import { NO_QUOTAS } from "./testing/wiring.ts";
 
 const TRACE = { traceId: "0af7651916cd43dd8448eb211c80319c", parentSpanId: "b7ad6b7169203331" };
 const PARENT = `00-${TRACE.traceId}-${TRACE.parentSpanId}-01`;
@@ -75,7 +76,7 @@ Deno.test("a fire begins a trace, linked to the schedule's request, and its job 
     (beginTrace) =>
       scheduleBehaviour(
         ({ jitterMs }, { id, anchorMs }) => new Timetable(everyMinute(anchorMs), { id, jitterMs }),
-        { beginTrace },
+        { beginTrace, report: () => [], quotas: NO_QUOTAS },
       ),
     { draft, message: { kind: "wake" }, context },
   );
@@ -92,7 +93,7 @@ Deno.test("an alert delivery begins a trace, linked to the job of its event", ()
   assert.equal(event?.trace, PARENT);
   const rule = ruleOf({ gatherMs: 0 });
   const { jobs, origins } = made(
-    (beginTrace) => incidentBehaviour(() => [rule], { beginTrace }),
+    (beginTrace) => incidentBehaviour(() => [rule], { beginTrace, installation: () => undefined }),
     {
       draft: draftOfIncident(subjectOf(rule, eventOf()), NOW_MS),
       message: { kind: "events", events: [event!] },

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { flowActorId } from "../flow/ids.ts";
 import { covers } from "../queue/namespaces.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
-import { jobBehaviour } from "./behaviour.ts";
 import type { JobMessage, OnBehalfOf } from "./messages.ts";
 import { isMissing, isOwn } from "./ownership.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
+import { plainJobBehaviour } from "./testing/wiring.ts";
 
 const COMMANDS: readonly JobMessage[] = [
   { kind: "cancel" },
@@ -47,7 +47,7 @@ Deno.test("isOwn() identifies a job by its creator, by the creator's age and by 
 });
 
 Deno.test("a command on behalf of others changes no foreign job, in whatever state, and does not reveal it (ownership.J20)", () => {
-  const { receive } = jobBehaviour();
+  const { receive } = plainJobBehaviour();
   for (const state of ["scheduled", "pending", "running", "failed", "completed"] as const) {
     const job = jobIn(state, { spec: specOf({ queue: "red" }) });
     for (const message of COMMANDS) {

@@ -4,11 +4,12 @@ import { actorId } from "../../runtime/ids.ts";
 import { NodeSystem } from "../../runtime/system/node_system.ts";
 import { claimantOf, ControlledStore } from "../../runtime/testing/controlled_store.ts";
 import { settle, VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { jobBehaviour } from "./behaviour.ts";
 import { decodeJob, draftOfJob } from "./codec.ts";
 import type { JobMessage } from "./messages.ts";
 import { specOf } from "./testing/samples.ts";
 import { forAllKinds } from "../../runtime/testing/due_model.ts";
+import { plainJobBehaviour } from "./testing/wiring.ts";
+import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 
 const JOB = { kind: "job", id: actorId("job-1") };
 
@@ -19,6 +20,7 @@ async function endAtOldNode({ isChecked }: { isChecked: boolean }): Promise<void
   const tokens: string[] = [];
   const start = async (boot: string) => {
     const system = new NodeSystem({
+      ...PLAIN_SYSTEM,
       clock,
       store: wire.store,
       claimant: claimantOf(boot),
@@ -27,7 +29,7 @@ async function endAtOldNode({ isChecked }: { isChecked: boolean }): Promise<void
       admission: forAllKinds({ reserve: () => 1, wakeEnded: () => {} }),
       log: () => {},
     });
-    system.register(jobBehaviour(), (effect) => {
+    system.register(plainJobBehaviour(), (effect) => {
       if (effect.kind === "run") tokens.push(effect.order.key.token);
     });
     system.start();

@@ -20,9 +20,9 @@ export type IsForWorkers = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 const NAME = label.name("");
 
 /** The job in its handler's lane, if it waits for a worker or is large. */
-export function routed(job: JobState, isForWorkers: IsForWorkers | undefined): JobState {
+export function routed(job: JobState, isForWorkers: IsForWorkers): JobState {
   const mustMove = job.waiting === null && isWaiting(job.state) &&
-    (isForWorkers?.(job.spec) || largeInputChars(job.spec) > 0);
+    (isForWorkers(job.spec) || largeInputChars(job.spec) > 0);
   return mustMove ? { ...job, waiting: "handler" } : job;
 }
 

@@ -47,18 +47,16 @@ export type ScheduleBehaviour = Behaviour<
 
 /** Callbacks and quotas for schedules. */
 export interface ScheduleHooks {
-  /** Absent: there are no alerts. */
-  readonly report?: ReportEvents | undefined;
+  readonly report: ReportEvents;
   /** Absent: fires are not traced. */
   readonly beginTrace?: BeginTrace | undefined;
-  /** Absent: there are no quotas. */
-  readonly quotas?: QuotaCheck | undefined;
+  readonly quotas: QuotaCheck;
 }
 
 /** The behaviour of schedules. */
 export function scheduleBehaviour(
   timetableOf: TimetableOf,
-  { report = () => [], beginTrace, quotas }: ScheduleHooks = {},
+  { report, beginTrace, quotas }: ScheduleHooks,
 ): ScheduleBehaviour {
   return {
     kind: SCHEDULE_KIND,

@@ -22,6 +22,5 @@ export interface ScheduleContext {
   readonly report: ReportEvents;
   /** Absent: fires are not traced. */
   readonly beginTrace?: BeginTrace | undefined;
-  /** Absent: there are no quotas. */
-  readonly quotas?: QuotaCheck | undefined;
+  readonly quotas: QuotaCheck;
 }

@@ -36,7 +36,7 @@ export const scheduleFeature = {
     const driver = new ScheduleDriver({
       clock,
       log,
-      refreshQuotas: quotas && (() => quotas.count()),
+      refreshQuotas: () => quotas.count(),
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: SCHEDULE_KIND, id }, message),
       sendToJob: (id, message) => system.signal({ kind: JOB_KIND, id }, message),

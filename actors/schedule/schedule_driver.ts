@@ -28,8 +28,8 @@ export interface ScheduleDriverOptions {
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   /** Sends a schedule a message about its own work. */
   readonly send: (schedule: ActorId, message: ScheduleMessage) => void;
-  /** Counts the use of quotas; absent: there are none. */
-  readonly refreshQuotas?: (() => Promise<void>) | undefined;
+  /** Counts the use of quotas. */
+  readonly refreshQuotas: () => Promise<void>;
   /** Sends a message to a job. */
   readonly sendToJob: (job: ActorId, message: JobMessage) => void;
   /** Sends a message to a flow. */
@@ -114,7 +114,7 @@ export class ScheduleDriver {
     let snapshots: readonly (Snapshot | undefined)[];
     try {
       const jobIds = looks.flatMap((query) => query.jobIds);
-      if (looks.some(({ quotas }) => quotas)) await this.options.refreshQuotas?.();
+      if (looks.some(({ quotas }) => quotas)) await this.options.refreshQuotas();
       snapshots = jobIds.length === 0 ? [] : await this.options.read(jobIds);
     } catch (error) {
       reportIfBug(error);

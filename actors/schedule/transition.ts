@@ -359,7 +359,7 @@ export class ScheduleTransition {
   /** True when there is a quota for its jobs. */
   get #isHeld(): boolean {
     const { quotas } = this.scene;
-    return quotas !== undefined && jobsOf(this.#state.spec).some((job) => quotas.holds(job));
+    return jobsOf(this.#state.spec).some((job) => quotas.holds(job));
   }
 
   /** True when no run of this schedule is known to be open or to wait. */
@@ -433,7 +433,7 @@ export class ScheduleTransition {
   }
 
   #fire(fire: WaitingFire): void {
-    if (this.scene.quotas?.take(jobsOf(this.#state.spec))) {
+    if (this.scene.quotas.take(jobsOf(this.#state.spec))) {
       this.#countBlocked(fire.nominalAtMs, "quota");
       return this.#notes.decided({ ...fire, atMs: fire.nominalAtMs }, "over-quota");
     }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { Fault } from "../../runtime/fault.ts";
 import type { ShardId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import { jobBehaviour } from "../job/behaviour.ts";
 import { decodeJob, draftOfJob } from "../job/codec.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../job/testing/samples.ts";
 import { draftOfState } from "../job/codec.ts";
@@ -20,6 +19,7 @@ import {
   type UniqueKeyState,
 } from "./behaviour.ts";
 import { performUniqueKeys } from "./unique_key_driver.ts";
+import { plainJobBehaviour } from "../job/testing/wiring.ts";
 
 const ID = uniqueKeyId("hash");
 const FREE: UniqueKeyState = { holder: null, lookAtMs: null, forgottenAtMs: null };
@@ -123,7 +123,7 @@ function driver(plant: Readonly<Record<string, "running" | "completed">>) {
       asked.push(`${id} ${message.kind}`);
       const state = plant[id];
       if (state === undefined) return settle({ kind: id === "hash@9" ? "busy" : "missing" });
-      const { reply } = jobBehaviour().receive(jobIn(state), message, contextOf());
+      const { reply } = plainJobBehaviour().receive(jobIn(state), message, contextOf());
       settle({ kind: "handled", reply, snapshot: snapshotOf() });
     },
   });

@@ -21,6 +21,7 @@ import { AdmissionByKind } from "../../runtime/wakeups/admission_by_kind.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { startRedis } from "../harness/redis.ts";
 import { assertSqliteOrRedis, type BenchOptions } from "../options.ts";
+import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 
 const NAMES = Array.from({ length: 100 }, (_, n) => `handler-number-${n}`);
 const QUEUES = Array.from({ length: 20 }, (_, n) => `team.queue-${n}`);
@@ -37,6 +38,7 @@ export async function measureHistory(options: BenchOptions): Promise<string[]> {
   const url = redis ? `redis://127.0.0.1:${redis.port}` : `sqlite:${dir}/orrery.db`;
   const store = await openStore(url, { shards: 1 }, { clock });
   const system = new NodeSystem({
+    ...PLAIN_SYSTEM,
     clock,
     store,
     claimant: claimantOf("a"),

@@ -17,6 +17,9 @@ import { jobIn } from "../../actors/job/testing/samples.ts";
 import { Attempts } from "../attempts_driver.ts";
 import { Dispatcher } from "../dispatcher_driver.ts";
 import { Slots } from "../slots.ts";
+import { NamedPauses } from "../../actors/queue/named_pauses.ts";
+import { PLAIN_LANES } from "../../runtime/testing/wiring.ts";
+import { idleWorkers, plainAttemptOptions } from "./wiring.ts";
 
 type Outcome = MessageOutcome<JobReply>;
 
@@ -50,8 +53,10 @@ export function orderOf(token = KEY.token): AttemptOrder {
 
 /** Without `isInCluster`, no timer runs while nothing happens. */
 export function setup(
-  { whyNoWaits, isInCluster = false }: { whyNoWaits?: () => string | null; isInCluster?: boolean } =
-    {},
+  { whyNoWaits = () => null, isInCluster = false }: {
+    whyNoWaits?: () => string | null;
+    isInCluster?: boolean;
+  } = {},
 ) {
   const clock = new VirtualClock();
   const slots = new Slots(2);
@@ -64,7 +69,9 @@ export function setup(
   };
   const capacityFreed = () => void events.push("pump");
   slots.onFreed(capacityFreed);
+  const plain = plainAttemptOptions(clock);
   const attempts = new Attempts({
+    ...plain,
     clock,
     system: {
       append: (entry) => store.append(entry),
@@ -73,7 +80,7 @@ export function setup(
     signal: (_id, message, settle) => void sent.push({ message, settle }),
     isInCluster: true,
     whyNoWaits,
-    hasRevision: () => !whyNoWaits?.(),
+    hasRevision: () => !whyNoWaits(),
     log: (_level, message) => void events.push(message),
   });
   const peers: Peer[] = [];
@@ -91,6 +98,9 @@ export function setup(
     clock,
     slots,
     attempts,
+    histories: plain.histories,
+    pauses: new NamedPauses(),
+    remoteWorkers: idleWorkers(),
     boot: HERE,
     chance: () => 0,
     nodes: isInCluster ? nodes : new Nodes(HERE),
@@ -113,7 +123,10 @@ export function setup(
   const perform = (effect: JobEffect) => dispatcher.perform(effect, snapshot);
   /** How many of these due jobs the dispatcher takes. */
   const match = (entries: readonly DueEntry[]) => {
-    const window = new NearWindow(0, undefined, { poolOf: (lane) => dispatcher.poolOf(lane) });
+    const window = new NearWindow(0, undefined, {
+      ...PLAIN_LANES,
+      poolOf: (lane) => dispatcher.poolOf(lane),
+    });
     for (const entry of entries) window.step({ kind: "scheduled", entry }, 0);
     return window.take(0, (due) => dispatcher.match(due)).length;
   };

@@ -113,7 +113,7 @@ export interface LeaseHost {
   readonly supervisor: InstanceId;
   readonly registry: WorkerRegistry;
   readonly neighbours: Pick<Neighbours, "endedUnreported" | "wasAlone">;
-  readonly hasRevision?: (() => boolean) | undefined;
+  readonly hasRevision: () => boolean;
   hooks: AttemptHooks | undefined;
   reports: AttemptReports;
   /** A lease has run out. */
@@ -499,7 +499,7 @@ export class Lease implements Execution {
       : "";
     const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms${hint}`);
     // An older node wouldn't find a suspect in its lane.
-    if (hasRevision?.() === false) return this.end(outcome);
+    if (!hasRevision()) return this.end(outcome);
     const silentMs = clock.monotonicMs() - this.#renewedMs;
     const heardMs = this.isReceived ? clock.wallMs() - silentMs : startedAtMs;
     const leastMs = Math.max(0, Math.round(heardMs - startedAtMs));

@@ -49,7 +49,7 @@ export class Orphans {
   }
 
   /** Before a node starts: looks for attempts of earlier nodes, unless those are `living`. Rejects with a `Fault`. */
-  async recover(living: () => readonly InstanceId[] = () => []): Promise<void> {
+  async recover(living: () => readonly InstanceId[]): Promise<void> {
     const own = label.supervisor(this.#options.self);
     const earlier = new Set((await this.#labels()).filter((one) => one !== own));
     this.#holdsBack = earlier.size > 0;

@@ -13,7 +13,7 @@ Deno.test("an attempt that isn't taken over holds up other jobs for a minute in 
     capacityFreed: () => void freed++,
   };
   const orphans = new Orphans({ clock, self: "own" as InstanceId, system });
-  await orphans.recover();
+  await orphans.recover(() => []);
   await clock.pass(10_000);
   system.mayWork = true;
   await clock.pass(59_000);

@@ -48,8 +48,7 @@ const SIZES_MAX = 1_000;
 export interface WorkerDispatcherOptions extends RemotePollsOptions {
   /** With the queues' limits, but without the node's (worker.T1). */
   readonly slots: Slots;
-  /** Absent: jobs never wait for room for their payloads. */
-  readonly histories?: Pick<HistoryGate, "admits" | "withdrawn"> | undefined;
+  readonly histories: Pick<HistoryGate, "admits" | "withdrawn">;
   readonly pools: WorkerPools;
   readonly polls: Polls;
   readonly registry: Pick<WorkerRegistry, "get" | "onChange" | "isPaused">;
@@ -319,10 +318,10 @@ export class WorkerDispatcher {
       share,
       jobs.level || probation ? 1 : Infinity,
     );
-    if (isLarge && wanted > 0 && histories?.admits(run[0]) === false) return "no-key";
+    if (isLarge && wanted > 0 && !histories.admits(run[0])) return "no-key";
     const hold = wanted > 0 ? holdSlots(slots, { lane, wanted }) : slots.check(lane) ?? "pass";
     if (typeof hold === "string") {
-      if (isLarge) histories?.withdrawn(run[0].id);
+      if (isLarge) histories.withdrawn(run[0].id);
       const isTooLarge = hold === "pass" && share > 0 && take.roomFor(run, 0) > 0;
       if (!isTooLarge || run[0].rank === 0) return hold;
       // Jobs of a lower priority must not take its slot while its worker polls again.
@@ -373,11 +372,11 @@ export class WorkerDispatcher {
         over();
         trial?.begin(effect.trialMs ?? 0);
         leases.start(effect, terms);
-        if (isLarge) histories?.withdrawn(effect.order.key.jobId);
+        if (isLarge) histories.withdrawn(effect.order.key.jobId);
       },
       release: ({ id }) => {
         over();
-        if (isLarge) histories?.withdrawn(id);
+        if (isLarge) histories.withdrawn(id);
         trial?.end();
         take.settled();
         hold.release();

@@ -36,7 +36,7 @@ export function isCandidate(name: string, isFile: boolean): boolean {
 /** The handler files below `dir`, in the order of their paths. Rejects when `dir` cannot be read. */
 export async function listHandlerFiles(
   dir: string,
-  warn?: (warning: string) => void,
+  warn: (warning: string) => void,
 ): Promise<HandlerFile[]> {
   const root = await Deno.realPath(dir);
   const files: HandlerFile[] = [];
@@ -53,7 +53,7 @@ export async function listHandlerFiles(
   await walk("");
   if (files.length > FILES_MAX) {
     const { file } = files.pop()!;
-    warn?.(
+    warn(
       `the handlers folder has more than ${FILES_MAX} files, so the others are ignored, such as ` +
         `${file}. Move files that define no handler into a folder whose name begins with _`,
     );

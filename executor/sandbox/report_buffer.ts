@@ -34,14 +34,14 @@ interface PendingReports {
 /** The pending reports of one sandbox. */
 export class ReportBuffer {
   readonly #defer: (flush: () => void) => void;
-  readonly #lastLines: LastLines | undefined;
+  readonly #lastLines: LastLines;
   #events = new List<SandboxEvent>();
   readonly #pending = new Map<number, PendingReports>();
   #take: ((events: readonly SandboxEvent[]) => void) | null = null;
   #deferred = false;
 
   /** `defer` calls back at the end of the current turn of the event loop; `lastLines` holds the lines until then. */
-  constructor(defer: (flush: () => void) => void, lastLines?: LastLines) {
+  constructor(defer: (flush: () => void) => void, lastLines: LastLines) {
     this.#defer = defer;
     this.#lastLines = lastLines;
   }
@@ -74,7 +74,7 @@ export class ReportBuffer {
     }
     pending.lines.push(line);
     const { slot, sequence } = place;
-    this.#lastLines?.keep({ slot, sequence, line });
+    this.#lastLines.keep({ slot, sequence, line });
     this.#wake();
   }
 
@@ -124,7 +124,7 @@ export class ReportBuffer {
     const events = this.#events;
     this.#events = new List();
     this.#take = null;
-    this.#lastLines?.forget();
+    this.#lastLines.forget();
     take(events);
   }
 }

@@ -11,7 +11,7 @@ import { ReportBuffer } from "./report_buffer.ts";
 const OK: AttemptReport = { kind: "ended", outcome: { kind: "ok", result: "1" } };
 const PLACE = { slot: 1, sequence: 9 };
 
-function setup(lastLines?: LastLines) {
+function setup(lastLines = new LastLines()) {
   const deferred: (() => void)[] = [];
   const outbox = new ReportBuffer((flush) => deferred.push(flush), lastLines);
   const batches: SandboxEvent[][] = [];

@@ -95,7 +95,7 @@ export interface RunnerParts {
   readonly reports: ReportBuffer;
   /** Absent: tracing is off. */
   readonly spans?: CodeSpans | undefined;
-  readonly onLateCall?: (call: LateCall) => void;
+  readonly onLateCall: (call: LateCall) => void;
 }
 
 /** Runs the attempts of one sandbox. */
@@ -108,13 +108,13 @@ export class Runner {
   /** By slot. Entries are overwritten: deleting would keep ended attempts in memory (churn_map.ts). */
   readonly #live = new Map<number, LiveAttempt | undefined>();
   readonly #neighbours = new Neighbours();
-  readonly #lateCalls: LateCalls | undefined;
+  readonly #lateCalls: LateCalls;
   #load = 0;
   #begun = 0;
   readonly #context = new AsyncStorage<LiveAttempt>();
 
   constructor({ table, handlers, reports: outbox, spans, onLateCall }: RunnerParts) {
-    this.#lateCalls = onLateCall && new LateCalls(onLateCall);
+    this.#lateCalls = new LateCalls(onLateCall);
     this.#table = table;
     this.#handlers = handlers;
     this.#reports = outbox;

@@ -11,6 +11,7 @@ import {
 } from "../pool/protocol.ts";
 import { ReportBuffer } from "./report_buffer.ts";
 import { type LoadedHandler, Runner } from "./runner.ts";
+import { LastLines } from "../pool/last_lines.ts";
 
 const ORDER = { ...WIRE_ORDER, ticket: 1, payload: '{"a":1}', graceMs: 0 };
 /** By the names of their handlers. */
@@ -20,11 +21,11 @@ type Run = (LoadedHandler & { kind: "loaded" })["run"];
 
 function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
   const table = new ClaimTable();
-  const outbox = new ReportBuffer((flush) => setImmediate(flush));
+  const outbox = new ReportBuffer((flush) => setImmediate(flush), new LastLines());
   const handlers = new Map<string, LoadedHandler>(
     Object.entries(FILES).map(([name, url]) => [name, { kind: "loaded", url, run, bigint }]),
   );
-  const runner = new Runner({ table, handlers, reports: outbox, spans });
+  const runner = new Runner({ table, handlers, reports: outbox, spans, onLateCall: () => {} });
   const said: SandboxEvent[] = [];
   return {
     table,

@@ -63,7 +63,7 @@ export class Guard {
   readonly #services: CallerServices;
   readonly #security: Security | undefined;
   readonly #clock: Pick<Clock, "wallMs">;
-  readonly #declaredRetry: DeclaredRetry | undefined;
+  readonly #declaredRetry: DeclaredRetry;
   readonly #inheritsRetry: boolean | undefined;
   /** Made once per principal: they hold nothing of a request. */
   readonly #callers = new WeakMap<Principal, Caller>();
@@ -73,7 +73,7 @@ export class Guard {
     { security, clock, declaredRetry, inheritsRetry }: {
       readonly security: Security | undefined;
       readonly clock: Pick<Clock, "wallMs">;
-      readonly declaredRetry?: DeclaredRetry | undefined;
+      readonly declaredRetry: DeclaredRetry;
       readonly inheritsRetry?: boolean | undefined;
     },
   ) {
@@ -161,7 +161,7 @@ export class Guard {
       schedules,
       flows,
       principal,
-      declaredRetry: (name) => this.#declaredRetry?.(name, principal.namespaces),
+      declaredRetry: (name) => this.#declaredRetry(name, principal.namespaces),
       inheritsRetry: this.#inheritsRetry,
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;

@@ -98,7 +98,7 @@ export function pausesOf(
       jobs,
       timed,
       namespaces,
-      workers: workers?.connected(namespaces) ?? [],
+      workers: workers.connected(namespaces),
     });
 }
 

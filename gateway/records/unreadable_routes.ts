@@ -30,7 +30,7 @@ const RECORD_OF: Readonly<Record<string, (name: string) => string>> = {
 const DELETED = { 204: { description: "Its record could not be read, and was deleted" } };
 
 /** `DELETE /unreadable/{id}`. */
-export function unreadableRoute(records: RecordService | undefined): Route {
+export function unreadableRoute(records: RecordService): Route {
   return route({
     method: "DELETE",
     path: "/unreadable/{id}",
@@ -45,7 +45,7 @@ export function unreadableRoute(records: RecordService | undefined): Route {
       409: { description: "The record is readable, so it was not deleted" },
     },
     handle: async ({ params: { id } }) => {
-      const outcome = await records?.deleteUnreadable(id) ?? "missing";
+      const outcome = await records.deleteUnreadable(id);
       if (outcome === "missing") return missing("record", id);
       if (outcome === "deleted") return new Response(null, { status: 204 });
       return new Problem("conflict", `the record ${id} is readable, so it was not deleted`);
@@ -57,9 +57,9 @@ export function unreadableRoute(records: RecordService | undefined): Route {
  * `plain`, which deletes its record if it finds that unreadable; a PUT is then handled again. Nobody can tell the
  * namespace of such a record, so keys with namespaces only get the error.
  */
-export function withRepair(plain: Route, records: RecordService | undefined): Route {
+export function withRepair(plain: Route, records: RecordService): Route {
   const recordOf = RECORD_OF[`${plain.method} ${plain.path}`];
-  if (recordOf === undefined || records === undefined) return plain;
+  if (recordOf === undefined) return plain;
   const deletes = plain.method === "DELETE";
   return {
     ...plain,

@@ -90,7 +90,7 @@ export function operationRoutes(services: Services): Route[] {
 function handlerRoutes({ node, replayWarnings }: Services): Route[] {
   const answer = async (status: HandlersStatus, namespaces: readonly string[] | null) => ({
     ...handlers(node, status),
-    replayWarnings: (await replayWarnings?.(namespaces) ?? []).map(replayWarningView),
+    replayWarnings: (await replayWarnings(namespaces)).map(replayWarningView),
   });
   return [
     route({

@@ -164,7 +164,7 @@ export class FakeJobService implements JobService {
   }
 
   matches(query: MatchQuery): ReturnType<JobService["matches"]> {
-    return countMatches(this.#asStored(), query);
+    return countMatches(this.#asStored(), query, this.clock);
   }
 
   failures(query: FailureQuery): ReturnType<JobService["failures"]> {

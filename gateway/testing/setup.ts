@@ -30,6 +30,12 @@ import { FakeJobService } from "./fake_jobs.ts";
 import { keyServiceFor } from "./keys.ts";
 import { webhookServiceOn } from "./webhooks.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { NO_SEALING, PLAIN_FLOWS } from "../../services/testing/wiring.ts";
+import { idleWorkers } from "../../dispatch/testing/wiring.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { createRecordService } from "../../services/records/record_service.ts";
+import { ReplayService } from "../../services/replays/replay_service.ts";
+import { WorkerService } from "../../services/workers/worker_service.ts";
 
 /** A request in short: objects become JSON. */
 export interface TestRequest {
@@ -77,8 +83,10 @@ export function fakeServices(
   const schedules = new FakeScheduleService(clock);
   const calendars = new FakeCalendarService();
   const flowSystem = new FakeSystem(clock.wallMs()).host(flowBehaviour);
-  const flows = createFlowService({ system: flowSystem, clock, ids });
-  const alertSystem = new FakeSystem(clock.wallMs()).host(incidentBehaviour(() => [])).host(
+  const flows = createFlowService({ ...PLAIN_FLOWS, system: flowSystem, clock, ids });
+  const alertSystem = new FakeSystem(clock.wallMs()).host(
+    incidentBehaviour(() => [], { installation: () => undefined }),
+  ).host(
     settingsBehaviour,
   );
   const ops = {
@@ -91,6 +99,11 @@ export function fakeServices(
     clock,
     rules: [],
     channels: { ops },
+    sealing: NO_SEALING,
+    prepare: () => Promise.resolve(),
+    checkRule: () => Promise.resolve(),
+    changed: () => {},
+    log: () => {},
   });
   const alerts = new Alerts({
     system: alertSystem,
@@ -99,6 +112,7 @@ export function fakeServices(
     node: "a",
     settings,
     installation: () => "prod",
+    silenced: () => {},
     raised: () => new Map([["job.failed", 3]]),
   });
   const webhookSystem = new FakeSystem(clock.wallMs());
@@ -114,16 +128,20 @@ export function fakeServices(
     versions: OPEN_GATE,
     workersFor: () => 0,
   });
-  const timedPauses = new TimedPauses({
-    clock,
-    system: new FakeSystem(clock.wallMs()).host(timedPauseBehaviour),
-    nodes: new Nodes("a" as InstanceId),
-    versions: OPEN_GATE,
-    inForce: new TimedPausesInForce(),
-    onChange() {},
-  });
   const services = {
-    timedPauses,
+    timedPauses: timedPausesOn(clock),
+    workers: new WorkerService({
+      clock,
+      system: flowSystem,
+      workers: idleWorkers(),
+      versions: OPEN_GATE,
+      isMissing: () => false,
+    }),
+    replays: new ReplayService(flowSystem, () => {
+      throw new Error("this gateway reads no submissions of handlers");
+    }),
+    records: createRecordService(flowSystem, () => Promise.resolve()),
+    replayWarnings: () => Promise.resolve([]),
     jobs,
     history,
     backlogs,
@@ -138,6 +156,32 @@ export function fakeServices(
   return { services, flowSystem, alertSystem, webhookSystem };
 }
 
+/** Timed pauses over an actor system without a store. */
+export function timedPausesOn(clock: Clock): TimedPauses {
+  return new TimedPauses({
+    clock,
+    system: new FakeSystem(clock.wallMs()).host(timedPauseBehaviour),
+    nodes: new Nodes("a" as InstanceId),
+    versions: OPEN_GATE,
+    inForce: new TimedPausesInForce(),
+    onChange() {},
+  });
+}
+
+/** The options of a gateway that logs nothing, and whose handlers declare nothing. */
+export function plainGatewayOptions(clock: Clock): GatewayOptions {
+  return {
+    clock,
+    log: () => {},
+    memory: new MemoryBudget(clock),
+    versions: OPEN_GATE,
+    retryOf: () => undefined,
+    queueOf: () => undefined,
+    optionsOf: () => undefined,
+    declaredRetry: () => undefined,
+  };
+}
+
 /** A gateway over fakes; time stands still. */
 export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   const clock = new VirtualClock(Date.UTC(2026, 0, 1));
@@ -146,7 +190,7 @@ export function setup(options: Partial<GatewayOptions> = {}): GatewayUnderTest {
   const logged: string[] = [];
   const log = (level: string, message: string, fields: Readonly<Record<string, unknown>>): void =>
     void logged.push(`${level} ${message} ${JSON.stringify(redact(fields))}`);
-  const gateway = createGateway(services, { clock, log, ...options });
+  const gateway = createGateway(services, { ...plainGatewayOptions(clock), log, ...options });
   const fetch = async (request: string, ask: TestRequest = {}): Promise<Response> =>
     await gateway.fetch(newRequest(request, ask));
   return {

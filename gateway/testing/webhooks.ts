@@ -7,6 +7,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import { Webhooks, type WebhookService } from "../../services/webhooks/webhook_service.ts";
 import { WebhookCache } from "../../services/webhooks/webhook_cache.ts";
 import type { FakeSystem } from "./fake_system.ts";
+import { NO_SEALING } from "../../services/testing/wiring.ts";
 
 /** The secret that webhooks are given. */
 export const MADE_SECRET = `whsec_${btoa("0123456789".repeat(3))}`;
@@ -18,6 +19,7 @@ export function webhookServiceOn(system: FakeSystem, clock: Clock): WebhookServi
     system,
     clock,
     cache: new WebhookCache(),
+    sealing: NO_SEALING,
     makeSecret: () => MADE_SECRET,
     test: ({ url }) => Promise.resolve(url.endsWith("/bad") ? { message: "answered 500" } : null),
   });

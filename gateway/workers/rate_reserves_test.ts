@@ -6,7 +6,7 @@ import { hashOfKey, KeyRing } from "../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
 import type { WorkerService, WorkRequest } from "../../services/workers/worker_service.ts";
 import { createGateway } from "../gateway.ts";
-import { fakeServices } from "../testing/setup.ts";
+import { fakeServices, plainGatewayOptions } from "../testing/setup.ts";
 
 const RATE = { requests: 5, perMs: 1_000, burst: 5 };
 const POLL = { poll: { number: 1, free: 1 } };
@@ -42,7 +42,7 @@ function setup() {
   const ids = new IdMaker((count) => new Uint8Array(count));
   const gateway = createGateway(
     { ...fakeServices({ clock, ids, security }).services, workers: workers as WorkerService },
-    { clock, log() {}, security },
+    { ...plainGatewayOptions(clock), security },
   );
   const send = async (id: string, work: object, key = "work") =>
     await gateway.fetch(

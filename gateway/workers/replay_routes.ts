@@ -6,7 +6,6 @@ import { z } from "../../deps.ts";
 import { invariant } from "../../runtime/fault.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import type { ReplayService } from "../../services/replays/replay_service.ts";
-import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
@@ -19,7 +18,6 @@ import { attemptView, workAnswerSchema } from "./worker_views.ts";
 
 const description =
   "It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.";
-const NO_REPLAYS = new Problem("conflict", "this node offers no trial replays");
 
 const pageSchema = z.object({
   attempts: workAnswerSchema.shape.attempts,
@@ -31,7 +29,7 @@ const pageSchema = z.object({
 const reportSchema = z.looseObject({ token: jobId, kind: z.enum(["submit", "outcomes"]) })
   .meta({ id: "ReplayReport" });
 
-export function replayRoutes(replays: ReplayService | undefined): Route[] {
+export function replayRoutes(replays: ReplayService): Route[] {
   return [
     route({
       method: "GET",
@@ -44,7 +42,6 @@ export function replayRoutes(replays: ReplayService | undefined): Route[] {
       query: z.strictObject({ name: simpleName, cursor: z.string().optional() }),
       responses: { 200: { description: "A page, which may be empty", schema: pageSchema } },
       handle: async ({ query: { name, cursor: sealed } }, { jobs, principal }) => {
-        if (replays === undefined) return NO_REPLAYS;
         assertHandler(principal, name);
         const terms = `replays ${name}`;
         const cursor = sealed === undefined ? undefined : openCursor(sealed, terms);
@@ -71,7 +68,6 @@ export function replayRoutes(replays: ReplayService | undefined): Route[] {
         404: { description: "The job no longer exists" },
       },
       handle: async ({ body }, { jobs, principal }) => {
-        if (replays === undefined) return NO_REPLAYS;
         const record = await jobs.get(body.token);
         if (record === undefined) return missing("job", body.token);
         assertHandler(principal, record.job.spec.name);

@@ -31,8 +31,7 @@ import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
 
 export interface WorkerRouteParts {
-  /** Absent: the gateway has no node behind it that could supervise workers. */
-  readonly workers: WorkerService | undefined;
+  readonly workers: WorkerService;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
   readonly valueBytesMax: number;
@@ -76,7 +75,6 @@ const SLOW_REQUEST: RequestHeader<SlowRequest | undefined> = {
     return found ? { node: found[1] as InstanceId, linkMs: Number(found[2]) } : undefined;
   },
 };
-const NO_WORKERS = { workers: [], unserved: [], unreachable: [] };
 
 export function workerRoutes(parts: WorkerRouteParts): Route[] {
   return [
@@ -90,14 +88,14 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
       summary: "List the connected workers, and the jobs that wait without one",
       responses: { 200: { description: "Of the whole cluster", schema: workerListSchema } },
       handle: async (_request, { principal }) =>
-        workerListView(await parts.workers?.list(principal.namespaces) ?? NO_WORKERS),
+        workerListView(await parts.workers.list(principal.namespaces)),
     }),
   ];
 }
 
 function workRoute(parts: WorkerRouteParts): Route {
   const { workers, clock } = parts;
-  const declarations = new DeclarationReader(workers?.digests);
+  const declarations = new DeclarationReader(workers.digests);
   const answerWork = workAnswerer(parts);
   return route({
     method: "POST",
@@ -132,7 +130,6 @@ function workRoute(parts: WorkerRouteParts): Route {
       // Only this answer makes a worker repeat its heartbeat with the whole declaration.
       if (worker === UNKNOWN_DECLARATION) return UNKNOWN_DECLARATION;
       if (worker instanceof Problem) return overRate?.refusal ?? worker;
-      if (workers === undefined) return new Problem("conflict", "this node takes no workers");
       const admitted = { workers, worker, principal, beganMs };
       if (overRate === undefined) return answerWork(request, admitted);
       const isConnected = workers.isConnected(worker);

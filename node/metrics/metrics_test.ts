@@ -68,7 +68,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
       readiness: () => ({ ready: true, reasons: [] }),
       owned: () => [],
       participation: { skewMs: 0, excludedCount: 0 },
-      deadLetters: new DeadLetters(),
+      deadLetters: new DeadLetters(() => {}),
     },
     attempts: { unacknowledged: 0, laneOf: () => laneOf(specOf().queue) },
     alerts: { raised: new Map() },

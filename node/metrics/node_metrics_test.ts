@@ -21,7 +21,7 @@ const SYSTEM: ReadParts["system"] = {
   readiness: () => ({ ready: false, reasons: ["draining"] }),
   owned: () => OWNED,
   participation: { skewMs: -1_500.2, excludedCount: 2 },
-  deadLetters: new DeadLetters(),
+  deadLetters: new DeadLetters(() => {}),
 };
 
 function partsOf(more: Partial<ReadParts> = {}): ReadParts {

@@ -36,7 +36,7 @@ export interface ShardAllocatorOptions {
   readonly members: () => readonly MemberView[];
   readonly owners: OwnershipView;
   /** True while there is no other node to wait for. */
-  readonly isOnlyNode?: () => boolean;
+  readonly isOnlyNode: () => boolean;
   /** Called after every check with the shards that this node should own; `nextOwnerOf` gives the node for each other shard. */
   readonly want: (shards: readonly ShardId[], nextOwnerOf: NextOwnerOf) => void;
 }
@@ -75,7 +75,7 @@ export class ShardAllocator {
     if (this.#present === undefined || !sameSet(present, this.#present)) {
       this.#present = present;
       this.#timer?.cancel();
-      const stillMs = this.#options.isOnlyNode?.() ? 0 : VIEW_STILL_MS;
+      const stillMs = this.#options.isOnlyNode() ? 0 : VIEW_STILL_MS;
       this.#timer = clock.after(stillMs, () => this.#settle());
     }
     const settled = ({ boot }: MemberView) => this.#settled.has(boot); // (cluster.PR2)

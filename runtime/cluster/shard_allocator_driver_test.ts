@@ -20,6 +20,7 @@ function setup() {
     shards: SHARDS,
     self: "a1" as InstanceId,
     members: () => [...members.values()],
+    isOnlyNode: () => false,
     owners,
     want: (shards) => void (wanted = shards),
   });

@@ -51,9 +51,9 @@ export interface MembershipOptions {
   /** The set of members, or a member's metadata, changed (not its load). */
   readonly changed: (change: MemberChange) => void;
   /** True: what that node says of third nodes is ignored, because the fault is probably its own. */
-  readonly isDistrusted?: (boot: InstanceId) => boolean;
+  readonly isDistrusted: (boot: InstanceId) => boolean;
   /** That node has answered a message of this one; `askedMs`: a {@link Membership.ping} of that monotonic time. */
-  readonly answered?: (boot: InstanceId, askedMs?: number) => void;
+  readonly answered: (boot: InstanceId, askedMs?: number) => void;
   /** Another node was started under this node's name, later than this one. */
   readonly superseded: (by: MemberView) => void;
 }
@@ -168,14 +168,14 @@ export class Membership {
     const message = decodeMessage(raw);
     if (message === undefined) return void this.#undecodable++; // (membership.MD2)
     const { identity, isDistrusted, answered } = this.#options;
-    const updates = isDistrusted?.(message.from)
+    const updates = isDistrusted(message.from)
       ? message.updates.filter(({ boot }) => boot === message.from || boot === identity.boot)
       : message.updates;
     const isTimed = message.kind === "ack" && message.seq >= SEQ_TIMED;
     const trusted = { ...message, updates, ...(isTimed && { seq: SEQ_ASKED }) };
     this.#feed({ kind: "received", message: trusted, from });
     if (message.kind === "ack") {
-      answered?.(message.from, isTimed ? message.seq - SEQ_TIMED : undefined);
+      answered(message.from, isTimed ? message.seq - SEQ_TIMED : undefined);
     }
   }
 

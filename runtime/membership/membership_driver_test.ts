@@ -43,6 +43,8 @@ class TestMembers {
         host in names ? Promise.resolve(names[host] ?? []) : Promise.resolve([host]),
       changed: ({ member, from, to }) => void changes.push(`${member.boot} ${from}→${to}`),
       superseded: (by) => void rivals.push(by.boot),
+      isDistrusted: () => false,
+      answered: () => {},
     });
     membership.start();
     const sees = () =>
@@ -130,6 +132,8 @@ Deno.test("a name that cannot be resolved is asked again (membership.MD1)", asyn
     resolve: (host) => known ? Promise.resolve([host]) : Promise.reject(new Error("no such host")),
     changed: ({ member }) => void changes.push(member.boot),
     superseded: () => {},
+    isDistrusted: () => false,
+    answered: () => {},
   });
   membership.start();
   cluster.node("a1");

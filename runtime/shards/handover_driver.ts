@@ -33,13 +33,13 @@ import type { OwnedShards } from "./owned_shards.ts";
 /** The callbacks of a hand-over. */
 export interface HandoverHooks {
   /** True while this node is excluded for being slow (shards.HA3). */
-  readonly isSlow?: () => boolean;
+  readonly isSlow: () => boolean;
   /** Resolves once actors of these shards have finished what they were doing; they begin nothing more. */
-  readonly releasing?: (shards: readonly ShardId[]) => Promise<void>;
+  readonly releasing: (shards: readonly ShardId[]) => Promise<void>;
   /** This node no longer owns these shards. */
   readonly lost: (shards: readonly ShardId[]) => void;
   /** Resolves once no write of this node to these shards is under way. */
-  readonly quiet?: (shards: readonly ShardId[]) => Promise<void>;
+  readonly quiet: (shards: readonly ShardId[]) => Promise<void>;
   /** These shards were released; for a moment only `nextOwner` can take them. */
   readonly released?: (shards: readonly ShardId[], nextOwner: NodeName | null) => void;
 }
@@ -69,7 +69,7 @@ export class Handover {
    */
   async begin(): Promise<void> {
     const { owned, more, isSlow } = this.#options;
-    const shards = owned.surplus(isSlow?.() ? Infinity : HANDOVER_SHARDS_MAX);
+    const shards = owned.surplus(isSlow() ? Infinity : HANDOVER_SHARDS_MAX);
     if (shards.length === 0 || this.#busy || this.#closed) return;
     this.#busy = true;
     let done = false;
@@ -92,19 +92,19 @@ export class Handover {
   /** Waits for the shards' actors and writes, and gives the shards up (shards.HA1). */
   async rest(shards: readonly ShardId[]): Promise<void> {
     const { clock, owned, releasing, quiet, lost, isSlow } = this.#options;
-    const endMs = isSlow?.() ? clock.monotonicMs() + SLOW_STOP_MS : Infinity;
+    const endMs = isSlow() ? clock.monotonicMs() + SLOW_STOP_MS : Infinity;
     const waitFor = async (work: Promise<void>, limitMs: number) => {
       const leftMs = Math.min(limitMs, endMs - clock.monotonicMs());
       if (leftMs > 0) await deadline(work, leftMs, { clock }).catch(reportIfBug);
     };
     owned.beginRelease(shards);
     const present = shards.filter((shard) => owned.epochOf(shard) !== undefined);
-    if (releasing && present.length > 0) {
+    if (present.length > 0) {
       await waitFor(releasing(present), HANDOVER_FLUSH_MS);
     }
     const gone = this.#closed ? [] : owned.gone(shards);
     if (gone.length > 0) lost(gone);
-    if (quiet) await waitFor(quiet(shards), HANDOVER_QUIET_MS);
+    await waitFor(quiet(shards), HANDOVER_QUIET_MS);
   }
 
   /**
@@ -116,7 +116,7 @@ export class Handover {
     if (this.#closed) return false;
     const byOwner = owned.unreleased(shards);
     // A slow node saves the round trips of the reservations: it claims nothing back, and the others agree who gets what.
-    const parts = isSlow?.() && byOwner.size > 1
+    const parts = isSlow() && byOwner.size > 1
       ? new Map([[null, [...byOwner.values()].flat()]])
       : byOwner;
     for (const [nextOwner, part] of parts) {

@@ -13,6 +13,7 @@ import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { claimantOf, ControlledStore, shardsOf } from "../testing/controlled_store.ts";
 import type { HandoverHooks } from "./handover_driver.ts";
 import { ShardOwnership } from "./shard_ownership_driver.ts";
+import { NO_NEXT_OWNER, PLAIN_OWNERSHIP } from "../testing/wiring.ts";
 
 const SHARDS = 4;
 const ids = (...numbers: number[]) => numbers as ShardId[];
@@ -26,10 +27,11 @@ function setup(shards = SHARDS) {
   const node = (
     name: string,
     wanted: readonly ShardId[],
-    hooks: Pick<HandoverHooks, "quiet" | "releasing"> = {},
+    hooks: Partial<Pick<HandoverHooks, "quiet" | "releasing">> = {},
   ) => {
     const events: string[] = [];
     const ownership = new ShardOwnership({
+      ...PLAIN_OWNERSHIP,
       clock,
       store: wire.store,
       claimant: claimantOf(name),
@@ -58,7 +60,7 @@ Deno.test("setWanted() releases the surplus and the other node takes it, and nev
   assert.deepEqual(b.events, []);
   assert.equal(b.ownership.missing, 2);
   a.events.length = 0;
-  a.ownership.setWanted(ids(0, 1));
+  a.ownership.setWanted(ids(0, 1), NO_NEXT_OWNER);
   await clock.pass(0);
   assert.deepEqual(a.events, ["lost 2,3", "released 2,3"]);
   b.ownership.checkSoon();
@@ -74,7 +76,7 @@ Deno.test("setWanted() without a notice is noticed by the other with its next re
   const a = node("a1", shardsOf(SHARDS));
   await settle();
   const b = node("b1", ids(3));
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(SESSION_RENEW_MS);
   assert.deepEqual(b.ownership.owned(), [3]);
 });
@@ -84,7 +86,7 @@ Deno.test("a shard is released only when nothing can still write to it (shards.O
   const writes = Promise.withResolvers<void>();
   const a = node("a1", shardsOf(SHARDS), { quiet: () => writes.promise });
   await settle();
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(5 * SESSION_RENEW_MS);
   assert.deepEqual(a.events.slice(1), ["lost 3"]);
   assert.equal((await wire.truth.fences())[3]?.owner?.boot, "a1");
@@ -100,7 +102,7 @@ Deno.test("a release that fails is repeated until it is done (shards.O5)", async
   const a = node("a1", shardsOf(SHARDS));
   await settle();
   wire.next("release", { fault: "unavailable" }, { fault: "timeout-before" });
-  a.ownership.setWanted(ids(0));
+  a.ownership.setWanted(ids(0), NO_NEXT_OWNER);
   await clock.pass(3 * SESSION_RENEW_MS);
   assert.deepEqual(a.events.slice(1), ["lost 1,2,3", "released 1,2,3"]);
 });
@@ -110,9 +112,9 @@ Deno.test("a shard that is wanted again while it leaves comes back with a new ep
   const a = node("a1", shardsOf(SHARDS));
   await settle();
   wire.next("release", { delayMs: 10 });
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(5);
-  a.ownership.setWanted(shardsOf(SHARDS));
+  a.ownership.setWanted(shardsOf(SHARDS), NO_NEXT_OWNER);
   await clock.pass(2 * SESSION_RENEW_MS);
   assert.equal(a.ownership.epochOf(3 as ShardId), 2);
 });
@@ -122,12 +124,12 @@ Deno.test("a lapse frees shards that were being released: they are not released 
   const writes = Promise.withResolvers<void>();
   const a = node("a1", shardsOf(SHARDS), { quiet: () => writes.promise });
   await settle();
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(0);
   wire.always(({ op }) => op === "renew" ? { fault: "unavailable" } : {});
   await clock.pass(SESSION_TTL_MS + SESSION_RENEW_MS);
   wire.always(() => ({}));
-  a.ownership.setWanted(shardsOf(SHARDS));
+  a.ownership.setWanted(shardsOf(SHARDS), NO_NEXT_OWNER);
   await clock.pass(SESSION_RENEW_MS + STORE_RETRY_MIN_MS);
   assert.equal(a.ownership.count, SHARDS);
   writes.resolve();
@@ -141,7 +143,7 @@ Deno.test("many shards are released a few at a time, quickly, and nothing else m
   const { clock, wire, node } = setup(many);
   const a = node("a1", shardsOf(many));
   await settle();
-  a.ownership.setWanted([]);
+  a.ownership.setWanted([], NO_NEXT_OWNER);
   await clock.pass(1);
   assert.equal(a.ownership.count, 0);
   assert.equal(wire.calls.filter((op) => op === "release").length, 3);
@@ -164,7 +166,7 @@ Deno.test("actors finish what they are doing before the loss is announced, under
   };
   const a = node("a1", shardsOf(SHARDS), { releasing });
   await settle();
-  a.ownership.setWanted(ids(0, 1));
+  a.ownership.setWanted(ids(0, 1), NO_NEXT_OWNER);
   await clock.pass(HANDOVER_FLUSH_MS / 2);
   assert.deepEqual(asked, ["2,3"], "once, however often it is looked at meanwhile");
   assert.deepEqual(a.events.slice(1), []);
@@ -181,7 +183,7 @@ Deno.test("a hand-over does not hang on an actor or a write that hangs (shards.H
   const a = node("a1", shardsOf(SHARDS), { releasing: never, quiet: never });
   const b = node("b1", ids(3));
   await settle();
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(HANDOVER_FLUSH_MS);
   assert.deepEqual(a.events.slice(1), ["lost 3"]);
   await clock.pass(HANDOVER_QUIET_MS + SESSION_RENEW_MS);
@@ -212,7 +214,7 @@ Deno.test("a shard lost while its actors finish is not released by the node that
   const rest = Promise.withResolvers<void>();
   const a = node("a1", shardsOf(SHARDS), { releasing: () => rest.promise });
   await settle();
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(10);
   await wire.truth.renew(claimantOf("b1"), { ttlMs: SESSION_TTL_MS, opening: true });
   await wire.truth.release(claimantOf("a1"), ids(3));
@@ -234,7 +236,7 @@ Deno.test("a claim that is not granted is repeated with the renewals, not all th
   const beats = 4;
   for (let at = 0; at < 100 * beats; at++) {
     await clock.pass(SESSION_RENEW_MS / 100);
-    b.ownership.setWanted(ids(3, 2));
+    b.ownership.setWanted(ids(3, 2), NO_NEXT_OWNER);
   }
   assert.ok(wire.calls.filter((op) => op === "acquire").length <= beats + 1);
   assert.ok(wire.calls.filter((op) => op === "renew").length <= 2 * beats + 1);
@@ -246,9 +248,9 @@ Deno.test("a release that takes effect late, behind a new acquisition, is notice
   await settle();
   const lateMs = SESSION_RENEW_MS + 100;
   wire.next("release", { fault: "timeout-late", lateMs });
-  a.ownership.setWanted(ids(0, 1, 2));
+  a.ownership.setWanted(ids(0, 1, 2), NO_NEXT_OWNER);
   await clock.pass(1);
-  a.ownership.setWanted(shardsOf(SHARDS));
+  a.ownership.setWanted(shardsOf(SHARDS), NO_NEXT_OWNER);
   await clock.pass(lateMs + 3 * SESSION_RENEW_MS);
   const truth = (await wire.truth.fences())[3];
   assert.equal(truth?.owner?.boot, "a1");
@@ -276,9 +278,9 @@ Deno.test("a shard whose acquisition was never answered does not stay with a nod
   const a = node("a1", ids(0));
   await settle();
   wire.next("acquire", { fault: "timeout-after" });
-  a.ownership.setWanted(ids(0, 3));
+  a.ownership.setWanted(ids(0, 3), NO_NEXT_OWNER);
   await clock.pass(1);
-  a.ownership.setWanted(ids(0));
+  a.ownership.setWanted(ids(0), NO_NEXT_OWNER);
   const b = node("b1", ids(3));
   await clock.pass(2 * SESSION_RENEW_MS);
   assert.deepEqual([a.ownership.owned(), b.ownership.owned()], [[0], [3]]);

@@ -74,13 +74,13 @@ export interface OwnershipOptions extends HandoverHooks {
   /** Called before `gained`, with the fences that those shards had, if they are known. */
   readonly tookOver?: ((fences: readonly Fence[]) => void) | undefined;
   /** The store may have lost the last writes to these shards: check their actors again. */
-  readonly storeRolledBack?: (shards: readonly ShardId[]) => void;
+  readonly storeRolledBack: (shards: readonly ShardId[]) => void;
   /** All fences and sessions, read with each renewal. Absent: this node is alone. */
   readonly observed?: (fences: readonly Fence[], seen: SessionsReading) => void;
   /** True while a node of a cluster has no others. */
   readonly isOnlyNode?: () => boolean;
   /** True while this node is alone and has nothing to do: it then renews its session less often. */
-  readonly isIdle?: () => boolean;
+  readonly isIdle: () => boolean;
   /** A session call failed or succeeded: for health and logs. */
   readonly health: (fault: Fault | null) => void;
 }
@@ -194,7 +194,7 @@ export class ShardOwnership {
   }
 
   /** Sets the shards to own; `nextOwnerOf` gives the owner that each other shard should have. */
-  setWanted(shards: Iterable<ShardId>, nextOwnerOf: NextOwnerOf = () => null): void {
+  setWanted(shards: Iterable<ShardId>, nextOwnerOf: NextOwnerOf): void {
     // The same shards again are no reason to check: those held by others change only with these or with time.
     if (this.#shards.want(shards, nextOwnerOf)) this.checkSoon();
   }
@@ -360,7 +360,7 @@ export class ShardOwnership {
       this.#compare(fences, { doubtful: true });
     }
     if (this.#closed) return SESSION_RENEW_MS;
-    if (this.#forgetful) this.#options.storeRolledBack?.(this.owned());
+    if (this.#forgetful) this.#options.storeRolledBack(this.owned());
     this.#forgetful = false;
     // Only now: a comparison that failed must be repeated (shards.O2).
     this.#open = true;
@@ -384,7 +384,7 @@ export class ShardOwnership {
   }
 
   #isIdle(): boolean {
-    return this.missing === 0 && this.#options.isIdle?.() === true;
+    return this.missing === 0 && this.#options.isIdle();
   }
 
   /** Reads and reports all fences and sessions; returns the sessions. */

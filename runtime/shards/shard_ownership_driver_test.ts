@@ -4,6 +4,7 @@ import { LAPSE_LOOK_MS, SESSION_RENEW_MS, SESSION_TTL_MS, STORE_RETRY_MIN_MS } f
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { claimantOf, ControlledStore, shardsOf } from "../testing/controlled_store.ts";
 import { type OwnershipOptions, ShardOwnership } from "./shard_ownership_driver.ts";
+import { NO_NEXT_OWNER, PLAIN_OWNERSHIP } from "../testing/wiring.ts";
 
 const SHARDS = 4;
 const S0 = 0 as ShardId;
@@ -14,6 +15,7 @@ function setup(more: Partial<OwnershipOptions> = {}) {
   const wire = new ControlledStore(clock, { shards: SHARDS });
   const events: string[] = [];
   const ownership = new ShardOwnership({
+    ...PLAIN_OWNERSHIP,
     clock,
     store: wire.store,
     claimant: claimantOf("a1"),
@@ -325,6 +327,7 @@ Deno.test("start() of a node that is alone takes all its shards in one call", as
   const many = shardsOf(4_096);
   const store = new ControlledStore(clock, { shards: 4_096 });
   const ownership = new ShardOwnership({
+    ...PLAIN_OWNERSHIP,
     clock,
     store: store.store,
     claimant: claimantOf("a1"),
@@ -344,7 +347,7 @@ Deno.test("moves counts shards gained, lost and released by a hand-over", async 
   const { ownership, start, clock } = setup();
   await start();
   assert.deepEqual(ownership.moves, { gained: SHARDS, taken: 0, lost: 0, released: 0 });
-  ownership.setWanted([S0]);
+  ownership.setWanted([S0], NO_NEXT_OWNER);
   await clock.pass(2 * SESSION_RENEW_MS);
   const gone = SHARDS - 1;
   assert.deepEqual(ownership.moves, { gained: SHARDS, taken: 0, lost: gone, released: gone });

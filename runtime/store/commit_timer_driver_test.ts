@@ -3,9 +3,9 @@ import { PIPELINE_STEP_MS } from "../limits.ts";
 import { VirtualClock } from "../testing/virtual_clock.ts";
 import { CommitTimer } from "./commit_timer_driver.ts";
 import { faultyStore } from "./faulty_store.ts";
-import { GroupCommit } from "./group_commit.ts";
 import { MemoryStore } from "./memory.ts";
 import { insert, SHARDS } from "./testing/fixtures.ts";
+import { groupCommitOn } from "../testing/wiring.ts";
 
 function setup() {
   const clock = new VirtualClock();
@@ -43,7 +43,7 @@ Deno.test("a store that is busy for a while stays near, and one that is very slo
 Deno.test("each of 200 writes a second takes one round trip to a store 20 ms away (store.G3)", async () => {
   const { clock, timer, call } = setup();
   await call("sessions", 20);
-  const commit = new GroupCommit(timer.store, undefined, { roundTripMs: () => timer.roundTripMs });
+  const commit = groupCommitOn(timer.store, { roundTripMs: () => timer.roundTripMs });
   const tookMs: number[] = [];
   for (let at = 0; at < 50; at++) {
     const beganMs = clock.monotonicMs();

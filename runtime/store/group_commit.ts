@@ -80,15 +80,15 @@ const QUEUE_CUT_AT = 1_024;
 type Committing = Pick<Store, "apply" | "commitWritesMax" | "pipelineDepth">;
 
 export interface CommitTiming {
-  /** How long the way to the store and back takes; absent: no time. */
-  readonly roundTripMs?: () => number;
+  /** How long the way to the store and back takes. */
+  readonly roundTripMs: () => number;
   /** Calls `act` once the input that has already arrived is handled; absent: no write waits for that. */
   readonly afterInput?: (act: () => void) => void;
 }
 
-interface CommitOptions extends CommitTiming {
+export interface CommitOptions extends CommitTiming {
   /** Called for every batch that has changed something; it must not throw. */
-  readonly committed?: () => void;
+  readonly committed: () => void;
 }
 
 /** The one way in which a node's writes reach its store. */
@@ -119,8 +119,8 @@ export class GroupCommit {
   /** `faulted` is called for every batch that the store refused; it must not throw. */
   constructor(
     store: Committing,
-    faulted: (fault: Fault) => void = () => {},
-    private readonly options: CommitOptions = {},
+    faulted: (fault: Fault) => void,
+    private readonly options: CommitOptions,
   ) {
     this.#store = store;
     this.#writesMax = Math.min(store.commitWritesMax ?? BATCH_WRITES_MAX, BATCH_WRITES_MAX);
@@ -207,7 +207,7 @@ export class GroupCommit {
     this.#underWay.push(batch);
     return this.#store.apply(batch.map(({ write }) => write)).then(
       (outcomes) => {
-        if (outcomes.some(isApplied)) this.options.committed?.();
+        if (outcomes.some(isApplied)) this.options.committed();
         this.#settle(batch, (at) => outcomes[at] as WriteOutcome);
       },
       (error: unknown) => this.#failed(batch, error),
@@ -226,7 +226,7 @@ export class GroupCommit {
   }
 
   #pipelineDepth(): number {
-    const steps = Math.max(1, Math.floor((this.options.roundTripMs?.() ?? 0) / PIPELINE_STEP_MS));
+    const steps = Math.max(1, Math.floor(this.options.roundTripMs() / PIPELINE_STEP_MS));
     return Math.min(steps, this.#store.pipelineDepth?.() ?? 1, PIPELINE_DEPTH_MAX);
   }
 

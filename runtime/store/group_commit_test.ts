@@ -8,9 +8,9 @@ import {
   BATCHES_IN_FLIGHT_MAX,
   WRITES_PENDING_MAX,
 } from "../limits.ts";
-import { GroupCommit } from "./group_commit.ts";
 import type { Write, WriteOutcome } from "./port.ts";
 import { append, insert, move } from "./testing/fixtures.ts";
+import { groupCommitOn } from "../testing/wiring.ts";
 
 const APPLIED: WriteOutcome = { kind: "applied" };
 
@@ -41,7 +41,7 @@ async function settled(): Promise<void> {
 
 function setup({ roundTripMs = 0, depth = Infinity } = {}) {
   const store = Object.assign(new HeldStore(), { pipelineDepth: () => depth });
-  const commit = new GroupCommit(store, undefined, { roundTripMs: () => roundTripMs });
+  const commit = groupCommitOn(store, { roundTripMs: () => roundTripMs });
   const seen: string[] = [];
   const submit = (name: string, write: Write = insert(name)) => {
     commit.submit(write, (outcome) => {
@@ -77,7 +77,7 @@ Deno.test("submit() of one turn goes as one batch, in order (store.G1)", async (
 
 Deno.test("submit() keeps to the size of commit that the store likes (store.G3)", async () => {
   const store = Object.assign(new HeldStore(), { commitWritesMax: 160 });
-  const commit = new GroupCommit(store);
+  const commit = groupCommitOn(store);
   for (let at = 0; at < 400; at++) commit.submit(insert(`job-${at}`), () => {});
   await settled();
   assert.deepEqual(store.sizes(), [160, 160]);
@@ -155,7 +155,7 @@ Deno.test("submit() sends a distant store no more bytes at once than a near one 
 
 Deno.test("submit() keeps batches within the store's preferred size (store.G3)", async () => {
   const store = new HeldStore();
-  const commit = new GroupCommit({ commitWritesMax: 30, apply: (batch) => store.apply(batch) });
+  const commit = groupCommitOn({ commitWritesMax: 30, apply: (batch) => store.apply(batch) });
   for (let at = 0; at < 65; at++) commit.submit(insert(`job-${at}`), () => {});
   await settled();
   await store.calls[0]?.answer();
@@ -290,7 +290,7 @@ Deno.test("submit() works from within an answer", async () => {
 Deno.test("submit() hands each write its own outcome", async () => {
   const kinds: string[] = [];
   const outcomes: WriteOutcome[] = [APPLIED, { kind: "exists" }, { kind: "fenced", epoch: 3 }];
-  const commit = new GroupCommit({ apply: () => Promise.resolve(outcomes) });
+  const commit = groupCommitOn({ apply: () => Promise.resolve(outcomes) });
   for (const id of ["a", "b", "c"]) {
     commit.submit(insert(actorId(id)), (outcome) => kinds.push((outcome as WriteOutcome).kind));
   }
@@ -344,7 +344,7 @@ Deno.test("counters count batches and writes", async () => {
 
 Deno.test("submit() of many writes keeps their order across many batches (store.G1)", async () => {
   const order: string[] = [];
-  const commit = new GroupCommit({
+  const commit = groupCommitOn({
     apply: (batch) => {
       for (const write of batch) if (write.kind === "insert") order.push(write.draft.id);
       return Promise.resolve(batch.map(() => APPLIED));
@@ -362,7 +362,9 @@ Deno.test("submit() of many writes keeps their order across many batches (store.
 Deno.test("GroupCommit reports each refused batch once", async () => {
   const fault = new Fault("store.apply", "full", { message: "no space" });
   const heard: Fault[] = [];
-  const commit = new GroupCommit({ apply: () => Promise.reject(fault) }, (one) => heard.push(one));
+  const commit = groupCommitOn({ apply: () => Promise.reject(fault) }, {
+    faulted: (one) => heard.push(one),
+  });
   commit.submit(insert("a"), () => {});
   commit.submit(insert("b"), () => {});
   await commit.idle();
@@ -372,7 +374,7 @@ Deno.test("GroupCommit reports each refused batch once", async () => {
 Deno.test("under load, a small batch waits for the input that has arrived, and a lone write doesn't", async () => {
   const store = new HeldStore();
   const waiting: (() => void)[] = [];
-  const commit = new GroupCommit(store, undefined, { afterInput: (act) => waiting.push(act) });
+  const commit = groupCommitOn(store, { afterInput: (act) => waiting.push(act) });
   let ids = 0;
   /** Requests with so many writes arrive together. Returns the batches sent during them, and after them. */
   const turn = async (...requests: number[]) => {

@@ -24,7 +24,7 @@ export class DeadLetters {
   readonly #kept: DeadLetter[] = [];
   #total = 0;
 
-  constructor(private readonly listener: (letter: DeadLetter) => void = () => {}) {}
+  constructor(private readonly listener: (letter: DeadLetter) => void) {}
 
   /** Adds a dead letter and notifies the listener (supervision.D1). */
   add(letter: DeadLetter): void {

@@ -8,7 +8,7 @@ function letter(atMs: number): DeadLetter {
 }
 
 Deno.test("add() counts every letter, keeps the latest and drops the oldest (supervision.D1)", () => {
-  const letters = new DeadLetters();
+  const letters = new DeadLetters(() => {});
   for (let at = 0; at < DEAD_LETTERS_KEPT_MAX + 3; at++) letters.add(letter(at));
   assert.equal(letters.total, DEAD_LETTERS_KEPT_MAX + 3);
   assert.equal(letters.latest().length, DEAD_LETTERS_KEPT_MAX);

@@ -285,7 +285,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const carried = this.behaviour.insertsNewIds?.(envelope.message)
       ? transition.carries?.inserts
       : undefined;
-    this.#onAnswer = carried && this.host.keepCarried?.(carried);
+    this.#onAnswer = carried && this.host.keepCarried(carried);
     if (this.#unstored === undefined) return transition;
     return void this.#unstored({
       transition,
@@ -382,13 +382,13 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (this.#mailbox.size > 0) return this.#list();
     const state = this.#state as State;
     if (this.behaviour.resident?.(state) && !this.#mustGiveWay(state)) return;
-    if (this.behaviour.wakesSoon?.(state)) this.host.keep?.(this.#snapshot!);
+    if (this.behaviour.wakesSoon?.(state)) this.host.keep(this.#snapshot!);
     this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state });
   }
 
   #mustGiveWay(state: State): boolean {
     if (!this.behaviour.givesWay?.(state)) return false;
-    return this.host.mayStay?.(this, this.#snapshot!) === false;
+    return !this.host.mayStay(this, this.#snapshot!);
   }
 
   #list(): void {

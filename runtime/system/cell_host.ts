@@ -55,12 +55,12 @@ export interface CellHost<Effect> {
   unreadable(snapshot: Snapshot, error: unknown, done: (deleted: boolean) => void): void;
   /** Throws if `before` could not be read back with these changes. */
   assertReadable(before: Snapshot, stored: Stored, body: string | undefined): void;
-  /** Tells whether there is room for a resident actor that gives way (system.Y6); absent: always. */
-  mayStay?(cell: HostedCell, snapshot: Snapshot): boolean;
+  /** Tells whether there is room for a resident actor that gives way (system.Y6). */
+  mayStay(cell: HostedCell, snapshot: Snapshot): boolean;
   /** Keeps the committed snapshot of an actor that leaves, to save its next load. */
-  keep?(snapshot: Snapshot): void;
+  keep(snapshot: Snapshot): void;
   /** The same for new actors that a write carries. The function that it returns is called with the write's answer. */
-  keepCarried?(drafts: readonly Draft[]): (isApplied: boolean) => void;
+  keepCarried(drafts: readonly Draft[]): (isApplied: boolean) => void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `act` after the pause that a store fault asks for. */

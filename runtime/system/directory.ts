@@ -47,10 +47,9 @@ export interface DirectoryOptions {
   readonly ownership: ShardOwnership;
   readonly deadLetters: DeadLetters;
   readonly unreadable: Pick<UnreadableRecords, "setAside" | "assertReadable">;
-  /** Absent: nothing is read ahead. */
-  readonly nextInLane?: NextInLane;
+  readonly nextInLane: NextInLane;
   /** An actor has left for lack of room, so this snapshot is garbage. */
-  readonly gaveWay?: (snapshot: Snapshot) => void;
+  readonly gaveWay: (snapshot: Snapshot) => void;
   /** Uniform in [0, 1). */
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
@@ -206,7 +205,7 @@ export class Directory {
       assertReadable: (before, stored, body) => unreadable.assertReadable(before, stored, body),
       mayStay: (cell, snapshot) => {
         const stays = this.#residents.admits(cell, snapshot, this.#cells.size);
-        if (!stays) this.#options.gaveWay?.(snapshot);
+        if (!stays) this.#options.gaveWay(snapshot);
         return stays;
       },
       keep: (snapshot) => this.loader.keep(snapshot),

@@ -4,7 +4,6 @@ import type { MessagePriority } from "../actor/mailbox.ts";
 import { actorId, shardOf } from "../ids.ts";
 import { ACTORS_ACTIVE_MAX, MAILBOX_USER_MAX, QUARANTINE_MS } from "../limits.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import { GroupCommit } from "../store/group_commit.ts";
 import { DeadLetters } from "../supervision/dead_letters.ts";
 import {
   counter,
@@ -15,6 +14,7 @@ import {
 import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { claimantOf, ControlledStore, shardsOf } from "../testing/controlled_store.ts";
 import { Directory } from "./directory.ts";
+import { groupCommitOn, PLAIN_OWNERSHIP } from "../testing/wiring.ts";
 
 const SHARDS = 4;
 
@@ -23,8 +23,9 @@ async function setup() {
   const wire = new ControlledStore(clock, { shards: SHARDS });
   const effects: string[] = [];
   const contexts: string[] = [];
-  const deadLetters = new DeadLetters();
+  const deadLetters = new DeadLetters(() => {});
   const ownership = new ShardOwnership({
+    ...PLAIN_OWNERSHIP,
     clock,
     store: wire.store,
     claimant: claimantOf("a1"),
@@ -36,13 +37,15 @@ async function setup() {
   const directory: Directory = new Directory({
     clock,
     store: wire.store,
-    commits: new GroupCommit(wire.store),
+    commits: groupCommitOn(wire.store),
     claimant: claimantOf("a1"),
     ownership,
     deadLetters,
     unreadable: { setAside: () => Promise.resolve(false), assertReadable: () => {} },
     chance: () => 0.25,
     isAlive: () => false,
+    nextInLane: () => [],
+    gaveWay: () => {},
     moved: () => {},
     crashed: () => {},
   });

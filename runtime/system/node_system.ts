@@ -59,8 +59,8 @@ import { WakeMessages } from "../wakeups/wake_messages.ts";
 
 export interface SystemOptions
   extends CommitTiming, Pick<ParticipationOptions, "processorMs" | "staysWhenSlow"> {
-  /** Hears of large actors that were read; absent: nothing does. */
-  readonly memory?: Pick<MemoryBudget, "passed"> | undefined;
+  /** Hears of large actors that were read. */
+  readonly memory: Pick<MemoryBudget, "passed">;
   readonly clock: Clock;
   /** What `clock` takes its time from; absent: that follows every jump of the machine's clock. */
   readonly checkedClock?: CheckedClock | undefined;
@@ -84,9 +84,9 @@ export interface SystemOptions
   /** How records are read outside their actors; absent: searches and commits don't check them. */
   readonly kinds?: StoredKinds;
   /** Supervision has stopped an actor for a while, or its record can't be read. */
-  readonly actorQuarantined?: ((id: ActorId, error: unknown) => void) | undefined;
+  readonly actorQuarantined: (id: ActorId, error: unknown) => void;
   /** The store's present fault; null: none any more. */
-  readonly storeHealth?: ((fault: Fault | null) => void) | undefined;
+  readonly storeHealth: (fault: Fault | null) => void;
   readonly log: (
     level: "info" | "warn" | "error",
     message: string,
@@ -344,7 +344,7 @@ export class NodeSystem implements ActorSystem {
   #noted<Read extends readonly (Snapshot | undefined)[]>(snapshots: Read): Read {
     for (const snapshot of snapshots) {
       const chars = snapshot ? charsOf(snapshot) : 0;
-      if (chars > LARGE_ACTOR_CHARS) this.#options.memory?.passed(chars);
+      if (chars > LARGE_ACTOR_CHARS) this.#options.memory.passed(chars);
     }
     return snapshots;
   }
@@ -410,7 +410,7 @@ export class NodeSystem implements ActorSystem {
   }
 
   /** Sets the shards that this node should own; surplus ones are released to the nodes that `nextOwnerOf` names. */
-  setWantedShards(shards: readonly ShardId[], nextOwnerOf?: NextOwnerOf): void {
+  setWantedShards(shards: readonly ShardId[], nextOwnerOf: NextOwnerOf): void {
     this.#ownership.setWanted(shards, nextOwnerOf);
   }
 
@@ -584,7 +584,7 @@ export class NodeSystem implements ActorSystem {
   #crashed(id: ActorId, directive: Directive["kind"], error: unknown): void {
     const { log, actorQuarantined } = this.#options;
     log("error", "actor crashed", { event: "actor.crashed", actor: id, directive, error });
-    if (directive === "stop" || directive === "escalate") actorQuarantined?.(id, error);
+    if (directive === "stop" || directive === "escalate") actorQuarantined(id, error);
   }
 
   #reportUnreadable({ id, kind }: Snapshot, error: unknown): void {
@@ -593,14 +593,14 @@ export class NodeSystem implements ActorSystem {
       ? "deleted an unreadable stored record; the node will recreate it"
       : "a stored record can't be read; replace it, or delete it with orrery delete-unreadable";
     log("error", message, { event: "record.unreadable", actor: id, kind, error });
-    actorQuarantined?.(id, error);
+    actorQuarantined(id, error);
   }
 
   #logHealth(fault: Fault | null): void {
     const { log } = this.#options;
     if (fault) log("warn", "store fault", { event: "store.fault", error: fault });
     else log("info", "the store is reachable again", { event: "store.back" });
-    this.#options.storeHealth?.(fault);
+    this.#options.storeHealth(fault);
   }
 
   #logDeadLetter(letter: DeadLetter): void {

@@ -11,6 +11,7 @@ import { settle, VirtualClock } from "../testing/virtual_clock.ts";
 import { claimantOf, ControlledStore } from "../testing/controlled_store.ts";
 import { NodeSystem } from "./node_system.ts";
 import { forAllKinds } from "../testing/due_model.ts";
+import { PLAIN_SYSTEM } from "../testing/wiring.ts";
 
 const SHARDS = 4;
 const RIVAL = claimantOf("b1");
@@ -22,6 +23,7 @@ function setup() {
   const logs: string[] = [];
   const room = { free: 1_000 };
   const system = new NodeSystem({
+    ...PLAIN_SYSTEM,
     clock,
     store: wire.store,
     claimant: claimantOf("a1"),

@@ -87,6 +87,9 @@ export function setup() {
     crashed: (_id, { directive }) => void events.push(directive.kind),
     unreadable: (_snapshot, _error, done) => done(false),
     assertReadable: () => {},
+    mayStay: () => true,
+    keep: () => {},
+    keepCarried: () => () => {},
     left: () => void events.push("left"),
     retryLater: (act) => void clock.after(50, act),
   };

@@ -24,7 +24,7 @@ export interface HeldKeysOptions extends Pick<KeysHost, "open" | "close"> {
   readonly poolOf: (lane: string) => string;
   readonly isPaused: (lane: string) => boolean;
   /** Called with a queue of which a blocked key can't be parked. */
-  readonly tooManyBlocked?: ((queue: string) => void) | undefined;
+  readonly tooManyBlocked: (queue: string) => void;
 }
 
 /** One per window. */
@@ -53,7 +53,7 @@ export class HeldKeys {
         if (this.#parked++ < bounds.parkedMax || parked < bounds.parkedMax / this.#all.size) {
           return true;
         }
-        tooManyBlocked?.(name);
+        tooManyBlocked(name);
         return false;
       },
       pageMax: (groups) =>

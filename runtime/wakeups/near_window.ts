@@ -31,7 +31,7 @@ import {
 } from "../limits.ts";
 import { invariant, unreachable } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
-import { type DueEntry, isLargeLane, kindOfLane, laneWithoutKey } from "../snapshot.ts";
+import { type DueEntry, isLargeLane, laneWithoutKey } from "../snapshot.ts";
 import { Heap } from "./heap.ts";
 import type { LanesPage } from "../store/port.ts";
 import type { DueActors } from "./wake_admission.ts";
@@ -103,9 +103,7 @@ export class NearWindow {
   constructor(
     nowMs: number,
     private readonly bounds: WindowBounds = WINDOW_BOUNDS,
-    lanes: Pick<ReadyQueuesOptions<Held>, "poolOf" | "isPaused" | "tooManyBlocked"> = {
-      poolOf: kindOfLane,
-    },
+    lanes: Pick<ReadyQueuesOptions<Held>, "poolOf" | "isPaused" | "tooManyBlocked">,
   ) {
     this.#horizonMs = this.#unwatchedUntilMs = nowMs;
     this.#audit = new KeyAudit(Math.min(RESCAN_KEYS_MAX, bounds.pageMax));

@@ -10,6 +10,7 @@ import { type DueEntry, hasKey } from "../snapshot.ts";
 import { dueEntry, DueModel, upTo } from "../testing/due_model.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
+import { PLAIN_LANES } from "../testing/wiring.ts";
 
 const NOW_MS = 1_000_000;
 const BOUNDS = {
@@ -106,7 +107,7 @@ class World {
   #unannounced = 0;
 
   constructor(bounds = BOUNDS) {
-    this.window = new NearWindow(NOW_MS, bounds);
+    this.window = new NearWindow(NOW_MS, bounds, PLAIN_LANES);
   }
 
   feed(event: WindowEvent): void {

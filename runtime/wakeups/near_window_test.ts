@@ -5,6 +5,7 @@ import { dueEntry, DueModel, upTo } from "../testing/due_model.ts";
 import type { Run } from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import type { WindowEvent, WindowRead } from "./window_events.ts";
+import { PLAIN_LANES } from "../testing/wiring.ts";
 
 const NOW_MS = 1_000_000;
 const BOUNDS = {
@@ -19,7 +20,7 @@ const OPEN = (run: Run) => run.length;
 
 /** A window over a model of the store; reads wait in `reads` until they are answered. */
 function setup() {
-  const window = new NearWindow(NOW_MS, BOUNDS);
+  const window = new NearWindow(NOW_MS, BOUNDS, PLAIN_LANES);
   const model = new DueModel(BOUNDS.laneReadyMax);
   const reads: WindowRead[] = [];
   const clock = { nowMs: NOW_MS };
@@ -421,7 +422,7 @@ Deno.test("markStale() finds entries that were not announced in any of many lane
 
 /** A window with 2,000 jobs of one lane that were scheduled, and have been due for a second. */
 function withBacklog() {
-  const window = new NearWindow(NOW_MS);
+  const window = new NearWindow(NOW_MS, undefined, PLAIN_LANES);
   for (let at = 0; at < 2_000; at++) {
     const entry = { ...dueEntry(`job-${at}`, NOW_MS - 1_000), delayed: true } as const;
     window.step({ kind: "scheduled", entry }, NOW_MS);
@@ -440,7 +441,7 @@ Deno.test("overdue() leaves out a lane while it is emptied faster than its actor
 });
 
 Deno.test("a rescan glances at a backlog, and reads all of it if it finds something new (wakeups.R5)", () => {
-  const window = new NearWindow(NOW_MS);
+  const window = new NearWindow(NOW_MS, undefined, PLAIN_LANES);
   const model = new DueModel(4_096);
   for (let at = 0; at < 1_000; at++) model.put(dueEntry(`job-${at}`, 2 * at));
   const rescan = () => {

@@ -33,8 +33,7 @@ import type { LanePart, WindowBounds, WindowRead } from "./window_events.ts";
 export interface ReadyQueuesOptions<Entry> extends Pick<HeldKeysOptions, "tooManyBlocked"> {
   readonly bounds: WindowBounds;
   readonly poolOf: (lane: string) => string;
-  /** Absent: no lane is. */
-  readonly isPaused?: (lane: string) => boolean;
+  readonly isPaused: (lane: string) => boolean;
   /** Whether an entry is still valid. */
   readonly isLive: (entry: Entry) => boolean;
   /** Called with every entry that is left to the store (wakeups.R4). */
@@ -231,7 +230,7 @@ export class ReadyQueues<Entry extends DueEntry> {
 
   /** Drops the lanes that are paused now, and reopens those of resumed keys. True: all must be listed again (wakeups.L9). */
   reviewPauses(): boolean {
-    const resumed = [...this.#paused].filter((name) => !this.#options.isPaused?.(name));
+    const resumed = [...this.#paused].filter((name) => !this.#options.isPaused(name));
     const mustList = this.#hasUnnamedPaused || !resumed.every(hasKey);
     this.#hasUnnamedPaused = false;
     for (const name of resumed) this.#paused.delete(name);
@@ -382,7 +381,7 @@ export class ReadyQueues<Entry extends DueEntry> {
   /** Tells whether the lane is paused, and notes that (wakeups.L9). */
   #staysInStore(name: string): boolean {
     const { isPaused, bounds } = this.#options;
-    if (!isPaused?.(name)) return false;
+    if (!isPaused(name)) return false;
     if (this.#paused.has(name)) return true;
     const group = laneWithoutKey(name);
     if (this.#paused.size < bounds.parkedMax) this.#paused.add(isPaused(group) ? group : name);

@@ -30,6 +30,7 @@ function setup(bounds = BOUNDS) {
     poolOf: () => "all",
     isPaused: (lane) => paused.has(lane),
     isLive: () => true,
+    tooManyBlocked: () => {},
     left: ({ id }) => void left.push(id),
   });
   let made = 0;

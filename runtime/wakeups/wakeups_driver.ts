@@ -54,7 +54,7 @@ export interface WakeupsOptions
   /** False while this node must not start anything: without a valid lease, draining, closed. */
   readonly mayWake: () => boolean;
   /** This node's writes so far; undefined while other nodes write, too: then it is not idle (wakeups.K3). */
-  readonly writes?: () => number | undefined;
+  readonly writes: () => number | undefined;
   /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */
   readonly wake: (
     entries: readonly DueEntry[],
@@ -63,7 +63,7 @@ export interface WakeupsOptions
   /** Notifies an actor that it became due and waits. */
   readonly overdue: (entry: DueEntry) => void;
   /** Called with a queue for each key that is blocked beyond `parkedMax`. */
-  readonly tooManyBlocked?: (queue: string) => void;
+  readonly tooManyBlocked: (queue: string) => void;
   /** How much the window may hold; by default as in limits.ts. */
   readonly bounds?: WindowBounds | undefined;
 }
@@ -117,7 +117,7 @@ export class WakeupsDriver {
 
   /** True while this node is alone and has had nothing to do for a few seconds. */
   get isIdle(): boolean {
-    return this.#quietRescans >= IDLE_AFTER_RESCANS && this.#options.writes?.() === this.#writes;
+    return this.#quietRescans >= IDLE_AFTER_RESCANS && this.#options.writes() === this.#writes;
   }
 
   /** The next entries that become due by `untilMs`. */
@@ -248,7 +248,7 @@ export class WakeupsDriver {
   }
 
   #rescanInTurn(): void {
-    const writes = this.#options.writes?.() ?? 0;
+    const writes = this.#options.writes() ?? 0;
     this.#quietRescans = writes === this.#writes ? this.#quietRescans + 1 : 0;
     this.#writes = writes;
     if (!this.isIdle || this.#quietRescans % IDLE_RESCANS_PER_READ === 0) return this.rescan();

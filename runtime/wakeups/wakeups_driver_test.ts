@@ -19,7 +19,9 @@ import { WakeupsDriver, type WakeupsOptions } from "./wakeups_driver.ts";
 
 /** A driver over a model of the index; its admission control has `room`, its wake-ups end when the test says so. */
 function setup(
-  { writes, beforeWake }: Pick<WakeupsOptions, "writes"> & Pick<WakeAdmission, "beforeWake"> = {},
+  { writes = () => undefined, beforeWake }:
+    & Partial<Pick<WakeupsOptions, "writes">>
+    & Pick<WakeAdmission, "beforeWake"> = {},
 ) {
   const clock = new VirtualClock();
   const model = new DueModel(100);
@@ -74,7 +76,8 @@ function setup(
       wakeEnded: () => void state.room++,
       ...beforeWake && { beforeWake },
     }),
-    ...writes && { writes },
+    writes,
+    tooManyBlocked: () => {},
     mayWake: () => state.mayWake,
     isActive: (id) => active.has(id),
     activeCount: () => active.size,

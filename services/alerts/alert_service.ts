@@ -75,7 +75,7 @@ export interface AlertServiceDeps {
   readonly settings: AlertSettingsService;
   readonly raised: () => ReadonlyMap<AlertKind, number>;
   /** Called when the silence of an incident may have changed. */
-  readonly silenced?: () => void;
+  readonly silenced: () => void;
 }
 
 /** The public members alone, so that programs that embed a node can substitute their own. */

@@ -57,13 +57,12 @@ export interface AlertSettingsDeps {
   /** Whether stored channels may reach private addresses. */
   readonly allowPrivate?: boolean;
   /** Reads what notifications need, before stored settings are used. */
-  readonly prepare?: () => Promise<void>;
-  /** Absent: secrets are stored as they are. */
-  readonly sealing?: Sealing;
-  readonly log?: Log;
-  readonly changed?: () => void;
+  readonly prepare: () => Promise<void>;
+  readonly sealing: Sealing;
+  readonly log: Log;
+  readonly changed: () => void;
   /** Rejects for a rule that some node of the cluster is too old for. */
-  readonly checkRule?: (rule: AlertRule) => Promise<void>;
+  readonly checkRule: (rule: AlertRule) => Promise<void>;
 }
 
 /** What became of a change. */
@@ -138,7 +137,7 @@ export class AlertSettingsService {
     if (this.#unreadableVersion !== version) {
       const message = "the stored alert rules and channels can't be read; delete them with " +
         "orrery delete-unreadable, and set them again";
-      this.deps.log?.("error", message, {
+      this.deps.log("error", message, {
         event: "record.unreadable",
         actor: SETTINGS_ID,
         kind: SETTINGS_KIND,
@@ -160,13 +159,13 @@ export class AlertSettingsService {
       return [stored.name, problem ? { ...usable, url: { kind: "locked", problem } } : usable];
     });
     this.#channels = { ...Object.fromEntries(usable), ...this.deps.channels };
-    this.deps.changed?.();
+    this.deps.changed();
   }
 
   #opened(stored: StoredChannel): { readonly channel: StoredChannel; readonly problem?: string } {
     const { sealing } = this.deps;
     try {
-      return { channel: sealing ? openChannel(stored, sealing.open) : stored };
+      return { channel: openChannel(stored, sealing.open) };
     } catch (error) {
       if (!(error instanceof SecretMissingError)) throw error;
       return { channel: stored, problem: error.message };
@@ -175,7 +174,7 @@ export class AlertSettingsService {
 
   async putRule(rule: AlertRule): Promise<SettingsOutcome> {
     if (this.isInFile("rule", rule.name)) return IN_THE_FILE;
-    await this.deps.checkRule?.(rule);
+    await this.deps.checkRule(rule);
     return await this.#ask({
       kind: "put-rule",
       rule,
@@ -185,7 +184,7 @@ export class AlertSettingsService {
 
   async putChannel(channel: StoredChannel): Promise<SettingsOutcome> {
     if (this.isInFile("channel", channel.name)) return IN_THE_FILE;
-    const seal = this.deps.sealing?.sealer();
+    const seal = this.deps.sealing.sealer();
     return await this.#ask({
       kind: "put-channel",
       channel: seal ? sealChannel(channel, seal) : channel,
@@ -205,7 +204,7 @@ export class AlertSettingsService {
 
   async #ask(message: SettingsMessage): Promise<SettingsOutcome> {
     const { system, clock, prepare } = this.deps;
-    await prepare?.();
+    await prepare();
     const ref = system.ref<SettingsMessage, SettingsReply>(SETTINGS_KIND, SETTINGS_ID);
     let outcome = await ref.ask(message);
     if (outcome.kind === "missing") {

@@ -32,7 +32,7 @@ export interface SourceOptions {
   readonly counts: JobService["counts"];
   readonly submit: (spec: JobSpec, naming: Naming, traceparent?: string) => Promise<SubmitOutcome>;
   /** Called after each batch that is large enough to mean a backlog in the broker. */
-  readonly afterLargeBatch?: () => void;
+  readonly afterLargeBatch: () => void;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -130,7 +130,7 @@ export class Source {
       broken.throwIfAborted();
       await deadline(consumer.acknowledge(messages), CONSUMER_MS_MAX, { clock }); // (broker.B6)
     }
-    if (messages.length >= LARGE_BATCH_MESSAGES) this.options.afterLargeBatch?.();
+    if (messages.length >= LARGE_BATCH_MESSAGES) this.options.afterLargeBatch();
     if (room <= 0) await delay(COUNT_EVERY_MS, { clock, signal });
   }
 

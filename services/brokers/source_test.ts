@@ -59,6 +59,7 @@ function setup(names: readonly string[], { waitingMax = 100 } = {}) {
     rules: { name: "s", type: "kafka", format: "json", payload: "body", keyAsConcurrencyKey: true },
     handler: "work",
     waitingMax,
+    afterLargeBatch: () => {},
     template: () => ({ ...TEMPLATE_DEFAULTS, name: "work" }),
     counts: () => {
       const pending = world.stored.length - world.running;

@@ -79,7 +79,7 @@ export class Declarations {
   #view: View | undefined;
 
   /** `reread` is called when the stored declarations were read again. */
-  constructor(private readonly declarers: () => readonly Declarer[], reread?: () => void) {
+  constructor(private readonly declarers: () => readonly Declarer[], reread: () => void) {
     const changed = (changes: readonly SettingChange<Committed<Declaration>>[]) =>
       changes.forEach(([before, after]) => this.#take(before?.state, after?.state));
     this.cache = new SettingsCache(DECLARATIONS, {

@@ -55,12 +55,11 @@ export interface FlowServiceDeps {
   >;
   readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
-  /** Absent: there is room for whatever comes. */
-  readonly quotas?: QuotaAccount | undefined;
+  readonly quotas: QuotaAccount;
   /** Tells whether jobs of the queue are being removed. */
-  readonly hasHold?: (queue: string) => boolean;
-  /** As in `JobSettings` (node/job_settings.ts); absent: no job gets an incarnation. */
-  readonly newIncarnation?: () => string | undefined;
+  readonly hasHold: (queue: string) => boolean;
+  /** As in `JobSettings` (node/job_settings.ts). */
+  readonly newIncarnation: () => string | undefined;
 }
 
 /** The node's flow service. It holds no resources: nothing to close. */
@@ -91,7 +90,7 @@ class Flows implements FlowService {
 
   async #create(asked: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const hasOwnIds = naming.kind === "own" || asked.jobIds !== undefined;
-    const incarnation = hasOwnIds && this.deps.newIncarnation?.();
+    const incarnation = hasOwnIds && this.deps.newIncarnation();
     const plan = incarnation ? withJobs(asked, (job) => ({ ...job, incarnation })) : asked;
     switch (naming.kind) {
       case "own":
@@ -234,7 +233,7 @@ class Flows implements FlowService {
   /** An upfront flow uses the jobs that it finds, so none of them may be about to be removed. */
   async #checkHolds({ nodes, jobIds = [] }: FlowPlan): Promise<void> {
     const held = jobIds.filter((_, at) =>
-      !nodes[at]!.isExisting && this.deps.hasHold?.(nodes[at]!.job.queue)
+      !nodes[at]!.isExisting && this.deps.hasHold(nodes[at]!.job.queue)
     );
     const taken = await firstTakenId(this.#indexes, held);
     if (taken !== undefined) {

@@ -9,6 +9,7 @@ import type { Naming } from "../jobs/service.ts";
 import { idempotentJobId } from "../jobs/submit/submission.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { createFlowService } from "./flow_service.ts";
+import { PLAIN_FLOWS } from "../testing/wiring.ts";
 
 Deno.test("a flow that is sent twice at once is one flow, though its first job is there already", async () => {
   const plan = { ...planOf({ a: [] }), fingerprint: "print" };
@@ -24,7 +25,10 @@ Deno.test("a flow that is sent twice at once is one flow, though its first job i
   const create = async (naming: Naming) => {
     const system = new Hasty(NOW_MS);
     const ids = new IdMaker((count) => new Uint8Array(count));
-    return await createFlowService({ system, clock: system.clock, ids }).create(plan, naming);
+    return await createFlowService({ ...PLAIN_FLOWS, system, clock: system.clock, ids }).create(
+      plan,
+      naming,
+    );
   };
   assert.equal((await create({ kind: "idempotent", key: "k" })).kind, "replayed");
   const taken = { kind: "taken", id, why: "a flow with this id exists" };
@@ -36,7 +40,7 @@ Deno.test("a flow whose key makes ids that others' jobs have is refused", async 
   const jobId = flowJobId(idempotentJobId("k"), "a");
   system.insert(draftOfJob(specOf(), { id: jobId, nowMs: NOW_MS }));
   const ids = new IdMaker((count) => new Uint8Array(count));
-  const flows = createFlowService({ system, clock: system.clock, ids });
+  const flows = createFlowService({ ...PLAIN_FLOWS, system, clock: system.clock, ids });
   const outcome = await flows.create(planOf({ a: [] }), { kind: "idempotent", key: "k" });
   assert.deepEqual([outcome.kind, "id" in outcome && outcome.id], ["taken", jobId]);
 });

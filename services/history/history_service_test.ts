@@ -10,6 +10,7 @@ import { claimantOf } from "../../runtime/testing/controlled_store.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { AdmissionByKind } from "../../runtime/wakeups/admission_by_kind.ts";
 import { GROUPS_MAX, type HistoryQuery, HistoryService } from "./history_service.ts";
+import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -18,6 +19,7 @@ async function setup() {
   const clock = new VirtualClock();
   const store = new MemoryStore({ wallMs: () => clock.monotonicMs() }, { shards: 1 });
   const system = new NodeSystem({
+    ...PLAIN_SYSTEM,
     clock,
     store,
     claimant: claimantOf("a"),

@@ -91,19 +91,18 @@ import { retakeUniqueKey } from "./unique_retry.ts";
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
-  /** Tells whether `jobs.strictSignalKeys` applies; absent: it doesn't. */
-  readonly hasStrictSignalKeys?: () => boolean;
+  /** Tells whether `jobs.strictSignalKeys` applies. */
+  readonly hasStrictSignalKeys: () => boolean;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   /** The retry rules that the handler of this name declares, on any node or worker. */
-  readonly declaredRetry?: (
+  readonly declaredRetry: (
     name: string,
     namespaces: readonly string[] | null,
   ) => RetryRules | undefined;
-  /** Absent: nobody knows why due jobs wait for room. */
-  readonly waitCauses?: WaitCauses;
+  readonly waitCauses: Pick<WaitCauses, "here" | "elsewhere">;
   /** Says why handlers are missing, as it is when this is called. */
-  readonly missing?: (() => NonNullable<RecordContext["explainMissingHandler"]>) | undefined;
+  readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
   readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
 }
@@ -196,16 +195,15 @@ class Jobs implements JobService {
     const { job } = record;
     if (job.finishedAtMs !== null) return record;
     const { name, queue, namespaces = queue.split(".", 1) } = job.spec;
-    const rules = this.#deps.declaredRetry?.(name, namespaces);
+    const rules = this.#deps.declaredRetry(name, namespaces);
     return { ...record, job: withHandlerRules(job, rules) };
   }
 
   /** Adds what other actors and nodes know about why these jobs wait. */
   async #explained(records: readonly JobRecord[]): Promise<readonly JobRecord[]> {
     const { waitCauses: causes } = this.#deps;
-    const told = causes &&
-      await withOwnersReasons(records, { causes, context: this.#recordContext() });
-    return await withBlockingJobs(this.#system, told ?? records);
+    const told = await withOwnersReasons(records, { causes, context: this.#recordContext() });
+    return await withBlockingJobs(this.#system, told);
   }
 
   matches(query: MatchQuery): Promise<MatchCounts> {
@@ -401,7 +399,7 @@ class Jobs implements JobService {
   }
 
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome> {
-    return sendSignal(this.#system, id, signal, this.#deps.hasStrictSignalKeys?.());
+    return sendSignal(this.#system, id, signal, this.#deps.hasStrictSignalKeys());
   }
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {
@@ -470,8 +468,8 @@ class Jobs implements JobService {
     return {
       nowMs: clock.wallMs(),
       queues,
-      causeOf: waitCauses && ((lane) => waitCauses.here(lane)),
-      explainMissingHandler: missing?.(),
+      causeOf: (lane) => waitCauses.here(lane),
+      explainMissingHandler: missing(),
     };
   }
 }

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { draftOfJob, draftOfState } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
@@ -15,17 +14,19 @@ import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache
 import type { JobNaming, JobService, QueueSettings, StreamedEvent } from "./service.ts";
 import { submitOne } from "./submit/lists.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
+import { PLAIN_JOBS } from "../testing/wiring.ts";
 
 const GENERATED = { kind: "generated" } as const;
 
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(queueBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(queueBehaviour);
   const { clock } = system;
   const feed = new BufferedFeed({ boot: "boot-1" });
   const queues = new QueueSettingsCache();
   const ids = new IdMaker((count) => new Uint8Array(count));
   const handlers = () => [];
-  const service = createJobService({ system, clock, ids, feed, queues, handlers });
+  const service = createJobService({ ...PLAIN_JOBS, system, clock, ids, feed, queues, handlers });
   const events: StreamedEvent[] = [];
   feed.subscribe({}, (event) => events.push(event));
   const plant = (id: string, state: JobStateName, tags: string[] = []) =>

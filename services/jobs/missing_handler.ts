@@ -21,7 +21,7 @@ const BROKER_HANDLERS: readonly string[] = ["kafka", "amqp", "sqs"];
 export function missingHandlerExplainer(
   node: string,
   status: () => HandlersStatus,
-  isMissing: (name: string, queue?: string) => boolean = () => true,
+  isMissing: (name: string, queue?: string) => boolean,
 ): (name: string, queue?: string) => string | null {
   const said = new Map<string, string>();
   let seen: HandlersStatus | undefined;

@@ -21,7 +21,7 @@ const STATUS: HandlersStatus = {
 };
 
 Deno.test("missingHandlerExplainer() names the file that is to be mended, or the name that was meant", () => {
-  const said = missingHandlerExplainer("a", () => STATUS);
+  const said = missingHandlerExplainer("a", () => STATUS, () => true);
   assert.equal(said("refund"), 'handler "refund" cannot be loaded on node a: pay.ts: syntax error');
   assert.match(
     said("sendInvoice") ?? "",
@@ -32,13 +32,17 @@ Deno.test("missingHandlerExplainer() names the file that is to be mended, or the
     /no handler named "report" is loaded on node a; the job runs once/,
   );
   assert.match(said("echo") ?? "", /node a has it, but does not run jobs/);
-  const loading = missingHandlerExplainer("a", () => ({ ...STATUS, loading: ["slow.ts"] }));
+  const loading = missingHandlerExplainer(
+    "a",
+    () => ({ ...STATUS, loading: ["slow.ts"] }),
+    () => true,
+  );
   assert.match(loading("report") ?? "", /still being loaded: slow\.ts/);
 });
 
 Deno.test("missingHandlerExplainer() looks once, and only when somebody asks", () => {
   let looks = 0;
-  const said = missingHandlerExplainer("a", () => (looks++, STATUS));
+  const said = missingHandlerExplainer("a", () => (looks++, STATUS), () => true);
   assert.equal(looks, 0);
   for (const name of ["x", "y", "x"]) said(name);
   assert.equal(looks, 1);
@@ -59,6 +63,6 @@ Deno.test("nearestName() forgives capitals, joints and a third of the characters
 });
 
 Deno.test("a job for a broker without a connection is told what its handler needs", () => {
-  const said = missingHandlerExplainer("a", () => STATUS);
+  const said = missingHandlerExplainer("a", () => STATUS, () => true);
   assert.match(`${said("kafka")}`, /the built-in one needs a connection of the type kafka/);
 });

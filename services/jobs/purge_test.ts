@@ -6,17 +6,17 @@ import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import { parentsText } from "../../actors/flow/parents.ts";
 import type { FlowStateName } from "../../actors/flow/state.ts";
 import { jobPlan, planOf } from "../../actors/flow/testing/samples.ts";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { draftOfState } from "../../actors/job/codec.ts";
 import { jobIn, NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { purgeJob, purgeJobs } from "./purge.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
 
 const SECRET = "max.example";
 
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(flowBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(flowBehaviour);
   const plant = (id: string, job = jobIn("completed")) =>
     void system.insert(draftOfState(job, actorId(id)));
   return { system, plant };

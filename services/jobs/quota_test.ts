@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { flowBehaviour } from "../../actors/flow/behaviour.ts";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { Quotas } from "../../actors/job/quota/quotas_driver.ts";
@@ -13,13 +12,15 @@ import { createJobService } from "./job_service.ts";
 import { submitOne } from "./submit/lists.ts";
 import { QueueSettingsCache } from "./queue_settings_cache.ts";
 import type { JobNaming } from "./service.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
+import { PLAIN_FLOWS, PLAIN_JOBS } from "../testing/wiring.ts";
 
 const LARGE = JSON.stringify("x".repeat(250_000));
 const FULL = { name: "Refused", reason: "storage-full" };
 
 /** A namespace `team` of 1 MiB, which holds four large payloads. */
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour)
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour)
     .host(flowBehaviour);
   const quotas = new Quotas({
     clock: { monotonicMs: () => system.nowMs },
@@ -30,7 +31,7 @@ function setup() {
   const deps = { system, clock: system.clock, ids, quotas };
   const feed = new BufferedFeed({ boot: "boot-1" });
   const queues = new QueueSettingsCache();
-  const jobs = createJobService({ ...deps, feed, queues, handlers: () => [] });
+  const jobs = createJobService({ ...PLAIN_JOBS, ...deps, feed, queues, handlers: () => [] });
   const submit = async (naming: JobNaming, payload = LARGE, queue = "team") =>
     (await submitOne(jobs, {
       spec: specOf({ queue, payload, fingerprint: "f", runAtMs: NOW_MS + 60_000 }),
@@ -39,7 +40,7 @@ function setup() {
   const fill = async (count: number) => {
     for (let at = 0; at < count; at++) await submit({ kind: "generated" });
   };
-  return { system, jobs, flows: createFlowService(deps), submit, fill };
+  return { system, jobs, flows: createFlowService({ ...PLAIN_FLOWS, ...deps }), submit, fill };
 }
 
 Deno.test("a full quota refuses only the submissions that add a job", async () => {

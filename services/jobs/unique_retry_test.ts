@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { decodeUniqueKey, uniqueKeyBehaviour, uniqueKeyId } from "../../actors/unique/behaviour.ts";
@@ -12,14 +11,17 @@ import { submitDeduplicated } from "./submit/deduplicated_submission.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { readSharedKey, RETRY_WAIT_MS } from "./submit/shared_key.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS } from "../testing/wiring.ts";
 
 const GATE = { mode: "unique", key: "k", windowMs: null, onConflict: "reject" } as const;
 const hash = sharedKeyHash(GATE);
 
 /** A cancelled job of the key, in the queue `red`. */
 async function setup(name?: string) {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour);
   const deps = {
+    ...PLAIN_SUBMISSIONS,
     system,
     clock: system.clock,
     ids: name ? { next: () => actorId(name) } : new IdMaker((count) => new Uint8Array(count)),

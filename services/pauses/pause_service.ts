@@ -67,8 +67,7 @@ export interface PauseServiceDeps {
   readonly namespaces: readonly string[] | null;
   readonly jobs: Pick<JobService, "queueSettings" | "setQueue" | "list">;
   readonly workers: readonly WorkerInfo[];
-  /** Absent: pauses with an end are refused. */
-  readonly timed?: Pick<TimedPauses, "inForce" | "set" | "whyNoRoom"> | undefined;
+  readonly timed: Pick<TimedPauses, "inForce" | "set" | "whyNoRoom">;
 }
 
 /** Methods reject with `Refused`, or with `Fault` when the store is out of reach. */
@@ -88,7 +87,7 @@ export class PauseService {
   /** The timed pauses of this kind that hold in some queue of the caller. */
   timed(kind: TimedTarget["kind"]): TimedPause[] {
     const { timed, namespaces } = this.deps;
-    return (timed?.inForce.all(kind) ?? []).filter(({ place }) =>
+    return timed.inForce.all(kind).filter(({ place }) =>
       covers(namespaces, place) ||
       isQueuePattern(place) && namespaces?.some((own) => patternOver([place], own))
     );
@@ -201,11 +200,10 @@ export class PauseService {
     for (const target of targets) {
       assertQueueAccess(this.deps, target.place);
       if (forMs === 0) continue;
-      if (timed === undefined) throw new Refused("not-permitted", "this node has no timed pauses");
       const why = timed.whyNoRoom(target);
       if (why !== undefined) return { kind: "refused", why };
     }
-    await Promise.all(targets.map((target) => timed?.set(target, forMs)));
+    await Promise.all(targets.map((target) => timed.set(target, forMs)));
     return { kind: "done" };
   }
 

@@ -8,6 +8,7 @@ import { defaultQueueSettings } from "../jobs/queue_settings_cache.ts";
 import { withVersionGate } from "../versions/gated_services.ts";
 import { type NodeVersion, VersionGate } from "../versions/version_gate.ts";
 import { PauseService } from "./pause_service.ts";
+import { timedPausesOn } from "../../gateway/testing/setup.ts";
 
 const MAIL = { kind: "handler", name: "mail" } as const;
 const FORBIDDEN = { reason: "not-permitted" };
@@ -25,6 +26,7 @@ function setup() {
   const as = (namespaces: string[] | null, workers: Record<string, string[] | null> = {}) =>
     new PauseService({
       clock,
+      timed: timedPausesOn(clock),
       namespaces,
       jobs: namespaces === null ? jobs : new NamespacedJobs(jobs, namespaces),
       workers: Object.entries(workers)

@@ -82,10 +82,8 @@ export interface ScheduleServiceDeps {
   readonly ids: { next(nowMs: number): ActorId };
   readonly recurrences: Recurrences;
   readonly calendars: { has(name: string): boolean; lastDateOf: WarningContext["lastDateOf"] };
-  /** Absent: there are none. */
-  readonly alertRules?: () => readonly AlertRule[];
-  /** Absent: there is room for whatever comes. */
-  readonly quotas?: QuotaCheck | undefined;
+  readonly alertRules: () => readonly AlertRule[];
+  readonly quotas: QuotaCheck;
 }
 
 /** The node's schedule service. It holds no resources: nothing to close. */
@@ -366,7 +364,7 @@ class Schedules implements ScheduleService {
       recurrence,
       nowMs: clock.wallMs(),
       lastDateOf: (name) => calendars.lastDateOf(name),
-      rules: alertRules?.() ?? [],
+      rules: alertRules(),
     });
     return warnings.length === 0 ? {} : { warnings };
   }

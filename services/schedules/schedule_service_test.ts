@@ -9,20 +9,31 @@ import { Timetable } from "../../actors/schedule/timetable.ts";
 import { actorId, IdMaker } from "../../runtime/ids.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { createScheduleService } from "./schedule_service.ts";
+import { PLAIN_SCHEDULES } from "../testing/wiring.ts";
+import { NO_QUOTAS } from "../../actors/job/testing/wiring.ts";
 
 const SPEC = specOf({ overlap: "allow" });
 
 function setup() {
   const calendars = { has: (name: string) => name === "known", lastDateOf: () => "2199-12-25" };
-  const recurrences = new Recurrences();
+  const recurrences = new Recurrences(() => false);
   const system = new FakeSystem(NOW_MS).host(
-    scheduleBehaviour((spec, { id, anchorMs }) =>
-      new Timetable(recurrences.ifReadable(spec, anchorMs), { id, jitterMs: spec.jitterMs })
+    scheduleBehaviour(
+      (spec, { id, anchorMs }) =>
+        new Timetable(recurrences.ifReadable(spec, anchorMs), { id, jitterMs: spec.jitterMs }),
+      { report: () => [], quotas: NO_QUOTAS },
     ),
   );
   const ids = new IdMaker((count) => new Uint8Array(count));
   const clock = { wallMs: () => system.nowMs };
-  const service = createScheduleService({ system, clock, ids, recurrences, calendars });
+  const service = createScheduleService({
+    ...PLAIN_SCHEDULES,
+    system,
+    clock,
+    ids,
+    recurrences,
+    calendars,
+  });
   /** Lets `ms` pass, and the schedule wake. */
   const wake = async (id: string, ms: number) => {
     system.nowMs += ms;

@@ -50,8 +50,7 @@ export interface WebhookServiceDeps {
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly cache: WebhookCache;
-  /** Absent: secrets are stored as they are. */
-  readonly sealing?: Sealing;
+  readonly sealing: Sealing;
   /** A secret that nobody can guess. */
   readonly makeSecret: () => string;
   /** Sends one event that is none; null: it was taken, else why not. */
@@ -166,14 +165,13 @@ export class Webhooks {
   }
 
   #sealed<Spec extends WebhookTerms>(name: string, spec: Spec): Spec {
-    const seal = this.deps.sealing?.sealer();
+    const seal = this.deps.sealing.sealer();
     return seal ? sealWebhook(name, spec, seal) : spec;
   }
 
   /** With its address decrypted; if that fails, with the reason as its last error. */
   #shown(state: WebhookState): WebhookState {
     const { sealing, clock } = this.deps;
-    if (sealing === undefined) return state;
     try {
       return { ...state, spec: openWebhook(state.spec.name, state.spec, sealing.open) };
     } catch (error) {

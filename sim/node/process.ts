@@ -60,6 +60,10 @@ import { SimExecutor } from "./executor.ts";
 import { lifeClock, ProcessLife } from "./process_life.ts";
 import { HANDLERS } from "./scripts.ts";
 import { wireOf } from "./wire.ts";
+import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
+import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
+import { plainAttemptOptions } from "../../dispatch/testing/wiring.ts";
+import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 
 /** Entries of an outbox that are told at once: few, so that some wait. */
 const ENTRIES_AWAKE_MAX = 4;
@@ -144,6 +148,7 @@ export class SimProcess {
     const chance = () => random.next();
     const cluster = this.#clusterNode?.cluster;
     const host = new ActorHost({
+      ...PLAIN_SYSTEM,
       clock,
       checkedClock: clock,
       afterInput: (act) => clock.after(0, act),
@@ -162,6 +167,7 @@ export class SimProcess {
     this.system = host.system;
     cluster?.join(this.system);
     const { dispatcher, attempts, workers, permits } = hostActors({
+      ...plainAttemptOptions(clock),
       host,
       claimant,
       chance,
@@ -170,6 +176,14 @@ export class SimProcess {
       usesProbation: options.hasProtections,
       retriesOnProbation: options.retriesOnProbation,
       report: () => [],
+      pauses: new NamedPauses(),
+      runsAtMostOnce: () => false,
+      maxPostponementsOf: () => undefined,
+      keyRules: {
+        inherits: () => false,
+        defaultKeyOf: () => undefined,
+        restraintOf: () => undefined,
+      },
       isOrdered: (queue) => queue === ORDERED_QUEUE,
       interceptSignals: (signal) => {
         this.#signal = this.#observed(signal);
@@ -207,7 +221,7 @@ export class SimProcess {
   /** Opens the session, and notifies jobs that waited for a handler. */
   start(): void {
     if (this.workers === undefined || this.#clusterNode !== null) return this.#start();
-    this.workers.orphans.recover().then(
+    this.workers.orphans.recover(() => []).then(
       () => this.#start(),
       () => this.clock.after(100, () => this.start()),
     );
@@ -383,6 +397,7 @@ export class SimProcess {
       this.#options.observe(event);
     };
     const relay = relayHandler({
+      ...PLAIN_SUBMISSIONS,
       system: this.system,
       clock,
       feed: new BufferedFeed({ boot }),

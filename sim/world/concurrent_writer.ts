@@ -6,13 +6,13 @@
  * owner's view of a job can be outdated at any moment, as in a cluster.
  * @module
  */
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import type { InstanceId, NodeName } from "../../runtime/ids.ts";
 import { actorId, shardOf } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { Store, Transition } from "../../runtime/store/port.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 import type { WallClock } from "./wall_clock.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
 
 /** The name of the concurrent writer. */
 export const CONCURRENT_WRITER = "colleague";
@@ -44,7 +44,7 @@ function transitionOf(
   snapshot: Snapshot,
   { nowMs, epoch }: { readonly nowMs: number; readonly epoch: number },
 ): Transition | null {
-  const { decode, encode, receive } = jobBehaviour();
+  const { decode, encode, receive } = plainJobBehaviour();
   const job = decode(snapshot);
   const { id, shard, version } = snapshot;
   const { state } = receive(job, { kind: "cancel" }, {

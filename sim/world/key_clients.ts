@@ -15,6 +15,7 @@ import type { PlannedKeyed } from "../plans/keys.ts";
 import type { Observe } from "../record/events.ts";
 import type { Random } from "./random.ts";
 import type { VirtualTime } from "./virtual_time.ts";
+import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 
 export class KeyClients {
   readonly #ids: IdMaker;
@@ -44,6 +45,7 @@ export class KeyClients {
     process?.life.enter(async () => {
       const { system, clock } = process;
       const deps = {
+        ...PLAIN_SUBMISSIONS,
         system,
         clock,
         ids: this.#ids,

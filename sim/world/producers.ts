@@ -20,6 +20,7 @@ import {
   type PlannedProducer,
 } from "../plans/ordered_keys.ts";
 import type { VirtualTime } from "./virtual_time.ts";
+import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 
 /** A batch that is not accepted after this time is sent again, even if the earlier try is still under way, ms. */
 const REPEAT_AFTER_MS = 700;
@@ -64,7 +65,14 @@ export class Producers {
       const submissions = this.#submissions.get(process) ?? new OrderedSubmissions();
       this.#submissions.set(process, submissions);
       const ids = { next: () => actorId("unused") };
-      const deps = { system, clock, ids, feed: new BufferedFeed({ boot }), queues: QUEUES };
+      const deps = {
+        ...PLAIN_SUBMISSIONS,
+        system,
+        clock,
+        ids,
+        feed: new BufferedFeed({ boot }),
+        queues: QUEUES,
+      };
       const submitAll: SubmitAll = (list, answer) => submissions.submitAll(deps, list, answer);
       const results = await Promise.allSettled(
         batch.map(({ id, delayMs, spec }) =>

@@ -9,12 +9,12 @@ import { examine } from "../../runtime/store/redis/doctor.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { storeContract } from "../../runtime/store/contract.ts";
-import { GroupCommit } from "../../runtime/store/group_commit.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { RedisStore } from "../../runtime/store/redis/driver.ts";
 import { countedEpochs } from "../../runtime/store/testing/counted_epochs.ts";
 import { insert, move, outcomes, own, read, SHARDS } from "../../runtime/store/testing/fixtures.ts";
 import { UpstashProxy } from "../support/upstash_proxy.ts";
+import { groupCommitOn } from "../../runtime/testing/wiring.ts";
 
 const redis = await startRedis();
 if (redis !== undefined) {
@@ -38,7 +38,7 @@ if (redis !== undefined) {
       const body = "漢".repeat(80_000);
       const writes = Array.from({ length: 120 }, (_, at) => insert(`job-${at}`, { body }));
       const faults: Fault[] = [];
-      const commit = new GroupCommit(store, (fault) => faults.push(fault));
+      const commit = groupCommitOn(store, { faulted: (fault) => faults.push(fault) });
       const before = store.proxy.requests;
       for (const write of writes) commit.submit(write, () => {});
       await commit.idle();

@@ -10,12 +10,14 @@
 import type { InstanceId, NodeName } from "../../runtime/ids.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { openZmqTransport } from "../../runtime/transport/zmq/driver.ts";
+import { log } from "../../runtime/telemetry/log.ts";
 
 const transport = openZmqTransport({
   node: "echo" as NodeName,
   boot: `${Deno.pid}` as InstanceId,
   bind: Deno.args[0] ?? "127.0.0.1:0",
   clock: systemClock,
+  log,
 });
 transport.serve("echo", (body) => body);
 transport.serve("block", () => {

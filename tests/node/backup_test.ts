@@ -93,7 +93,12 @@ Deno.test("a backup onto a full disk leaves nothing, and the next one can begin 
 Deno.test("a download that nobody reads doesn't keep the server from stopping", async () => {
   const endless = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1e6)) });
   const gateway = { fetch: () => new Response(endless), stop: () => Promise.resolve() };
-  const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs: 1 });
+  const served = serveGateway(gateway, {
+    host: "127.0.0.1",
+    port: 0,
+    stopGraceMs: 1,
+    onClosed() {},
+  });
   const { body } = await fetch(served.url);
   await served.stop();
   await body?.cancel();

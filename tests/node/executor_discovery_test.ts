@@ -10,7 +10,7 @@ Deno.test("listHandlerFiles() follows links to files, not to folders, and skips 
     await Deno.symlink(`${dir}/nowhere.ts`, `${dir}/broken.ts`);
     await Deno.symlink(dir, `${dir}/circle`);
     await Deno.writeTextFile(`${dir}/plain.ts`, "export default {};");
-    const files = await listHandlerFiles(dir);
+    const files = await listHandlerFiles(dir, () => {});
     assert.deepEqual(files.map(({ file }) => file), ["mounted.ts", "plain.ts"]);
   } finally {
     await Deno.remove(dir, { recursive: true });

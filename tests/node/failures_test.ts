@@ -10,10 +10,10 @@ import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { NamespacedJobs } from "../../services/access/namespaced/jobs.ts";
-import { jobBehaviour } from "../../actors/job/behaviour.ts";
 import { createJobService, type JobServiceDeps } from "../../services/jobs/job_service.ts";
 import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";
+import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
 
 const START_MS = Date.UTC(2030, 0, 1);
 const bill = {
@@ -124,7 +124,7 @@ Deno.test("jobs that an earlier version put into another group move to their own
 });
 
 Deno.test("retrying jobs of an earlier version get their group, which only their team sees", async () => {
-  const behaviour = jobBehaviour();
+  const behaviour = plainJobBehaviour();
   const system = new FakeSystem(START_MS).host(behaviour);
   const error = { name: "Error", message: "no" };
   const attempts = [{
@@ -156,7 +156,7 @@ Deno.test("retrying jobs of an earlier version get their group, which only their
 });
 
 Deno.test("a team sees, counts and dismisses only its own failures", async () => {
-  const system = new FakeSystem(START_MS).host(jobBehaviour());
+  const system = new FakeSystem(START_MS).host(plainJobBehaviour());
   for (const team of ["red", "blue"]) system.insert(failedDraft(team, team));
   const all = createJobService({ system, clock: system.clock } as unknown as JobServiceDeps);
   const blue = new NamespacedJobs(all, ["blue"]);

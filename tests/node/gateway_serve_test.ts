@@ -48,6 +48,7 @@ Deno.test("an event stream can be ended just as its client disconnects", async (
   const served = serveGateway({ fetch, stop: () => Promise.resolve() }, {
     host: "127.0.0.1",
     port: 0,
+    onClosed() {},
   });
   await using _ = { [Symbol.asyncDispose]: served.stop };
   // In some of these turns of the event loop the server has noticed the disconnection, but hasn't told the stream.
@@ -163,7 +164,7 @@ Deno.test("serveGateway() reports which address is in use, and the remedy", asyn
   const port = first.served.port;
   const gateway = { fetch: () => new Response(), stop: () => Promise.resolve() };
   assert.throws(
-    () => serveGateway(gateway, { host: "127.0.0.1", port }),
+    () => serveGateway(gateway, { host: "127.0.0.1", port, onClosed() {} }),
     new RegExp(`127\\.0\\.0\\.1:${port}.*--http`),
   );
 });

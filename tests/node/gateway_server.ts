@@ -3,7 +3,7 @@
  * @module
  */
 import type { GatewayOptions } from "../../gateway/options.ts";
-import { fakeServices } from "../../gateway/testing/setup.ts";
+import { fakeServices, plainGatewayOptions } from "../../gateway/testing/setup.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { createGateway } from "../../gateway/gateway.ts";
 import { type ServedGateway, servedHosts, serveGateway } from "../../gateway/serve.ts";
@@ -34,13 +34,13 @@ export function startServer(
   const { jobs, schedules, node } = services;
   const logged: string[] = [];
   const gateway = createGateway(services, {
-    clock: systemClock,
+    ...plainGatewayOptions(systemClock),
     hosts: servedHosts("127.0.0.1") ?? [],
     log: (level, text, fields) =>
       void logged.push(`${level} ${text} ${JSON.stringify(redact(fields))}`),
     ...options,
   });
-  const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs });
+  const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs, onClosed() {} });
   return {
     jobs,
     schedules,

@@ -8,6 +8,7 @@ import { addonPaths, openFirst } from "../../runtime/transport/zmq/library.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
 import { isKey, parseKeys, readKeys } from "../../runtime/transport/zmq/keys.ts";
 import { IS_LINUX } from "../../tools/programs.ts";
+import { log } from "../../runtime/telemetry/log.ts";
 
 /** A Fault whose message matches every one of `patterns`. */
 function faultThat(...patterns: RegExp[]) {
@@ -20,7 +21,7 @@ function faultThat(...patterns: RegExp[]) {
 
 function open(options: Partial<ZmqOptions>) {
   const [node, boot] = ["a" as NodeName, "1" as InstanceId];
-  return openZmqTransport({ node, boot, bind: "127.0.0.1:0", clock: systemClock, ...options });
+  return openZmqTransport({ node, boot, bind: "127.0.0.1:0", clock: systemClock, log, ...options });
 }
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));

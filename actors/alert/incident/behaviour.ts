@@ -21,13 +21,13 @@ export interface IncidentOptions {
   /** Absent: what is told is not traced. */
   readonly beginTrace?: BeginTrace | undefined;
   /** The installation's name, once it is known. */
-  readonly installation?: () => string | undefined;
+  readonly installation: () => string | undefined;
 }
 
 /** The incident as a kind of actor; `rules`: the present ones. */
 export function incidentBehaviour(
   rules: () => readonly AlertRule[],
-  { beginTrace, installation }: IncidentOptions = {},
+  { beginTrace, installation }: IncidentOptions,
 ): Behaviour<IncidentState, IncidentMessage, IncidentReply, IncidentEffect> {
   return {
     kind: INCIDENT_KIND,
@@ -37,7 +37,7 @@ export function incidentBehaviour(
       receive(state, message, {
         context,
         beginTrace,
-        installation: installation?.(),
+        installation: installation(),
         rules: rules(),
         rule: rules().find((rule) =>
           rule.name === state.subject.rule && coversIncident(rule, state.subject)

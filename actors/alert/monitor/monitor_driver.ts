@@ -33,8 +33,7 @@ export interface MonitorOptions {
   readonly node: string;
   readonly members: () => readonly ObservedMember[];
   readonly lapsed: () => readonly LapsedSession[];
-  /** Absent: the node has no connections to brokers. */
-  readonly connections?: () => readonly ObservedConnection[];
+  readonly connections: () => readonly ObservedConnection[];
   /** True while this node is the one that watches the queues. */
   readonly monitorsQueues: () => boolean;
   readonly tallies: () => Promise<ReadonlyMap<string, number>>;
@@ -120,7 +119,7 @@ export class MonitorDriver {
     if (this.#wantsNodes) this.#raise(this.#nodes.check(members(), nowMs, lapsed()));
     this.#reportEnds();
     this.#options.checkStore();
-    const connections = this.#options.connections?.() ?? [];
+    const connections = this.#options.connections();
     this.#raiseForRules(this.#connections.check(connections, { rules: this.#rules, nowMs }));
     if (!this.#backlog.needed || this.#checking || clock.monotonicMs() < this.#nextQueuesMs) return;
     if (!this.#options.monitorsQueues()) return this.#backlog.forget();

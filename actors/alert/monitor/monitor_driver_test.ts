@@ -25,6 +25,7 @@ function setup(rules: readonly AlertRule[]) {
     node: "a",
     members: () => world.members,
     lapsed: () => [],
+    connections: () => [],
     monitorsQueues: () => world.watches,
     tallies: () => {
       world.looks++;

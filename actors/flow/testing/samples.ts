@@ -4,6 +4,7 @@
  */
 import { specOf } from "../../job/testing/samples.ts";
 import type { EdgePolicy, FlowJobPlan, FlowPlan } from "../spec.ts";
+import type { FlowDriverOptions } from "../flow_driver.ts";
 
 /** A job with a single attempt and no other settings. */
 export function jobPlan(overrides: Partial<FlowJobPlan["job"]> = {}): FlowJobPlan {
@@ -35,3 +36,10 @@ export function planOf(shape: Shape, overrides: Partial<FlowPlan> = {}): FlowPla
     ...overrides,
   };
 }
+
+/** For a driver whose flows are neither upfront nor a schedule's, and that reads every end. */
+export const PLAIN_DRIVER = {
+  recentEnds: { get: () => undefined },
+  upfront: { make: () => {}, release: () => {} },
+  notifySchedule: () => {},
+} satisfies Partial<FlowDriverOptions>;

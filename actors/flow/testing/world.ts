@@ -15,7 +15,6 @@ import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 import type { AttemptOutcome } from "../../job/attempt/attempt.ts";
-import { jobBehaviour } from "../../job/behaviour.ts";
 import { decodeJob } from "../../job/codec.ts";
 import { JobEvents, observersBy } from "../../job/events.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../job/messages.ts";
@@ -28,11 +27,13 @@ import { callbackId, flowActorId, flowJobId } from "../ids.ts";
 import type { FlowEffect, FlowMessage, FlowReply } from "../messages.ts";
 import type { FlowPlan } from "../spec.ts";
 import { admits, type FlowState, type NodeEnd } from "../state.ts";
+import { plainJobBehaviour } from "../../job/testing/wiring.ts";
+import { PLAIN_DRIVER } from "./samples.ts";
 
 /** The flow of every test. */
 export const FLOW = "order-7";
 const ACTOR = flowActorId(FLOW);
-const JOBS = jobBehaviour();
+const JOBS = plainJobBehaviour();
 const ENDS: Partial<Record<JobState["state"], NodeEnd>> = {
   completed: "c",
   failed: "f",
@@ -232,6 +233,7 @@ export class FlowWorld {
     const alive = () => life === this.#life;
     const send = (pending: PendingMessage) => alive() && this.messages.push(pending);
     return new FlowDriver({
+      ...PLAIN_DRIVER,
       clock: this.clock,
       read: (ids) => {
         assert.ok(ids.length <= LOAD_IDS_MAX);

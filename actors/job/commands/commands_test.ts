@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import type { ShardId } from "../../../runtime/ids.ts";
 import { decodeJob, encodeSpec, newJob } from "../codec.ts";
 import { cancel, runNow, supersede } from "./commands.ts";
-import { jobBehaviour } from "../behaviour.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "../testing/samples.ts";
+import { plainJobBehaviour } from "../testing/wiring.ts";
 
 const context = contextOf();
 
@@ -87,7 +87,7 @@ Deno.test("supersede() replaces the spec of a job that has not started, and keep
     assert.deepEqual(carried, { body: encodeSpec(step.state) });
     assert.match(`${lines?.texts}`, /a job of noop, until one of later/);
     assert.deepEqual(step.effects, [{ kind: "changed", before: step.state, after: step.state }]);
-    const { head, index } = jobBehaviour().encode(step.state);
+    const { head, index } = plainJobBehaviour().encode(step.state);
     const body = step.carries?.body ?? "";
     const stored = { kind: "job", version: 2, shard: 0 as ShardId, head, index, body, createdAtMs };
     assert.deepEqual(decodeJob({ id: context.id, ...stored }), step.state);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { parentsText } from "../../flow/parents.ts";
-import { jobBehaviour } from "../behaviour.ts";
 import { decodeJob } from "../codec.ts";
 import { forgetParent, purge } from "./purge.ts";
 import { type AttemptRecord, JOB_STATES } from "../state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
+import { plainJobBehaviour } from "../testing/wiring.ts";
 
 const SECRET = "max.example";
 const error = { name: "Error", message: SECRET, stack: SECRET };
@@ -38,7 +38,7 @@ function telling(state: "completed" | "failed" | "cancelled") {
 Deno.test("purge() leaves only an expired, empty row of a finished job", () => {
   for (const state of ["completed", "failed", "cancelled"] as const) {
     const { state: gone, carries, effects, reply } = purge(telling(state));
-    const { head, index } = jobBehaviour().encode(gone);
+    const { head, index } = plainJobBehaviour().encode(gone);
     assert.ok(!JSON.stringify([head, index, carries, effects]).includes(SECRET));
     assert.deepEqual([index.expireAtMs, index.wakeAtMs, index.labels], [0, null, []]);
     assert.equal(reply?.kind, "done");
@@ -60,7 +60,7 @@ Deno.test("purge() of an unfinished job is refused: cancel it first", () => {
 Deno.test("a purged job only answers that it is missing, and never changes (job.J17)", () => {
   const { state: gone } = purge(telling("failed"));
   for (const kind of ["retry", "run-now", "cancel", "start", "purge"] as const) {
-    const step = jobBehaviour().receive(gone, { kind }, contextOf());
+    const step = plainJobBehaviour().receive(gone, { kind }, contextOf());
     assert.deepEqual([step.state, step.reply?.kind], [gone, "refused"]);
   }
 });

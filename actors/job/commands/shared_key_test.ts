@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { actorId } from "../../../runtime/ids.ts";
-import { jobBehaviour } from "../behaviour.ts";
 import { cancel, runNow, supersede } from "./commands.ts";
 import { keyFree, observe } from "./shared_key.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
+import { plainJobBehaviour } from "../testing/wiring.ts";
 
 const context = contextOf();
 const keeper = actorId("k@unique");
@@ -16,7 +16,7 @@ Deno.test("observe() makes an unfinished job notify the first observer of its en
   assert.equal(observe(state, actorId("other@unique"), context).state, state);
   const outcome = { kind: "ok", result: "1" } as const;
   const ended = { kind: "ended", token: "token-1", outcome } as const;
-  assert.equal(jobBehaviour().receive(state, ended, context).state.spec.observer, keeper);
+  assert.equal(plainJobBehaviour().receive(state, ended, context).state.spec.observer, keeper);
   assert.equal(observe(jobIn("failed"), keeper, context).reply?.kind, "refused");
 });
 
@@ -24,7 +24,7 @@ Deno.test("a job that waits for its key is not woken, does not start, and stays 
   const job = jobIn("pending", { waiting: "key" });
   const other = supersede(job, specOf({ payload: "2" }), context).state;
   for (const waiting of [job, other, runNow(job, context).state]) {
-    assert.equal(jobBehaviour().encode(waiting).index.wakeAtMs, null);
+    assert.equal(plainJobBehaviour().encode(waiting).index.wakeAtMs, null);
     assert.equal(start(waiting, context, { armAheadMs: 40 }).state, waiting);
   }
   assert.equal(cancel(job, context).state.waiting, null);
@@ -32,7 +32,7 @@ Deno.test("a job that waits for its key is not woken, does not start, and stays 
 
 Deno.test("keyFree() makes it due, now or at its time; others are not changed", () => {
   const dueOf = (runAtMs: number) =>
-    jobBehaviour().encode(
+    plainJobBehaviour().encode(
       keyFree(jobIn("scheduled", { waiting: "key", runAtMs }), context).state,
     ).index.wakeAtMs;
   assert.deepEqual([dueOf(NOW_MS - 50), dueOf(NOW_MS + 50)], [NOW_MS, NOW_MS + 50]);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../behaviour.ts";
 import { handlerPolicy, withHandlerRules } from "../retry_policy.ts";
 import { decodeJob, encodeSpec } from "../codec.ts";
 import type { JobChanges } from "../spec.ts";
 import { update } from "./update.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
+import { plainJobBehaviour } from "../testing/wiring.ts";
 
 const context = contextOf({ nextVersion: 7 });
 const LATER_MS = NOW_MS + 5_000;
@@ -17,7 +17,7 @@ Deno.test("update() gives a job that has not begun a new time, as if it had been
       [later.state, later.runAtMs, later.spec.runAtMs],
       ["scheduled", LATER_MS, LATER_MS],
     );
-    assert.equal(jobBehaviour().encode(later).index.wakeAtMs, LATER_MS);
+    assert.equal(plainJobBehaviour().encode(later).index.wakeAtMs, LATER_MS);
     const now = update(jobIn(state), { runAtMs: NOW_MS - 1 }, context).state;
     assert.equal(now.state, "pending");
   }
@@ -59,7 +59,7 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
     retry: { ...job.spec.retry, ...retry },
   });
   assert.equal(state.maxAttempts, 5);
-  const { head, index } = jobBehaviour().encode(state);
+  const { head, index } = plainJobBehaviour().encode(state);
   assert.deepEqual([index.lane, index.rank, index.tally], [
     "job/mail/eu",
     7,
@@ -157,7 +157,7 @@ Deno.test("a start under way does not run a job that was postponed, or moved to 
 Deno.test("update() lets a job without a handler be woken at its new time, and keeps one that waits for its key", () => {
   const wakes = (waiting: "handler" | "key") => {
     const { state } = update(jobIn("pending", { waiting }), { runAtMs: LATER_MS }, context);
-    return jobBehaviour().encode(state).index.wakeAtMs;
+    return plainJobBehaviour().encode(state).index.wakeAtMs;
   };
   assert.deepEqual([wakes("handler"), wakes("key")], [LATER_MS, null]);
 });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
 import { NO_SANDBOX } from "../../../handler/attempt/outcomes.ts";
-import { jobBehaviour } from "../behaviour.ts";
 import { EXPIRED_ERROR_NAME } from "./expiry.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
+import { plainJobBehaviour } from "../testing/wiring.ts";
 
-const behaviour = jobBehaviour();
+const behaviour = plainJobBehaviour();
 const spec = specOf({ runAtMs: NOW_MS, expiry: { afterMs: 100 } });
 const START: JobMessage = { kind: "start" };
 

@@ -47,8 +47,7 @@ const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 
 export interface ChildNewsOptions {
   readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
-  /** Absent: there are none. */
-  readonly quotas?: FanOutQuotas | undefined;
+  readonly quotas: FanOutQuotas;
 }
 
 export class ChildNewsDriver {
@@ -184,7 +183,7 @@ export class ChildNewsDriver {
     { job, isIdle }: Vacancy,
   ): Promise<readonly string[]> {
     const { quotas } = this.#options;
-    if (!quotas?.holds(job)) return payloads;
+    if (!quotas.holds(job)) return payloads;
     await quotas.count();
     const full = payloads.findIndex((payload, at) =>
       (isIdle && at === 0

@@ -8,6 +8,7 @@ import { type JobSpec, SPEC_DEFAULTS } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { ChildNewsDriver, type ChildNewsOptions } from "./outbox_driver.ts";
 import { NO_WAITS } from "./state.ts";
+import { NO_QUOTAS } from "../testing/wiring.ts";
 
 const PARENT = actorId("order");
 const CHILD = actorId("order/~call-1");
@@ -38,7 +39,7 @@ async function messagesOfRetry(
       },
     },
   };
-  const driver = new OutboxDriver(new ChildNewsDriver({ system }).route, {
+  const driver = new OutboxDriver(new ChildNewsDriver({ system, quotas: NO_QUOTAS }).route, {
     clock: { after: () => assert.fail("no timer is needed") },
     admission: { begin: () => true, end: () => told.resolve() },
     system,

@@ -51,7 +51,7 @@ export class HeldPermits {
   #keptUntilMs = -Infinity;
 
   /** `firstWish`: permits requested when there was no attempt before. `isUncontested`: limiter.PG4 would help nobody. */
-  constructor(private readonly firstWish: number, private readonly isUncontested = () => false) {}
+  constructor(private readonly firstWish: number, private readonly isUncontested: () => boolean) {}
 
   /** Permits held. */
   get held(): number {

@@ -41,6 +41,9 @@ class Worker {
       taken: (name) => name === this.lane ? this.running : 0,
       trusted: () => system.hasValidLease,
       capacityFreed: () => this.pump(),
+      hasLostStore: () => false,
+      isOnlyNode: () => false,
+      crowded: () => {},
     });
     system.register(limiterBehaviour, ({ calls }) => {
       for (const { boot: to, gates } of calls) {

@@ -69,8 +69,8 @@ export interface Claim {
 export interface LocalPermitsOptions {
   /** Absent: `PERMIT_GATES_MAX`. */
   readonly gatesMax?: number | undefined;
-  /** True while no other node is known or expected; absent: never. */
-  readonly isOnlyNode?: () => boolean;
+  /** True while no other node is known or expected. */
+  readonly isOnlyNode: () => boolean;
 }
 
 interface LocalLimit {
@@ -122,7 +122,7 @@ export class LocalPermits {
   /** `taken`: running attempts on this node, of a queue or of a key's lane. */
   constructor(
     private readonly taken: (name: string) => number,
-    private readonly options: LocalPermitsOptions = {},
+    private readonly options: LocalPermitsOptions,
   ) {}
 
   /** Tells whether a queue's jobs need permits. */
@@ -512,7 +512,7 @@ export class LocalPermits {
       key,
       permits: concurrency === null ? null : new HeldPermits(
         isQueue ? FIRST_WISH.queue : FIRST_WISH.key,
-        isBack ? this.options.isOnlyNode : undefined,
+        isBack ? this.options.isOnlyNode : () => false,
       ),
       starts: rate === null ? null : new HeldStarts(rate),
       claimAtMs: Infinity,

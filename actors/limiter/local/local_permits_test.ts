@@ -20,10 +20,13 @@ import {
 const LINE = "job/q";
 const KEY = "job/q/k";
 
-function setup(limits: Partial<SharedLimits>, options: LocalPermitsOptions = {}) {
+function setup(limits: Partial<SharedLimits>, options: Partial<LocalPermitsOptions> = {}) {
   const taken = new Map<string, number>();
   const clock = { nowMs: 10_000 };
-  const permits = new LocalPermits((name) => taken.get(name) ?? 0, options);
+  const permits = new LocalPermits((name) => taken.get(name) ?? 0, {
+    isOnlyNode: () => false,
+    ...options,
+  });
   const shared = { queue: "q", version: 1, ...UNLIMITED, perKey: UNLIMITED, ...limits };
   permits.limit(LINE, shared, clock.nowMs);
   const admit = (lane = LINE) => {

@@ -43,11 +43,11 @@ export interface PermitsOptions extends LocalPermitsOptions {
   /** True while this node's lease is valid. */
   readonly trusted: () => boolean;
   /** True while the other nodes go on without this one, which can't reach the store (limiter.PD5). */
-  readonly hasLostStore?: () => boolean;
+  readonly hasLostStore: () => boolean;
   /** There may be capacity in this queue or lane. */
   readonly capacityFreed: (name: string) => void;
   /** Called with a queue whose limiters are slow because of their many keys. */
-  readonly crowded?: (queue: string) => void;
+  readonly crowded: (queue: string) => void;
 }
 
 /** A node's permits of cluster-wide limits. */
@@ -179,7 +179,7 @@ export class PermitsDriver implements Admission {
     }
     if (reply?.kind !== "granted") this.#permits.failed(limiter, this.#nowMs);
     else {
-      if (reply.isCrowded) this.#options.crowded?.(claim.queue);
+      if (reply.isCrowded) this.#options.crowded(claim.queue);
       const opened = this.#permits.answered(limiter, reply.gates, this.#nowMs);
       for (const name of opened) this.#options.capacityFreed(name);
     }
@@ -190,7 +190,7 @@ export class PermitsDriver implements Admission {
     { limiter, queue, ...claim }: Claim,
   ): Promise<LimiterReply | undefined> {
     const { instance: boot, system, clock, hasLostStore } = this.#options;
-    if (hasLostStore?.()) return undefined; // (limiter.PD5)
+    if (hasLostStore()) return undefined; // (limiter.PD5)
     const message: LimiterMessage = { kind: "claim", boot, ...claim };
     const ref: ActorRef<LimiterMessage, LimiterReply> = system.ref(LIMITER_KIND, limiter);
     let outcome = await this.#askUnlessLost(ref, message);

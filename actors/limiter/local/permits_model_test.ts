@@ -33,7 +33,9 @@ class Node {
 
   constructor(readonly boot: InstanceId, private readonly world: World) {
     this.renewedMs = world.nowMs;
-    this.permits = new LocalPermits((name) => name === LINE ? this.running : 0);
+    this.permits = new LocalPermits((name) => name === LINE ? this.running : 0, {
+      isOnlyNode: () => false,
+    });
     this.permits.limit(LINE, world.limits, world.nowMs);
   }
 

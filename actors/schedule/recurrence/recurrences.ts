@@ -18,7 +18,7 @@ export type IsExcluded = (calendar: string, localDate: string) => boolean;
 export class Recurrences {
   readonly #kept = new Map<string, Recurrence>();
 
-  constructor(private readonly isExcluded: IsExcluded = () => false) {}
+  constructor(private readonly isExcluded: IsExcluded) {}
 
   /** The recurrence of `spec`, of a schedule created at `anchorMs`. Throws `InvalidRuleError`. */
   of(spec: ScheduleSpec, anchorMs: number): Recurrence {

@@ -5,7 +5,7 @@ import { Recurrences, RECURRENCES_KEPT_MAX } from "./recurrences.ts";
 const daily = specOf({ rule: { kind: "cron", text: "0 2 * * *" } });
 
 Deno.test("of() parses a rule once for all callers, until others were used more recently", () => {
-  const recurrences = new Recurrences();
+  const recurrences = new Recurrences(() => false);
   const first = recurrences.of(daily, 1);
   assert.equal(recurrences.of(specOf({ rule: daily.rule, overlap: "allow" }), 2), first);
   for (let n = 0; n < RECURRENCES_KEPT_MAX; n++) recurrences.of(specOf(), n);
@@ -13,7 +13,7 @@ Deno.test("of() parses a rule once for all callers, until others were used more 
 });
 
 Deno.test("of() distinguishes intervals by their beginning", () => {
-  const recurrences = new Recurrences();
+  const recurrences = new Recurrences(() => false);
   assert.equal(recurrences.of(specOf(), 7).after(0)?.atMs, 60_007);
   assert.equal(recurrences.of(specOf(), 9).after(0)?.atMs, 60_009);
 });

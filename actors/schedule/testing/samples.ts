@@ -15,6 +15,7 @@ import type { Occurrence, Recurrence } from "../recurrence/occurrence.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleSpec } from "../spec.ts";
 import type { ScheduleState } from "../state.ts";
 import { Timetable } from "../timetable.ts";
+import { NO_QUOTAS } from "../../job/testing/wiring.ts";
 
 /** The interval of the samples' rule, ms. */
 export const MINUTE_MS = 60_000;
@@ -62,7 +63,7 @@ export class HostedSchedule {
   constructor(
     spec: ScheduleSpec = specOf(),
     odd?: (atMs: number) => Partial<Occurrence>,
-    quotas?: QuotaCheck,
+    quotas: QuotaCheck = NO_QUOTAS,
   ) {
     this.#behaviour = scheduleBehaviour(({ jitterMs, rule }, { id, anchorMs }) => {
       const everyMs = rule.kind === "every" ? rule.everyMs : MINUTE_MS;

@@ -35,7 +35,7 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 export interface BatchDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly order: BatchOrder;
-  readonly versions: Pick<VersionGate, "allows"> | undefined;
+  readonly versions: Pick<VersionGate, "allows">;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
@@ -133,7 +133,7 @@ export function batchRoute(deps: BatchDeps): Route {
 
 /** False: the repetition of a job would pass for a new one, at an older node or behind a proxy that removes headers. */
 function knowsRepetitions({ versions }: BatchDeps, headers: Headers, { token }: Body): boolean {
-  return versions?.allows("batch-tokens") !== false &&
+  return versions.allows("batch-tokens") &&
     (token === undefined || headers.has("batch-token") && headers.has("retry-age"));
 }
 

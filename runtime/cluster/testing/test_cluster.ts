@@ -22,6 +22,7 @@ import { MemoryHub } from "../../transport/memory.ts";
 import type { Transport } from "../../transport/port.ts";
 import { Cluster, type ClusterOptions } from "../cluster_driver.ts";
 import { forAllKinds } from "../../testing/due_model.ts";
+import { PLAIN_SYSTEM } from "../../testing/wiring.ts";
 
 /** Number of shards. */
 export const SHARDS = 32;
@@ -103,6 +104,7 @@ export class TestCluster {
       ...more,
     });
     const system = new NodeSystem({
+      ...PLAIN_SYSTEM,
       ...more,
       clock,
       store,

@@ -44,7 +44,7 @@ export interface InserterOptions {
     "scheduled" | "propose" | "admit" | "wakeUnstored" | "settle"
   >;
   readonly remoteNodes: Pick<RemoteNodes, "scheduled"> | undefined;
-  readonly onInserted?: (snapshots: readonly Snapshot[]) => void;
+  readonly onInserted: (snapshots: readonly Snapshot[]) => void;
 }
 
 /** So many inserts are sent at once, without wake-ups, so that the store works while the rest of a bulk is made. */
@@ -198,7 +198,7 @@ export class Inserter {
       } else if (!proposed) own.push(insertedEntry(snapshot, wakeAtMs));
     }
     wakeups.scheduled(own);
-    this.options.onInserted?.(created.map(({ snapshot }) => snapshot));
+    this.options.onInserted(created.map(({ snapshot }) => snapshot));
   }
 }
 

@@ -17,6 +17,7 @@ Deno.test("each actor of a batch has its own outcome, and its owner is told to w
   const inserter = new Inserter({
     clock: { wallMs: () => 0 },
     shards: 1_024,
+    onInserted: () => {},
     commits: {
       // In two commits.
       submitAll: (items, writes, done) => {

@@ -45,7 +45,7 @@ export class SnapshotLoader {
 
   constructor(
     private readonly store: Pick<Store, "load">,
-    private readonly nextInLane: NextInLane = () => [],
+    private readonly nextInLane: NextInLane,
   ) {}
 
   /** Answers `cell` soon (system.L1). A cached snapshot answers at once, and is then dropped. */

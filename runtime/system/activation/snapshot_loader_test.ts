@@ -9,7 +9,7 @@ import { type NextInLane, SnapshotLoader } from "./snapshot_loader.ts";
 
 function setup(
   answer = (ids: readonly ActorId[]) => Promise.resolve(ids.map(snapshotOf)),
-  next?: NextInLane,
+  next: NextInLane = () => [],
 ) {
   const calls: number[] = [];
   const loader = new SnapshotLoader({

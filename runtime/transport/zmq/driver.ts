@@ -15,7 +15,7 @@ import { setImmediate } from "node:timers";
 import type { Clock } from "../../clock.ts";
 import { Fault } from "../../fault.ts";
 import type { InstanceId, NodeName } from "../../ids.ts";
-import { type Log, log } from "../../telemetry/log.ts";
+import type { Log } from "../../telemetry/log.ts";
 import { addressText, isLoopback, isPeerAddress, parseAddress } from "../address.ts";
 import { Exchange, ExchangeTransport } from "../exchange_driver.ts";
 import type { ExchangeOptions } from "../peer_connections_driver.ts";
@@ -42,7 +42,7 @@ export interface ZmqOptions {
   /** The fingerprint of the key with which the node at an address listens, if that is known. For `curve.second`. */
   readonly keyAt?: ((address: string) => string | undefined) | undefined;
   readonly clock: Clock;
-  readonly log?: Log;
+  readonly log: Log;
   readonly within?: NonNullable<ExchangeOptions["within"]>;
 }
 
@@ -75,7 +75,7 @@ export class ZmqTransport extends ExchangeTransport {
   constructor(options: ZmqOptions) {
     super();
     const endpoint = endpointOf(options);
-    this.#log = options.log ?? log;
+    this.#log = options.log;
     this.#context = newContext();
     const touched = (watched: PolledSocket, held: boolean) => this.#touched(watched, held);
     const refuse = (reason: Refusal, times?: number) => this.#refuse(reason, times);

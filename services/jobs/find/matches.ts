@@ -67,7 +67,7 @@ type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "readAll">;
 export async function countMatches(
   system: System,
   asked: MatchQuery,
-  clock?: Pick<Clock, "after">,
+  clock: Pick<Clock, "after">,
 ): Promise<MatchCounts> {
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
@@ -110,7 +110,7 @@ function isCountedByStore(
 async function countPages(
   system: System,
   query: MatchQuery,
-  clock: Pick<Clock, "after"> | undefined,
+  clock: Pick<Clock, "after">,
 ): Promise<MatchCounts> {
   const sums = new Sums(query);
   for (let steps = 1, next = query;; steps++) {

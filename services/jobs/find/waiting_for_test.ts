@@ -99,9 +99,13 @@ Deno.test("waiting jobs are counted by kind and name, in all queues or in some",
   ]);
   assert.deepEqual(await counts({ from: "2020-01-01T00:00:00Z" }), all, "read from the index");
   assert.deepEqual(await counts({ queue: "shop" }), ["1 signal", "1 signal:approval"]);
-  const own = await countMatches(world.system, { filter: {}, byWait: true, within: ["shop"] });
+  const own = await countMatches(
+    world.system,
+    { filter: {}, byWait: true, within: ["shop"] },
+    world.clock,
+  );
   assert.deepEqual([own.waiting, ...own.waits.keys()], [1, "signal", "signal:approval"]);
-  const { states, waiting } = await countMatches(world.system, { filter: {} });
+  const { states, waiting } = await countMatches(world.system, { filter: {} }, world.clock);
   assert.deepEqual([states.get("scheduled"), waiting], [8, 7]);
 });
 

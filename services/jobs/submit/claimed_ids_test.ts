@@ -13,6 +13,7 @@ import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 function setup() {
   const system = new FakeSystem(NOW_MS);
@@ -21,6 +22,7 @@ function setup() {
   const ids = new IdMaker((count) => new Uint8Array(count));
   const feed = new BufferedFeed({ boot: "b" });
   const deps: SubmissionDeps = {
+    ...PLAIN_SUBMISSIONS,
     system,
     clock: system.clock,
     ids,

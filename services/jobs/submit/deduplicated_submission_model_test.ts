@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { fc } from "../../../runtime/testing/fast_check.ts";
-import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -23,6 +22,8 @@ import type { SubmitOutcome } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
+import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 type Action =
   /** So many submissions at once. */
@@ -62,7 +63,7 @@ const actions: fc.Arbitrary<readonly Action[]> = fc.array(
 
 /** One key, and everything that ever had it. */
 class World {
-  readonly system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  readonly system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour);
   /** Every job that was accepted, in order, and when. */
   readonly accepted: { readonly id: string; readonly atMs: number }[] = [];
   #submitted = 0;
@@ -107,6 +108,7 @@ class World {
   async #submit(count: number) {
     const { system } = this;
     const deps = {
+      ...PLAIN_SUBMISSIONS,
       system,
       clock: system.clock,
       ids: this.#ids,

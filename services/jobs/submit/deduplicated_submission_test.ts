@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob } from "../../../actors/job/codec.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
@@ -17,6 +16,8 @@ import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 const UNIQUE: DedupRule = {
   mode: "unique",
@@ -28,12 +29,13 @@ const DEBOUNCE: DedupRule = { mode: "debounce", key: "page-1", waitMs: 5_000, ma
 const THROTTLE: DedupRule = { mode: "throttle", key: "page-1", everyMs: 60_000 };
 
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour);
   const feed = new BufferedFeed({ boot: "boot-1" });
   const published: string[] = [];
   feed.subscribe({}, ({ jobId }) => published.push(jobId));
   const ids = new IdMaker((count) => new Uint8Array(count));
   const deps: SubmissionDeps = {
+    ...PLAIN_SUBMISSIONS,
     system,
     clock: system.clock,
     ids,

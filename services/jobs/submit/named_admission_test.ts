@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob } from "../../../actors/job/codec.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
 import {
@@ -22,12 +21,15 @@ import type { SubmissionDeps } from "./needs.ts";
 import { RESERVATION_MS } from "./shared_key.ts";
 import { UnorderedSubmissions } from "./submission.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 const gate: DedupRule = { mode: "unique", key: "post-7", windowMs: null, onConflict: "reject" };
 
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour);
   const deps: SubmissionDeps = {
+    ...PLAIN_SUBMISSIONS,
     system,
     clock: system.clock,
     ids: new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count))),

@@ -34,8 +34,8 @@ export interface SubmissionDeps {
   readonly versions?: VersionGate | undefined;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
-  /** Tells whether remote workers run such a job: it enters their lane at once. Absent: they run none. */
-  readonly isForWorkers?: IsForWorkers;
-  /** As in `JobSettings` (node/job_settings.ts); absent: no job gets an incarnation. */
-  readonly newIncarnation?: () => string | undefined;
+  /** Tells whether remote workers run such a job: it enters their lane at once. */
+  readonly isForWorkers: IsForWorkers;
+  /** As in `JobSettings` (node/job_settings.ts). */
+  readonly newIncarnation: () => string | undefined;
 }

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { jobBehaviour } from "../../../actors/job/behaviour.ts";
 import { decodeJob, draftOfJob } from "../../../actors/job/codec.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import { NOW_MS, specOf } from "../../../actors/job/testing/samples.ts";
@@ -13,13 +12,15 @@ import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { relayHandler } from "./relay_handler.ts";
+import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 const parent = actorId("order-7");
 const GATE: DedupRule = { mode: "unique", key: "k", windowMs: null, onConflict: "keep" };
 const spec = specOf({ name: "mail", payload: '{"n":1}', submittedBy: parent });
 
 function setup() {
-  const fake = new FakeSystem(NOW_MS).host(jobBehaviour()).host(uniqueKeyBehaviour);
+  const fake = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour);
   const told: string[] = [];
   const system = {
     create: fake.create.bind(fake),
@@ -35,6 +36,7 @@ function setup() {
     },
   };
   const deps = {
+    ...PLAIN_SUBMISSIONS,
     clock: fake.clock,
     feed: new BufferedFeed({ boot: "b" }),
     queues: new QueueSettingsCache(),

@@ -126,7 +126,7 @@ export class UnorderedSubmissions {
     const nowMs = clock.wallMs();
     const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
     const named = naming.kind === "own" ? withOwnId(id, spec) : spec;
-    const incarnation = naming.kind === "own" && !naming.isOfMessage && newIncarnation?.();
+    const incarnation = naming.kind === "own" && !naming.isOfMessage && newIncarnation();
     const made = newJob(incarnation ? { ...named, incarnation } : named, nowMs);
     const job: JobState = submission.waitsForKey
       ? { ...made, waiting: "key" }

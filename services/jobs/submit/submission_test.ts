@@ -11,6 +11,7 @@ import type { JobNaming } from "../service.ts";
 import { submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
+import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
 
 const idempotent = { kind: "idempotent", key: "order-7" } as const;
 const generated = { kind: "generated" } as const;
@@ -24,6 +25,7 @@ function setup(system: SubmissionDeps["system"] = new FakeSystem(NOW_MS)) {
   feed.subscribe({}, (event) => published.push(event.jobId));
   let made = 0;
   const deps: SubmissionDeps = {
+    ...PLAIN_SUBMISSIONS,
     system,
     clock: new FakeSystem(NOW_MS).clock,
     ids: { next: () => actorId(`made-${++made}`) },

@@ -1,0 +1,39 @@
+/**
+ * Wiring: what a node gives its services, for tests that are about something else.
+ * @module
+ */
+import { NO_QUOTAS } from "../../actors/job/testing/wiring.ts";
+import type { FlowServiceDeps } from "../flows/flow_service.ts";
+import type { JobServiceDeps } from "../jobs/job_service.ts";
+import type { SubmissionDeps } from "../jobs/submit/needs.ts";
+import type { ScheduleServiceDeps } from "../schedules/schedule_service.ts";
+import type { Sealing } from "../secrets/encryption.ts";
+
+/** No job is for remote workers, and none gets an incarnation. */
+export const PLAIN_SUBMISSIONS = {
+  isForWorkers: () => false,
+  newIncarnation: () => undefined,
+} satisfies Partial<SubmissionDeps>;
+
+/** No handler declares anything or is missing, and due jobs wait only for a slot. */
+export const PLAIN_JOBS = {
+  ...PLAIN_SUBMISSIONS,
+  hasStrictSignalKeys: () => false,
+  declaredRetry: () => undefined,
+  missing: () => () => null,
+  waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },
+} satisfies Partial<JobServiceDeps>;
+
+export const PLAIN_FLOWS = {
+  quotas: NO_QUOTAS,
+  hasHold: () => false,
+  newIncarnation: () => undefined,
+} satisfies Partial<FlowServiceDeps>;
+
+export const PLAIN_SCHEDULES = {
+  quotas: NO_QUOTAS,
+  alertRules: () => [],
+} satisfies Partial<ScheduleServiceDeps>;
+
+/** Secrets are stored as they are. */
+export const NO_SEALING: Sealing = { sealer: () => null, open: (text) => text };
