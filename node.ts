@@ -15,7 +15,7 @@ import type { NodeOptions } from "./node/options.ts";
 import { givenPeer, isShared } from "./config/peer.ts";
 import { hasRole } from "./config/roles.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
-import { decorate } from "./services/decorate.ts";
+import { plainCopyOf } from "./services/decorate.ts";
 import { createGateway, type Gateway } from "./gateway/gateway.ts";
 import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/service.ts";
@@ -145,7 +145,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     url: served.url,
     ...parts.services,
     jobs: {
-      ...decorate(parts.services.jobs, {}),
+      ...plainCopyOf(parts.services.jobs),
       submit: (spec, naming) => submitOne(parts.services.jobs, { spec, naming }),
     },
     ready,

@@ -31,10 +31,10 @@ export interface Introduction {
   /** What users call it; messages begin with it. */
   readonly title: string;
   /**
-   * The asynchronous methods that reach its actors, of the gateway's service with the feature's name. They are refused
-   * while an older node is in the cluster.
+   * Every method of the gateway's service with the feature's name. The gated ones, which must be asynchronous, are
+   * refused while an older node is in the cluster.
    */
-  readonly gatedMethods: readonly string[];
+  readonly methods: Readonly<Record<string, "gated" | "passes">>;
   /** By kind, tells `orrery doctor --rollback` whether a record is in the way. For a kind that is left out, each is. */
   readonly preventsRollback?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
   /** What the doctor tells users to do about such records, such as "delete these calendars". */

@@ -69,6 +69,13 @@ export type FeatureParts = {
     : undefined;
 };
 
+/** The `methods` of the features that say which release brought them, by the features' names. */
+export type IntroducedMethods = {
+  readonly [Name in Names]: typeof FEATURES[Name] extends { introduced: { methods: infer Methods } }
+    ? Methods
+    : never;
+};
+
 /** The services that features bring along, by their names. */
 export type FeatureServices = {
   readonly [Name in Names as FeatureParts[Name] extends { service: unknown } ? Name : never]:

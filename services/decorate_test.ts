@@ -18,6 +18,16 @@ class Calculator {
 }
 
 Deno.test("decorate() passes optional arguments and getters through several layers", () => {
-  const outer = decorate(decorate(new Calculator(), { name: () => "middle" }), {});
+  const middle = decorate(new Calculator(), {
+    name: () => "middle",
+    sum: "passes",
+    base: "passes",
+  });
+  const outer = decorate(middle, { name: "passes", sum: "passes", base: "passes" });
   assert.deepEqual([outer.sum(1, 2), outer.base, outer.name()], [13, 10, "middle"]);
+});
+
+Deno.test("decorate() doesn't compile unless every member is named", () => {
+  // @ts-expect-error: `sum` is not named.
+  decorate(new Calculator(), { name: "passes", base: "passes" });
 });

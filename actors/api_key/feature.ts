@@ -10,7 +10,7 @@ export const apiKeyFeature = {
   introduced: {
     since: "0.2.0",
     title: "an API key that is created through the API",
-    gatedMethods: ["create"],
+    methods: { create: "gated", list: "passes", change: "passes", revoke: "passes" },
     preventsRollback: { [API_KEY_KIND]: (snapshot) => decodeApiKey(snapshot).revokedAtMs === null },
     rollbackAdvice:
       "move these keys to security.keys, or that version will not require authentication",

@@ -49,6 +49,28 @@ function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
         traces.tracer.runInSpan(request, () => answer(at, result));
       });
     },
+    get: "passes",
+    findUnique: "passes",
+    list: "passes",
+    counts: "passes",
+    matches: "passes",
+    failures: "passes",
+    command: "passes",
+    update: "passes",
+    amend: "passes",
+    purge: "passes",
+    bulk: "passes",
+    logs: "passes",
+    steps: "passes",
+    timeline: "passes",
+    signal: "passes",
+    queue: "passes",
+    queueSettings: "passes",
+    setQueue: "passes",
+    queueUse: "passes",
+    isOrdered: "passes",
+    handlers: "passes",
+    feed: "passes",
   });
 }
 
@@ -75,6 +97,13 @@ function tracedFlows(traces: SpanMaker, flows: FlowService): FlowService {
         },
         (trace) => flows.create({ ...plan, ...trace }, naming),
       ),
+    get: "passes",
+    parents: "passes",
+    list: "passes",
+    detach: "passes",
+    cancel: "passes",
+    retry: "passes",
+    revoke: "passes",
   });
 }
 
@@ -87,6 +116,16 @@ function linkedSchedules({ tracer }: SpanMaker, schedules: ScheduleService): Sch
   return decorate(schedules, {
     create: (spec, id) => schedules.create(linked(spec), id),
     replace: (id, spec) => schedules.replace(id, linked(spec)),
+    get: "passes",
+    list: "passes",
+    pause: "passes",
+    resume: "passes",
+    remove: "passes",
+    trigger: "passes",
+    backfill: "passes",
+    next: "passes",
+    preview: "passes",
+    occurrences: "passes",
   });
 }
 

@@ -36,6 +36,24 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     update: (id, changes, asked) => jobs.update(id, changes, { ...asked, by }),
     amend: (id, amendment, asked) => jobs.amend(id, amendment, { ...asked, by }),
     bulk: (request) => jobs.bulk({ ...request, by }),
+    get: "passes",
+    findUnique: "passes",
+    list: "passes",
+    counts: "passes",
+    matches: "passes",
+    failures: "passes",
+    purge: "passes",
+    logs: "passes",
+    steps: "passes",
+    timeline: "passes",
+    signal: "passes",
+    queue: "passes",
+    queueSettings: "passes",
+    setQueue: "passes",
+    queueUse: "passes",
+    isOrdered: "passes",
+    handlers: "passes",
+    feed: "passes",
   });
 }
 
@@ -44,6 +62,16 @@ function schedulesWithCallerName(schedules: ScheduleService, submitter: string):
   return decorate(schedules, {
     create: (spec, id) => schedules.create(sign(spec), id),
     replace: (id, spec) => schedules.replace(id, sign(spec)),
+    get: "passes",
+    list: "passes",
+    pause: "passes",
+    resume: "passes",
+    remove: "passes",
+    trigger: "passes",
+    backfill: "passes",
+    next: "passes",
+    preview: "passes",
+    occurrences: "passes",
   });
 }
 
@@ -53,5 +81,10 @@ function flowsWithCallerName(flows: FlowService, by: string): FlowService {
       flows.create(withJobs(plan, (job) => ({ ...job, submitter: by })), naming),
     cancel: (id) => flows.cancel(id, { by }),
     retry: (id) => flows.retry(id, { by }),
+    get: "passes",
+    parents: "passes",
+    list: "passes",
+    detach: "passes",
+    revoke: "passes",
   });
 }

@@ -101,6 +101,22 @@ function limitedJobs(
       return await jobs.bulk(limit(request));
     },
     handlers: () => jobs.handlers().filter(({ name }) => handlers?.includes(name) ?? true),
+    get: "passes",
+    findUnique: "passes",
+    list: "passes",
+    counts: "passes",
+    matches: "passes",
+    failures: "passes",
+    purge: "passes",
+    logs: "passes",
+    steps: "passes",
+    timeline: "passes",
+    queue: "passes",
+    queueSettings: "passes",
+    setQueue: "passes",
+    queueUse: "passes",
+    isOrdered: "passes",
+    feed: "passes",
   });
 }
 
@@ -137,6 +153,13 @@ function limitedSchedules(
       await demandOf(id);
       return await schedules.backfill(id, range);
     },
+    get: "passes",
+    list: "passes",
+    pause: "passes",
+    remove: "passes",
+    next: "passes",
+    preview: "passes",
+    occurrences: "passes",
   });
 }
 
@@ -170,5 +193,10 @@ function limitedFlows(
       await demandOf(id);
       return await flows.retry(id, asked);
     },
+    get: "passes",
+    parents: "passes",
+    list: "passes",
+    cancel: "passes",
+    revoke: "passes",
   });
 }

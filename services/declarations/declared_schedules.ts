@@ -79,6 +79,7 @@ export function withDeclarations(
       }
       return outcome;
     },
+    preview: "passes",
   });
 }
 

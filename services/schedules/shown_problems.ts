@@ -33,6 +33,16 @@ export function withProblems(schedules: ScheduleService, deps: Deps): ScheduleSe
       const records = await Promise.all(page.records.map((record) => shown(record, deps)));
       return { ...page, records: records.filter(({ problems }) => problems || !query.problems) };
     },
+    create: "passes",
+    replace: "passes",
+    pause: "passes",
+    resume: "passes",
+    remove: "passes",
+    trigger: "passes",
+    backfill: "passes",
+    next: "passes",
+    preview: "passes",
+    occurrences: "passes",
   });
 }
 

@@ -352,8 +352,11 @@ export type FeatureName = keyof typeof TABLE;
 export const FEATURES: Readonly<Record<FeatureName, Feature>> = TABLE;
 
 /** The rows that come from descriptions, each with the name of its service and the methods to refuse. */
-export const DESCRIBED_FEATURES = INTRODUCED.map(({ kinds, preventsRollback, ...row }) => ({
+export const DESCRIBED_FEATURES = INTRODUCED.map((
+  { kinds, methods, preventsRollback, ...row },
+) => ({
   ...row,
+  gatedMethods: Object.keys(methods).filter((name) => methods[name] === "gated"),
   stored: Object.fromEntries(kinds.map((kind) => [kind, preventsRollback?.[kind] ?? (() => true)])),
 }));
 

@@ -11,6 +11,7 @@ import {
   scheduleUses,
 } from "./features.ts";
 import type { VersionGate } from "./version_gate.ts";
+import type { IntroducedMethods } from "../../actors/features.ts";
 import { updatedQueue } from "../../actors/queue/state.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { delay } from "../../runtime/async.ts";
@@ -66,9 +67,17 @@ async function withRerunGated<Terms extends Pick<RetryOptions, "fromStep">>(
 
 type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
+/** No service has a method that the description of its feature doesn't name. */
+type AllNamed<Services> = {
+  readonly [Name in keyof Services & keyof IntroducedMethods]: Record<
+    Exclude<keyof Services[Name], keyof IntroducedMethods[Name]>,
+    "must be named in the feature's introduced.methods"
+  >;
+};
+
 /** The services, with the `gatedMethods` of every feature's description refused while a node is too old for it. */
 export function withGatedMethods<Services extends object>(
-  services: Services,
+  services: Services & NoInfer<AllNamed<Services>>,
   deps: GateDeps,
 ): Services {
   const all = { ...services } as Record<string, Methods>;
@@ -159,6 +168,21 @@ export function withVersionGate(
         await requireUsed(deps, ({ queue }) => queue?.(updatedQueue(settings)) === true);
         return await jobs.setQueue(settings);
       },
+      get: "passes",
+      findUnique: "passes",
+      list: "passes",
+      counts: "passes",
+      matches: "passes",
+      failures: "passes",
+      logs: "passes",
+      steps: "passes",
+      timeline: "passes",
+      queue: "passes",
+      queueSettings: "passes",
+      queueUse: "passes",
+      isOrdered: "passes",
+      handlers: "passes",
+      feed: "passes",
     }),
     schedules: decorate(schedules, {
       create: async (spec, id) => {
@@ -173,6 +197,15 @@ export function withVersionGate(
         if (unlessRunSinceMs !== undefined) await requireFeature(deps, "trigger-once");
         return await schedules.trigger(id, unlessRunSinceMs);
       },
+      get: "passes",
+      list: "passes",
+      pause: "passes",
+      resume: "passes",
+      remove: "passes",
+      backfill: "passes",
+      next: "passes",
+      preview: "passes",
+      occurrences: "passes",
     }),
     flows: decorate(flows, {
       detach: async (id, edge) => {
@@ -187,6 +220,11 @@ export function withVersionGate(
         await requireFeature(deps, "revoke-in-flow");
         return await flows.revoke(id, key);
       },
+      get: "passes",
+      parents: "passes",
+      list: "passes",
+      cancel: "passes",
+      retry: "passes",
     }),
   };
 }

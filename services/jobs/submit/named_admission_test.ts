@@ -11,7 +11,7 @@ import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { actorId, IdMaker } from "../../../runtime/ids.ts";
 import type { OnCreated } from "../../../runtime/system/actor_system.ts";
-import { decorate } from "../../decorate.ts";
+import { plainCopyOf } from "../../decorate.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { SubmitOutcome } from "../service.ts";
@@ -45,7 +45,7 @@ function setup() {
       );
     const submissions = new UnorderedSubmissions({
       ...deps,
-      system: decorate(deps.system, { createAll }),
+      system: { ...plainCopyOf(deps.system), createAll },
     });
     return submitOne(submissions, { spec: specOf(), naming: { kind: "gated", gate, id } });
   };
@@ -132,7 +132,10 @@ Deno.test("`replace` leaves a job alone that has got the holder's id since the k
     assert.equal(told(await submitOne(new UnorderedSubmissions(deps), other)), "accepted a");
     return found;
   };
-  const slow = new UnorderedSubmissions({ ...deps, system: decorate(deps.system, { readAll }) });
+  const slow = new UnorderedSubmissions({
+    ...deps,
+    system: { ...plainCopyOf(deps.system), readAll },
+  });
   const outcome = await submitOne(slow, {
     spec: specOf({ payload: "2" }),
     naming: { kind: "gated", gate: { ...gate, onConflict: "replace" }, id: "b" },
