@@ -9,7 +9,7 @@ export const COMPAT_VARIABLE = "ORRERY_COMPAT";
 export type CompatVersion = "0.3" | "0.4" | "0.5";
 
 /** Those after 0.6 change nothing. */
-const VERSION = /^v?(0\.[3-8])(\.\d+)?$/;
+const VERSION = /^v?(0\.[3-9])(\.\d+)?$/;
 
 interface Runtime {
   readonly process?: { readonly env: Readonly<Record<string, string | undefined>> };

@@ -23,7 +23,7 @@ Deno.test("ORRERY_COMPAT has the cases of 0.6 only if it names 0.6, alone or in 
   const meaning = (value: string) => [behavesAs("0.5", value), asksFor06(value)];
   for (const value of ["0.3", "0.4", "0.5"]) assert.deepEqual(meaning(value), [true, false]);
   for (const value of ["0.6", "v0.6.0"]) assert.deepEqual(meaning(value), [false, true]);
-  for (const value of ["", "0.7", "0.8"]) assert.deepEqual(meaning(value), [false, false]);
+  for (const value of ["", "0.7", "0.8", "0.9"]) assert.deepEqual(meaning(value), [false, false]);
   for (const value of ["0.5,0.6", "0.6.0, 0.4"]) {
     assert.deepEqual(meaning(value), [true, true]);
     assert.deepEqual(meaning(readCompat(value)), [true, true], "as a sandbox gets it");

@@ -13,7 +13,7 @@ import (
 type compat string
 
 // compatVersion also takes those after 0.5, which change nothing in Go.
-var compatVersion = regexp.MustCompile(`^v?(0\.[3-8])(?:\.\d+)?$`)
+var compatVersion = regexp.MustCompile(`^v?(0\.[3-9])(?:\.\d+)?$`)
 
 func readCompat() (compat, error) {
 	value := strings.TrimSpace(os.Getenv("ORRERY_COMPAT"))

@@ -10,7 +10,7 @@ from typing import Literal
 
 Version = Literal["0.3", "0.4", "0.5"]
 
-_VERSION = re.compile(r"v?(0\.[3-8])(\.\d+)?")
+_VERSION = re.compile(r"v?(0\.[3-9])(\.\d+)?")
 """Those after 0.6 change nothing."""
 
 
