@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { defaultsNamed } from "../runtime/defaults.ts";
 import { describeProblems, loadConfig } from "./load.ts";
 
 function load(file: object, args: string[] = [], env: Record<string, string> = {}) {
@@ -20,6 +21,14 @@ Deno.test("the defaults of 0.8 are these fields, from the file, a flag or a vari
   assert.deepEqual(load({}, [], { ORRERY_DEFAULTS: "0.8" }), spelled);
 });
 
+Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
+  for (const [section, fields] of Object.entries(defaultsNamed("0.8")!)) {
+    const later: Record<string, object> = defaultsNamed("0.9")!;
+    assert.deepEqual({ ...later[section], ...fields }, later[section]);
+  }
+  assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);
+});
+
 Deno.test("explicit fields win over the defaults (config.F1)", () => {
   const declined = {
     handlers: { strict: false, timeout: "none" },
@@ -35,6 +44,6 @@ Deno.test("unknown defaults are refused", () => {
   for (const defaults of ["latest", "0.7", "toString", 0.8, true, {}]) {
     assert.throws(() => load({ defaults }), /defaults: must be the text "0.8"/);
   }
-  assert.throws(() => load({}, [], { ORRERY_DEFAULTS: "0.9" }), /ORRERY_DEFAULTS: must be/);
+  assert.throws(() => load({}, [], { ORRERY_DEFAULTS: "9.9" }), /ORRERY_DEFAULTS: must be/);
   assert.throws(() => load({ handlers: { timeout: 0 } }), /handlers.timeout: must be/);
 });

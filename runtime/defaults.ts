@@ -15,6 +15,12 @@ const TABLES = {
     schedules: { pauseUndeclared: "removed" },
     jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
   },
+  "0.9": {
+    handlers: { strict: true, timeout: "10m" },
+    inherit: { concurrencyKey: true, retry: true },
+    schedules: { pauseUndeclared: "removed" },
+    jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
+  },
 } as const;
 
 /** The name of a set of defaults. */

@@ -16,6 +16,7 @@ func TestDefaultsGiveWayToExplicitOptions(t *testing.T) {
 	}{
 		{WorkerOptions{}, job{}, "false <nil>"},
 		{WorkerOptions{Defaults: "0.8"}, job{}, "true 600000"},
+		{WorkerOptions{Defaults: "0.9"}, job{}, "true 600000"},
 		{WorkerOptions{Defaults: "0.8"}, job{Timeout: time.Second}, "true 1000"},
 		{WorkerOptions{Defaults: "0.8"}, job{NotStrict: true, Timeout: NoTimeout}, "false <nil>"},
 		{WorkerOptions{Defaults: "0.8", NotStrict: true, Timeout: NoTimeout}, job{}, "false <nil>"},

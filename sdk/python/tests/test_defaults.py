@@ -28,6 +28,7 @@ def timeouts_of(**options: Any) -> list[str | None]:
 
 def test_a_worker_declares_the_default_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     assert timeouts_of(defaults="0.8") == ["600000ms", "1h", None]
+    assert timeouts_of(defaults="0.9") == ["600000ms", "1h", None]
     assert timeouts_of(defaults="0.8", timeout="1s") == ["1000ms", "1h", None]
     assert timeouts_of(defaults="0.8", timeout="none") == [None, "1h", None]
     # The worker of `orrery.celery` passes no `defaults`, and its tasks must get no timeout.

@@ -40,6 +40,14 @@ TABLES = {
         fresh_idempotency_keys=True,
         strict_signal_keys=True,
     ),
+    "0.9": Defaults(
+        strict=True,
+        timeout="10m",
+        inherit_concurrency_key=True,
+        inherit_retry=True,
+        fresh_idempotency_keys=True,
+        strict_signal_keys=True,
+    ),
 }
 
 
