@@ -6,14 +6,14 @@ import { virtualNode } from "../support/virtual_node.ts";
 const NOW = "2030-01-01T00:00:00.000Z";
 const handlers = [{ name: "work", run: (_ctx: unknown, _payload: unknown) => null }];
 
-Deno.test("amending a payload logs the previous one, before the amendment's own lines", async () => {
-  const job = await createTestNode({ handlers }).client.submit("work", 1);
+Deno.test("amending a payload keeps no copy of the previous one", async () => {
+  const job = await createTestNode({ handlers }).client.submit("work", { password: "hunter2" });
   await job.result();
-  await job.amend({ payload: 2, log: ["corrected"] });
-  await job.amend({ payload: 2 });
+  await job.amend({ payload: {}, log: ["corrected"] });
+  assert.doesNotMatch(JSON.stringify(await job.get()), /hunter2/);
   assert.deepEqual(
     (await job.logs()).lines.map(({ text }) => text.slice(NOW.length + 1)),
-    ["payload amended; the previous payload was 1", "corrected"],
+    ["corrected"],
   );
 });
 

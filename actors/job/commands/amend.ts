@@ -1,6 +1,6 @@
 /**
  * Amend: a user writes what usually a job's handler does, or corrects its payload, whatever the job's state.
- * A running attempt doesn't notice.
+ * A running attempt doesn't notice. Users remove secrets in this way, so nothing keeps the previous values.
  * @module
  */
 import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
@@ -8,7 +8,7 @@ import type { JobAmendment } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
 import { isChildId } from "../submitting/child_ids.ts";
-import { withBody, withFormerPayload } from "./respec.ts";
+import { withBody } from "./respec.ts";
 
 export function amend(
   job: JobState,
@@ -30,11 +30,9 @@ export function amend(
     );
   }
   const changed = transitionTo({ ...job, spec }, { ...patch, ...parking }, { nowMs });
-  const stored = payload === job.spec.payload && !retention ? changed : withBody(changed);
-  const step = withFormerPayload(stored, { job, why: "payload amended", nowMs });
+  const step = payload === job.spec.payload && !retention ? changed : withBody(changed);
   if (log.length === 0) return step;
   const time = new Date(nowMs).toISOString();
-  const added = log.map((line) => `${time} ${line}`.slice(0, LOG_LINE_CHARS_MAX));
-  const texts = [...step.carries?.lines?.texts ?? [], ...added];
+  const texts = log.map((line) => `${time} ${line}`.slice(0, LOG_LINE_CHARS_MAX));
   return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }
