@@ -168,7 +168,8 @@ Deno.test("the purge of a queued child names the parent that it wakes", async ()
 Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of a running flow", async () => {
   const { client, pass, apply, ran, count } = removalNode();
   await client.submit("order", null, { id: "order" });
-  await client.flows.submit({ id: "f", jobs: [{ job: { name: "caller" } }] });
+  const jobs = [{ job: { name: "caller" } }, { job: { name: "absent", queue: "other" } }];
+  await client.flows.submit({ id: "f", jobs });
   await pass("1s");
   const { counts, undos, warnings } = await apply("purge", QUEUED);
   assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
@@ -179,6 +180,32 @@ Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of 
     0,
     2,
   ]);
+});
+
+Deno.test("a purge of queued jobs deletes those of the flows that their cancellation ends", async () => {
+  const absent = (key: string, dependsOn: string[] = []) => ({
+    key,
+    job: { name: "absent" },
+    dependsOn,
+  });
+  for (const jobs of [[absent("a")], [absent("a"), absent("b"), absent("c", ["a", "b"])]]) {
+    const { client, pass, apply, states } = removalNode();
+    for (let at = 0; at < 10; at++) await client.flows.submit({ id: `f${at}`, jobs });
+    await pass("1s");
+    const { counts, warnings } = await apply("purge", QUEUED);
+    assert.deepEqual([counts, warnings, await states()], [all(jobs[1] ? 20 : 10), "", {}]);
+  }
+});
+
+Deno.test("a purge of queued jobs keeps the job whose compensation its flow goes on with", async () => {
+  const { client, pass, apply } = removalNode();
+  const dependsOn = [{ key: "work", onFailure: "compensate" } as const];
+  const jobs = [{ job: { name: "work", ...LATER } }, { job: { name: "absent" }, dependsOn }];
+  await client.flows.submit({ id: "f", jobs });
+  await pass("1s");
+  const { counts, reasons } = await apply("purge", { ...QUEUED, name: "work" });
+  assert.deepEqual(counts, { matched: 1, done: 0, refused: 1 });
+  assert.match(reasons, /cancelled, but not deleted/);
 });
 
 Deno.test("a purge of all finished jobs deletes a failed parent, and names the job that starts", async () => {

@@ -8,6 +8,7 @@ import { keepsOutcome } from "../../../actors/flow/upfront/nodes.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
@@ -20,6 +21,7 @@ import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { eraseInFlow } from "./erasure.ts";
 import { BY_PURGE, Execution, wouldUndo } from "./execution.ts";
+import { awaitEnds, wouldEnd } from "./flow_ends.ts";
 import { Passes } from "./passes.ts";
 import { keysOf, Plan, refused, type Step } from "./plan.ts";
 import {
@@ -42,7 +44,7 @@ const STILL_AWAITED =
 
 export interface RemovalDeps {
   readonly system: Pick<ActorSystem, "read" | "readAll" | "journal" | "ref" | "sweep">;
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Pick<Clock, "wallMs" | "after">;
 }
 
 /** What a step will do to others if it succeeds. */
@@ -75,6 +77,8 @@ export class Removal {
   readonly consequences: Consequences;
   readonly #log = new SideEffectLog();
   readonly #flowRefusals = new Map<string, Unmet | undefined>();
+  /** The ordinary flows that go on after the cancellation of this page's jobs, and so keep them. */
+  #keepers = new Set<string>();
   #jobsSeen = 0;
   /** It cancels a job that runs, or whose key others wait for. */
   #makesRoom = false;
@@ -138,7 +142,7 @@ export class Removal {
     const unmet = await this.#take(going, { plan, around });
     for (const step of going) {
       const { known } = step;
-      const kept = await this.#whyKept(known);
+      const kept = this.#whyKept(known);
       // `done` promises that a job is gone (services.PG1), so this refusal says that it was cancelled.
       outcomes.set(known.id, unmet.get(step) ?? (kept && refused(known, REMOVAL_WARNINGS[kept])));
     }
@@ -200,6 +204,7 @@ export class Removal {
     const dependents = steps.filter(({ action, known }) =>
       action === "cancel" && !this.#log.cancels.has(known.id)
     );
+    const ending = await this.#foreseeFlows(going, around);
     const forecasts = await this.#forecastsOf(going, { plan, around });
     for (const { known: { id, job } } of [...going, ...dependents]) {
       const isTold = dryRun || command === "purge";
@@ -210,7 +215,10 @@ export class Removal {
     if (!dryRun) {
       await execution.cancel(steps);
       if (descendants) await this.#erase(going.filter(isDone), around, execution.unmet);
-      const mayDelete = (step: Step) => !forecasts.get(step)!.warnings.includes("keptByFlow");
+      const late = await awaitEnds(this.deps, ending).catch(reportIfBug) ?? ending;
+      for (const flowId of late) this.#keepers.add(flowId);
+      if (late.size > 0) this.#log.warnings.add("keptByFlow");
+      const mayDelete = ({ known }: Step) => this.#whyKept(known) !== "keptByFlow";
       if (command === "purge") await execution.purge(going.filter(mayDelete));
     }
     for (const { known } of dependents.filter(isDone)) this.#log.cancels.add(known.id);
@@ -256,17 +264,38 @@ export class Removal {
     return forecasts;
   }
 
-  /** Why a purge of queued jobs can only cancel this job. It reads each flow once. */
-  async #whyKept(known: KnownJob): Promise<"keptByFlow" | "undoing" | undefined> {
+  /** For a purge of queued jobs: notes the flows that will keep their jobs, and returns those that it ends. */
+  async #foreseeFlows(going: readonly Step[], around: Surroundings): Promise<ReadonlySet<string>> {
+    const { command, filter, dryRun } = this.request;
+    const ending = new Set<string>();
+    if (command !== "purge" || !filter.queued) return ending;
+    const ids = new Set(going.map(({ known }) => known.id));
+    const isCancelled = async (id: ActorId) => {
+      if (ids.has(id)) return true;
+      const known = await around.job(id);
+      // The pages of a dry run are shorter than those of the real one.
+      return known === undefined || known.job.state === "cancelled" ||
+        dryRun === true && known.isSelected;
+    };
+    const flowIds = new Set(going.flatMap(({ known }) => known.job.spec.flowId ?? []));
+    this.#keepers = new Set();
+    await mapConcurrently([...flowIds], async (flowId) => {
+      (await wouldEnd(this.deps.system, flowId, isCancelled) ? ending : this.#keepers).add(flowId);
+    }, READS_IN_FLIGHT_MAX);
+    return ending;
+  }
+
+  /** Why a purge of queued jobs can only cancel this job. */
+  #whyKept(known: KnownJob): "keptByFlow" | "undoing" | undefined {
     if (this.request.command !== "purge" || !this.request.filter.queued) return;
-    if (await this.#flowRefusalOf(known.job)) return "keptByFlow";
+    if (this.#keepers.has(known.job.spec.flowId ?? "")) return "keptByFlow";
     return wouldUndo(known) ? "undoing" : undefined;
   }
 
   /** The warnings about what a purge leaves of the job itself. */
   async #remainsOf(known: KnownJob, around: Surroundings): Promise<RemovalWarning[]> {
     if (this.request.command !== "purge" || this.request.descendants) return [];
-    const kept = await this.#whyKept(known);
+    const kept = this.#whyKept(known);
     if (kept !== undefined) return [kept];
     const { state, result, error } = known.job;
     if (state === "completed" ? result === "null" : error === null) return [];
