@@ -3,6 +3,7 @@
  *
  * Invariants: dispatch.X3. An attempt's are sent at most once per `PROGRESS_EVERY_MS`; the latest values win.
  * dispatch.NS1. A status, or a list of steps, is sent until its job has it, and again with the attempt's end.
+ * dispatch.NS2. The attempt's end has its latest progress, whether or not that was sent before.
  * @module
  */
 import type { AttemptNews } from "../actors/job/attempt/attempt.ts";
@@ -27,6 +28,7 @@ type Send<Attempt> = (attempt: Attempt, message: JobMessage, failed: () => void)
 
 export class NewsSender<Attempt extends NewsSource> {
   readonly #progress = new Map<Attempt, number>();
+  readonly #latestProgress = new WeakMap<Attempt, number>();
   readonly #unsent = new Set<Attempt>();
   #isTimed = false;
 
@@ -34,6 +36,7 @@ export class NewsSender<Attempt extends NewsSource> {
 
   progress(attempt: Attempt, percent: number): void {
     this.#progress.set(attempt, percent);
+    this.#latestProgress.set(attempt, percent);
     this.#sendLater();
   }
 
@@ -48,11 +51,13 @@ export class NewsSender<Attempt extends NewsSource> {
     this.#repeat(attempt);
   }
 
-  /** The attempt has ended. The progress of a postponed job still matters. */
+  /** The attempt has ended. A postponed job's progress is also sent ahead, for owners that ignore the news of an end. */
   ended(attempt: Attempt, { isPostponed }: { readonly isPostponed: boolean }): void {
     if (isPostponed) this.#sendProgress(attempt);
     else if (this.#progress.size > 0) this.#progress.delete(attempt);
     if (attempt.news !== undefined) this.#unsent.delete(attempt);
+    const progress = this.#latestProgress.get(attempt);
+    if (progress !== undefined) attempt.news = { ...attempt.news, progress }; // (dispatch.NS2)
   }
 
   #repeat(attempt: Attempt): void {

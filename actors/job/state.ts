@@ -158,6 +158,8 @@ export interface JobState {
 export type JobNews = Pick<JobState, "status" | "begun"> & {
   /** As in `AttemptNews`. */
   readonly beforeError?: string | undefined;
+  /** Only with the attempt's end. */
+  readonly progress?: number;
 };
 
 /** The deadlines that a job can miss: of its start, its end, its success. */

@@ -10,7 +10,7 @@ import { wasPostponed } from "./attempt/postponement.ts";
 import { WAITING } from "./attempt/suspension.ts";
 import type { JobNews, JobState } from "./state.ts";
 
-type Patch = Pick<JobState, "status" | "statusBeforeError" | "begun">;
+type Patch = Pick<JobState, "status" | "statusBeforeError" | "begun"> & Pick<JobNews, "progress">;
 
 /** The same news may come twice (dispatch.NS1). */
 export function patchOfNews(job: JobState, { beforeError, ...news }: JobNews): Patch {

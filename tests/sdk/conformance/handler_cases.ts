@@ -216,6 +216,11 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     assert.deepEqual(outcomes(await scene.ends(id, "cancelled")), ["cancelled"]);
   },
 
+  async "a job keeps the progress that it reports just before its end"(scene) {
+    const id = await scene.script([80, 100].map((percent) => ({ op: "progress", percent })));
+    assert.equal((await scene.ends(id)).progress, 100);
+  },
+
   async "a job in a flow gets the results of its parents"(scene) {
     const { queue } = scene;
     const child = { name: scene.name("script"), queue, payload: { do: [CONTEXT] } };
