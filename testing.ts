@@ -24,6 +24,7 @@ import { makeFakeContext, makeFakeWorker } from "./node/test_node/fakes.ts";
 import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
+import type { Unchecked } from "./sdk/typescript/client/handler_types.ts";
 import { parseInstant } from "./runtime/instant.ts";
 import type { DefaultsName } from "./runtime/defaults.ts";
 
@@ -56,7 +57,7 @@ interface GivenOptions<Use> extends Omit<TestNodeOptions, "handlers"> {
 }
 
 /** A node for one test. */
-export interface TestNode<Handlers extends object> {
+export interface TestNode<Handlers extends object = Unchecked> {
   /** The API. Time passes while a call is pending. */
   readonly client: Client<Handlers>;
   /** The node's present time. */
@@ -107,6 +108,7 @@ export function createTestNode<
     config: { ...config, ...(defaults !== undefined && { defaults }) },
     startMs,
     isDefaultStart: options.now === undefined,
+    isDefaultPatience: options.patienceMs === undefined,
   });
   const time = new TimeKeeper(world, { patienceMs });
   const connection: RequesterOptions = {

@@ -38,3 +38,32 @@ Deno.test("a real future that is the default clock's past gets one warning", asy
     [console.warn, Date.now] = [warn, now];
   }
 });
+
+Deno.test("a time-out that a job survives gets one warning, unless the test has set patienceMs", async () => {
+  /** The first call for each job outlasts any patience. */
+  const slowOnce = (seen = new Set<string>()) => (id: string) =>
+    seen.has(id) ? "sent" : (seen.add(id), new Promise(() => {}));
+  const warn = console.warn;
+  const warningsOf = async (name: string, options: { patienceMs?: number } = {}) => {
+    const lines: string[] = [];
+    console.warn = (line) => lines.push(line);
+    const send = slowOnce();
+    const limits = { timeout: "15s", retry: { attempts: 2 } };
+    const handlers = [
+      defineJob({ name: "attempt", ...limits, run: (ctx) => send(ctx.jobId) }),
+      defineJob({ name: "step", run: (ctx) => ctx.step("send", () => send(ctx.jobId), limits) }),
+    ];
+    const { client } = createTestNode({ handlers, ...options });
+    for (const id of ["a", "b"]) await (await client.submit(name, null, { id })).result();
+    return lines.join("\n");
+  };
+  try {
+    for (const name of ["attempt", "step"]) {
+      assert.match(await warningsOf(name), RegExp(`^orrery: job a \\(${name}\\) .*patienceMs.*$`));
+      assert.equal(await warningsOf(name, { patienceMs: 1 }), "");
+    }
+    assert.equal(await warningsOf("noop"), "");
+  } finally {
+    console.warn = warn;
+  }
+});

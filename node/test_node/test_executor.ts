@@ -31,7 +31,7 @@ import { withEnds } from "../../executor/reports.ts";
 import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { declarationProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import { withPatienceAdvice } from "./clock_advice.ts";
+import { isStepTimeout, isTimeout, withPatienceAdvice } from "./clock_advice.ts";
 import type { HandlerDefaults } from "../../runtime/defaults.ts";
 import {
   type DefaultsInUse,
@@ -69,6 +69,8 @@ export interface TestExecutorOptions {
   readonly began: (order: AttemptOrder) => void;
   /** Gets the time until which a job waits. */
   readonly onTime: ((atMs: number) => void) | undefined;
+  /** An attempt of this job, or one of its steps, has timed out. */
+  readonly onTimeout: ((job: { readonly id: string; readonly name: string }) => void) | undefined;
 }
 
 /** See the module's header. */
@@ -90,11 +92,14 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, middleware, strict, defaults, own, readSubmission, began, onTime }:
+    { clock, handlers, middleware, strict, defaults, own, readSubmission, began, onTime, onTimeout }:
       TestExecutorOptions,
     reports: AttemptReports,
   ) {
+    const names = new WeakMap<AttemptKey, string>();
+    const timedOut = (key: AttemptKey) => onTimeout?.({ id: key.jobId, name: names.get(key)! });
     this.#began = (order) => {
+      names.set(order.key, order.name);
       onTime?.(order.scheduledForMs);
       began(order);
     };
@@ -110,6 +115,7 @@ export class TestExecutor implements Executor {
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, ended) => {
       const outcome = withDefaultAdvice(withPatienceAdvice(ended), this.#defaultsInUse.get(key));
       if (outcome.kind === "interrupted" && outcome.waits) noteTimes(outcome.waits);
+      if (isTimeout(outcome)) timedOut(key);
       this.#endless.delete(key.token);
       const retry = this.#retries.get(key);
       const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
@@ -121,8 +127,13 @@ export class TestExecutor implements Executor {
       if (answer.ended?.length) this.wakings++;
       return answer;
     };
+    const step: AttemptReports["step"] = (key, ...kept) => {
+      const [, , , effects] = kept;
+      if (isStepTimeout(effects?.error)) timedOut(key);
+      return this.#reports.step(key, ...kept);
+    };
     this.#inline = new InlineRunner({
-      reports: { ...this.#reports, wait },
+      reports: { ...this.#reports, wait, step },
       clock,
       onLateCall: (call) => console.warn(`orrery: ${lateCallText(call)}`),
     });

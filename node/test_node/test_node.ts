@@ -25,7 +25,7 @@ import { VERSION } from "../../runtime/version.ts";
 import { assemble, gatewayOptionsOf } from "../assembly.ts";
 import { useHandlers } from "../executor/handlers.ts";
 import { servicesOf } from "../services.ts";
-import { watchForRealTimes } from "./clock_advice.ts";
+import { watchForRealTimes, watchForTimeouts } from "./clock_advice.ts";
 import { TestClock } from "./test_clock.ts";
 import { TestExecutor } from "./test_executor.ts";
 
@@ -41,6 +41,8 @@ export interface TestParts {
   readonly startMs: number;
   /** The test hasn't chosen `startMs`, so it may not know it. */
   readonly isDefaultStart?: boolean;
+  /** The test hasn't chosen `patienceMs`, so it may not expect time-outs. */
+  readonly isDefaultPatience?: boolean;
   /** The node's store, which has one shard; absent: an empty one. */
   readonly store?: MemoryStore;
   /** For a node that takes over the store from another. Each needs its own. */
@@ -120,6 +122,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     readSubmission: submissions.read,
     began: submissions.began,
     onTime: parts.isDefaultStart ? watchForRealTimes(startMs) : undefined,
+    onTimeout: parts.isDefaultPatience ? watchForTimeouts() : undefined,
     own: new Map([...alerts.handlers, ...submissions.handlers]),
   }, attempts);
   node.dispatcher.here.join(executor);

@@ -134,7 +134,9 @@ export class TimeKeeper {
       const inVain = this.#hangs && this.#world.endless() === this.#hanging;
       this.#inVain = inVain ? this.#inVain + 1 : 0;
       if (this.#inVain > HOPELESS_TICKS) {
-        this.#giveUp("a handler never finishes and has no timeout");
+        this.#giveUp(
+          "a handler never finishes and has no timeout. If it waits for something real, raise `patienceMs` of createTestNode",
+);
       }
       quiet = atRest() ? quiet + 1 : 0;
       if (quiet === 0) await clock.tick();
