@@ -123,3 +123,27 @@ Deno.test("a job that is deleted before the client has compared it leaves the ou
   const submitted = client.submit("work", 1, { ...AT_ONCE, id: "own", delay: "10s" });
   await assert.rejects(submitted, { kind: "unknown-outcome" });
 });
+
+Deno.test("result() has the exact result of a job that is gone, with any options of the client", async () => {
+  const large = 1970670598291982290n;
+  const handlers = [defineJob({ name: "same", bigint: true, run: (_, payload) => payload })];
+  const cases = [
+    [{}, 7, 7],
+    [{}, large, large],
+    [{ bigint: true }, { id: large }, { id: large }],
+    [{ batch: false }, 7, 7],
+    [{ batch: false, bigint: true }, large, large],
+  ] as const;
+  for (const [options, payload, result] of cases) {
+    const world = makeWorld({ handlers, config: {}, startMs: Date.parse("2027-01-01T00:00:00Z") });
+    const time = new TimeKeeper(world, { patienceMs: 20_000 });
+    const fetch: typeof globalThis.fetch = (input, init) => time.fetch(new Request(input, init));
+    const client = createClient({ url: "http://localhost", fetch, ...options });
+    const job = await client.submit("same", payload, AT_ONCE);
+    await time.pass("10s");
+    await world.store.sweep({ nowMs: time.nowMs, limit: 500 });
+    await assert.rejects(job.get(), /404/);
+    assert.deepEqual(await job.result(), result);
+    await assert.rejects(client.job("unknown").result(), /404/);
+  }
+});

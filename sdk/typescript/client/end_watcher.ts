@@ -31,7 +31,8 @@ const ID = /^[\w.:@/~+=-]{1,240}$/;
 export type WaitOutcome =
   /** `text`: the job, as JSON. */
   | { readonly kind: "ended"; readonly text: string }
-  | { readonly kind: "missing"; readonly problem: ProblemDocument }
+  /** `text`: the problem, as JSON. It may have the job's result. */
+  | { readonly kind: "missing"; readonly text: string }
   /** It didn't work this time: read the job to learn more. */
   | { readonly kind: "failed" }
   /** The job can't be awaited together with others. */
@@ -62,7 +63,7 @@ export function endWatcherOf(requester: Requester): EndWatcher {
 }
 
 /** Waits for the jobs of one client. */
-class EndWatcher {
+export class EndWatcher {
   readonly #requester: Requester;
   readonly #jobs = new Map<string, Awaited>();
   readonly #fresh = new Set<Awaited>();
@@ -70,9 +71,10 @@ class EndWatcher {
   readonly #open = new Map<Set<Awaited>, () => void>();
   #aloneUntilMs: number;
 
-  constructor(requester: Requester) {
+  /** Without `asks`, it sends no request, and each job has to be awaited alone. */
+  constructor(requester: Requester, { asks = requester.batches } = {}) {
     this.#requester = requester;
-    this.#aloneUntilMs = requester.batches ? 0 : Infinity;
+    this.#aloneUntilMs = asks ? 0 : Infinity;
   }
 
   /** Waits for the end of a job. Rejects with the signal's reason, or an `UnsendableError`. */
@@ -196,7 +198,7 @@ class EndWatcher {
         if (event === "job") this.#settle(job, { kind: "ended", text: data });
         if (event !== "problem") return;
         const problem: ProblemDocument = JSON.parse(data);
-        this.#settle(job, problem.status === 404 ? { kind: "missing", problem } : FAILED);
+        this.#settle(job, problem.status === 404 ? { kind: "missing", text: data } : FAILED);
       },
     });
     const text = JSON.stringify({ ids: Array.from(group, ({ id }) => id) });

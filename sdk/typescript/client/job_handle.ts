@@ -10,9 +10,9 @@ import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
-import { endWatcherOf } from "./end_watcher.ts";
+import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
-import { JobNotCompletedError, RefusedError } from "./failures.ts";
+import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
 import { readJson } from "./json_text.ts";
 import { purgeWithOptions } from "./matching.ts";
@@ -80,11 +80,12 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * deleted before it could be read: its `retention` is too short.
    */
   async result(options: CallOptions = {}): Promise<Result> {
-    const job = await this.ended(options).catch((error) => {
+    const job = await this.ended(options).catch(async (error) => {
+      if (!(error instanceof RefusedError && error.status === 404)) throw error;
       // A job without retention is gone, but the node has remembered its result.
-      const outcome = (error as Partial<RefusedError>)?.problem?.["outcome"] as JobEvent["outcome"];
-      const isRounded = this.#submission?.bigint || this.#requester.bigint;
-      if (outcome?.state !== "completed" || isRounded) throw error;
+      const problem = this.#requester.batches ? error.problem : await this.#askAlone(options);
+      const outcome = problem?.["outcome"] as JobEvent["outcome"];
+      if (outcome?.state !== "completed") throw error;
       return { state: outcome.state, result: outcome.result };
     });
     if (job.state !== "completed") throw new JobNotCompletedError(job);
@@ -96,12 +97,9 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     let exists = this.#submission !== undefined;
     for (;;) {
       const outcome = await endWatcherOf(this.#requester).wait(this.id, options.signal);
-      if (outcome.kind === "ended") {
-        const bigint = this.#submission?.bigint === true || this.#requester.bigint;
-        return readJson(outcome.text, bigint) as Job<Payload, Result>;
-      }
+      if (outcome.kind === "ended") return this.#read(outcome.text) as Job<Payload, Result>;
       if (outcome.kind === "missing") {
-        const error = new RefusedError(outcome.problem);
+        const error = new RefusedError(this.#read(outcome.text) as ProblemDocument);
         throw exists ? deletedOr(error, this.id) : error;
       }
       const job = await this.get(options).catch((error) => {
@@ -284,6 +282,16 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {
     const bigint = this.#submission?.bigint === true ? true : undefined;
     return (await this.#requester.send<Job<Payload, Result>>({ ...request, bigint })).body;
+  }
+
+  #read(text: string): unknown {
+    return readJson(text, this.#submission?.bigint === true || this.#requester.bigint);
+  }
+
+  /** What `POST /jobs/wait` says of a job that is gone, in a request that no other call shares. */
+  async #askAlone({ signal }: CallOptions): Promise<ProblemDocument | undefined> {
+    const outcome = await new EndWatcher(this.#requester, { asks: true }).wait(this.id, signal);
+    return outcome.kind === "missing" ? this.#read(outcome.text) as ProblemDocument : undefined;
   }
 
   get #path(): string {
