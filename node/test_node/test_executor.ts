@@ -92,8 +92,18 @@ export class TestExecutor implements Executor {
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
-    { clock, handlers, middleware, strict, defaults, own, readSubmission, began, onTime, onTimeout }:
-      TestExecutorOptions,
+    {
+      clock,
+      handlers,
+      middleware,
+      strict,
+      defaults,
+      own,
+      readSubmission,
+      began,
+      onTime,
+      onTimeout,
+    }: TestExecutorOptions,
     reports: AttemptReports,
   ) {
     const names = new WeakMap<AttemptKey, string>();

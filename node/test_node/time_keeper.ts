@@ -136,7 +136,7 @@ export class TimeKeeper {
       if (this.#inVain > HOPELESS_TICKS) {
         this.#giveUp(
           "a handler never finishes and has no timeout. If it waits for something real, raise `patienceMs` of createTestNode",
-);
+        );
       }
       quiet = atRest() ? quiet + 1 : 0;
       if (quiet === 0) await clock.tick();

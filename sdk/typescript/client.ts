@@ -131,7 +131,7 @@ export type {
 } from "./client/shapes.ts";
 
 /** One of many submissions: as the arguments of `submit`, in one object. */
-export type BulkJob<Handlers> =
+export type BulkJob<Handlers = AnyHandlers> =
   & NamedJob<Handlers, JobName<Handlers>>
   & BulkOptions;
 
@@ -164,8 +164,10 @@ export function createClient<
 /**
  * The calls. Each rejects with a `RefusedError` (the API says no), an `UnreachableError` (it says nothing), an
  * `UnsendableError` (it was not asked), or the reason of its signal.
+ *
+ * Without an argument, the type stands for a client of any handlers, and checks no names.
  */
-export class Client<Handlers extends object> {
+export class Client<Handlers extends object = Unchecked> {
   /** Schedules, by id. */
   readonly schedules: Schedules<Handlers>;
   /** Flows, by id. */

@@ -22,6 +22,17 @@ const CALLS = [
   "(await client.counts()).states.failed~",
 ];
 
+const compilerOptions = {
+  strict: true,
+  exactOptionalPropertyTypes: true,
+  allowImportingTsExtensions: true,
+  types: [],
+  lib: ["esnext", "dom"],
+  target: "esnext",
+  module: "esnext",
+  moduleResolution: "bundler",
+};
+
 Deno.test("a misspelled field in a call of the client, or in its result, fails the type check", async () => {
   const program = (letter: string) =>
     [
@@ -30,16 +41,7 @@ Deno.test("a misspelled field in a call of the client, or in its result, fails t
       "declare const client: Client<AnyHandlers>, job: { name: string };",
     ].join("\n");
   const { detail } = await checkProject({
-    compilerOptions: {
-      strict: true,
-      exactOptionalPropertyTypes: true,
-      allowImportingTsExtensions: true,
-      types: [],
-      lib: ["esnext", "dom"],
-      target: "esnext",
-      module: "esnext",
-      moduleResolution: "bundler",
-    },
+    compilerOptions,
     files: ["right.ts", "misspelled.ts"],
   }, { "right.ts": program(""), "misspelled.ts": program("x") });
   const places = [...detail.matchAll(/(\w+\.ts)\((\d+),\d+\): error/g)];
@@ -48,4 +50,27 @@ Deno.test("a misspelled field in a call of the client, or in its result, fails t
     CALLS.map((_, at) => `misspelled.ts:${at + 1}`),
     detail,
   );
+});
+
+Deno.test("the types of the client need no argument, and then take any client and any name", async () => {
+  const program = `
+    import { createClient } from "${import.meta.dirname}/client.ts";
+    import type { BulkJob, Client, Flows, JobName, Schedules } from "${import.meta.dirname}/client.ts";
+    const mail = { name: "mail", run: (_ctx: unknown, to: string) => to } as const;
+    export function emit(client: Client, name: JobName, jobs: BulkJob[]) {
+      const [schedules, flows]: [Schedules, Flows] = [client.schedules, client.flows];
+      const job = { name: "report", payload: { day: 1 } };
+      client.submit(name, { id: 7 });
+      client.submit(mail, "ann");
+      // @ts-expect-error: a definition still checks its payload.
+      client.submit(mail, 7);
+      client.submitMany(jobs);
+      schedules.put("a", { cron: "@daily", job });
+      flows.submit({ jobs: [{ job }] });
+    }
+    emit(createClient({ url: "" }), "a", []);
+    const typed = createClient<[typeof mail]>({ url: "" });
+    emit(typed, "a", []);`;
+  const project = { compilerOptions, files: ["program.ts"] };
+  assert.doesNotMatch((await checkProject(project, { "program.ts": program })).detail, /error/);
 });

@@ -224,15 +224,15 @@ type NameOf<Source, Otherwise> = Source extends HandlerSource
   : Otherwise
   : never;
 
-type ByName<Handlers> = Handlers extends readonly (infer Source)[]
-  ? { [One in Source as NameOf<One, string>]: One }
+type ByName<Handlers> = unknown extends Handlers ? AnyHandlers
+  : Handlers extends readonly (infer Source)[] ? { [One in Source as NameOf<One, string>]: One }
   : { [Key in keyof Handlers as NameOf<Handlers[Key], Key>]: Handlers[Key] };
 
 type HandlerNamed<Handlers, Name> = Name extends keyof ByName<Handlers> ? ByName<Handlers>[Name]
   : unknown;
 
 /** The names of the handlers. */
-export type JobName<Handlers> = keyof ByName<Handlers> & string;
+export type JobName<Handlers = AnyHandlers> = keyof ByName<Handlers> & string;
 
 /** The payload of a job of this name: the input of its handler's schema, or else what its `run` takes. */
 export type JobPayload<Handlers, Name> = PayloadOf<HandlerNamed<Handlers, Name>>;
