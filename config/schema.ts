@@ -279,7 +279,7 @@ const queues = z.record(name(), queue).prefault({ default: {} });
 const inherit = z.strictObject({
   concurrencyKey: field(z.boolean().default(false), {
     description:
-      "The default of `perKey.inherit` in every queue, until the API first stores that queue's settings.",
+      "The default of `perKey.inherit` in every queue whose limits weren't changed through the API.",
     relation: "Use the same `inherit` on all nodes.",
   }),
   retry: field(z.boolean().default(false), {

@@ -155,7 +155,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...uniqueRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
-    ...queueRoutes(pausesOf(services, parts.clock), parts.inheritsKeys),
+    ...queueRoutes(pausesOf(services, parts.clock), parts.configuredQueue),
   ];
 }
 

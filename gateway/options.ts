@@ -2,6 +2,7 @@
  * What a gateway is made of.
  * @module
  */
+import type { QueueState } from "../actors/queue/state.ts";
 import type { CalendarService } from "../actors/calendar/service.ts";
 import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
@@ -50,8 +51,8 @@ export interface GatewayOptions {
   readonly optionsOf: OptionsOf;
   /** The default of `retry.inherit` in new jobs. */
   readonly inheritsRetry?: boolean;
-  /** The default of `perKey.inherit` in queues. */
-  readonly inheritsKeys?: boolean;
+  /** The settings that a queue has without stored ones; absent: no limits. */
+  readonly configuredQueue?: (name: string) => QueueState;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry: DeclaredRetry;
   /** What webhooks may do; absent: https alone, and no files of secrets. */

@@ -36,7 +36,7 @@ import { type JobSettings, jobSettingsOf } from "./job_settings.ts";
 import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
-import { applyQueues, makeSlots, queueCacheOf, quotasOf } from "./queues.ts";
+import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from "./queues.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
@@ -110,6 +110,7 @@ export function assemble(options: AssemblyOptions): Assembly {
 
   const queues = queueCacheOf(config);
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
+  warnOfOverrides(queues, host.log);
   host.keep(queues.stored);
   host.keep(keys.stored);
 
@@ -199,7 +200,7 @@ export function assemble(options: AssemblyOptions): Assembly {
 
 /** What every gateway needs of its node. */
 export function gatewayOptionsOf(
-  { config, clock, log, memory, versions, retries, declarations }: Assembly,
+  { config, clock, log, memory, versions, retries, declarations, queues }: Assembly,
 ): GatewayOptions {
   const { queueOf, optionsOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
@@ -218,6 +219,6 @@ export function gatewayOptionsOf(
     optionsOf,
     declaredRetry,
     inheritsRetry: config.inherit.retry,
-    inheritsKeys: config.inherit.concurrencyKey,
+    configuredQueue: (name) => queues.configured(name),
   };
 }

@@ -13,6 +13,7 @@ import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import { JOB_KIND, keyOfLane, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
+import { overrideWarning } from "../actors/queue/overrides.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
 import type { TimedTarget } from "../actors/timed_pause/state.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
@@ -33,6 +34,7 @@ import type { VersionGate } from "../services/versions/version_gate.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
 import { DELIVERY_CAPACITY } from "./alerts.ts";
 import { RELAY_CAPACITY } from "./executor/submissions.ts";
 
@@ -154,10 +156,26 @@ function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {
   return { concurrency: alone ? null : concurrency, rate };
 }
 
-function configuredQueues(config: Config): QueueSettings[] {
+/** Warns of each queue whose stored settings override the configuration: at the node's start, and when they change. */
+export function warnOfOverrides(queues: QueueSettingsCache, log: Log): void {
+  const logged = new Map<string, string | undefined>();
+  queues.onChange((settings) => {
+    const { name } = settings;
+    const warning = overrideWarning(settings, queues.configured(name));
+    if (warning === logged.get(name)) return;
+    logged.set(name, warning);
+    if (warning !== undefined) log("warn", warning, { event: "queue.overridden", queue: name });
+  });
+}
+
+/** The queues of the configuration. Those for which it sets anything have `followsConfiguration`. */
+export function configuredQueues(config: Pick<Config, "queues" | "inherit">): QueueSettings[] {
   return Object.entries(config.queues).map(([name, limits]) => {
     const { inherit = config.inherit.concurrencyKey } = limits.perKey;
-    return updatedQueue({ name, paused: false, ...limits, perKey: { ...limits.perKey, inherit } });
+    const perKey = { ...limits.perKey, inherit };
+    const settings = updatedQueue({ name, paused: false, ...limits, perKey });
+    const isSet = hasAnyLimit(settings) || perKey.ordered || limits.perKey.inherit !== undefined;
+    return isSet ? { ...settings, followsConfiguration: true } : settings;
   });
 }
 

@@ -70,15 +70,22 @@ export function draftOfQueue(state: QueueState, nowMs: number): Omit<Draft, "sha
 export function decodeQueue({ id, head, body }: Snapshot): QueueState {
   return decoded(id, "a queue's settings", () => {
     const { name } = withFields(JSON.parse(body), { name: "string" });
-    const { paused, concurrency, rate, perKey, keys, pauses } = withFields(JSON.parse(head), {
-      paused: "boolean",
-    });
+    const fields = withFields(JSON.parse(head), { paused: "boolean" });
+    const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = fields;
     const limits = { concurrency, rate };
     if (!areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
       throw new TypeError("its limits are not valid");
     }
     if (!arePauses(pauses)) throw new TypeError("its pauses are not valid");
-    return { name, paused, ...limits, perKey, ...(keys && { keys }), ...(pauses && { pauses }) };
+    return {
+      name,
+      paused,
+      ...limits,
+      perKey,
+      ...(keys && { keys }),
+      ...(pauses && { pauses }),
+      ...(followsConfiguration === true && { followsConfiguration }),
+    };
   });
 }
 
@@ -90,9 +97,21 @@ export function pausedQueue(id: ActorId): QueueState {
 }
 
 function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueReply, never> {
-  const { kind, pauseChange, ...settings } = message;
-  const next = updatedQueue({ ...state, ...(pauseChange ? { pauseChange } : settings) });
-  return { state: sameSettings(state, next) ? state : next, reply: { kind }, effects: [] };
+  const next = changed(state, message);
+  const isSame = sameSettings(state, next) &&
+    state.followsConfiguration === next.followsConfiguration;
+  return { state: isSame ? state : next, reply: { kind: "set" }, effects: [] };
+}
+
+function changed(state: QueueState, message: QueueMessage): QueueState {
+  const { kind: _, pauseChange, keysInForce = state.keys, ...update } = message;
+  if (pauseChange) return updatedQueue({ ...state, pauseChange });
+  const { followsConfiguration, paused } = state;
+  if (update.only === "reset") {
+    return updatedQueue({ ...state, ...update, keys: keysInForce, paused });
+  }
+  if (update.only === "pause" && !followsConfiguration) return { ...state, paused: update.paused };
+  return updatedQueue({ ...state, ...update, ...(followsConfiguration && { keys: keysInForce }) });
 }
 
 /** Tells whether two queues have the same settings, apart from their names. */
@@ -104,8 +123,9 @@ export function sameSettings(left: QueueState, right: QueueState): boolean {
     JSON.stringify(left.pauses) === JSON.stringify(right.pauses);
 }
 
-function encodeHead({ paused, concurrency, rate, perKey, keys, pauses }: QueueState): string {
-  return JSON.stringify({ paused, concurrency, rate, perKey, keys, pauses });
+function encodeHead(state: QueueState): string {
+  const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = state;
+  return JSON.stringify({ paused, concurrency, rate, perKey, keys, pauses, followsConfiguration });
 }
 
 function arePauses(value: unknown): value is readonly NamedPause[] | undefined {

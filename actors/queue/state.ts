@@ -7,6 +7,7 @@
  */
 import {
   isLimited,
+  type KeyLimits,
   ownLimits,
   type QueueLimits,
   type RunLimits,
@@ -27,6 +28,11 @@ export interface QueueState extends QueueLimits {
   };
   /** Only patterns have any; never empty. */
   readonly pauses?: readonly NamedPause[];
+  /**
+   * Its limits, `perKey` and `keys` are those of each node's configuration. Stored ones are then only a copy for nodes
+   * before 0.9.0, which ignore this mark, and drop it when they change the queue.
+   */
+  readonly followsConfiguration?: true;
 }
 
 /** Changes of the limits of single keys: what is left out stays, null is removed. */
@@ -39,18 +45,25 @@ export type QueueUpdate = QueueState & {
   readonly keyChanges?: KeyChanges;
   /** The only way in which stored `pauses` change. With it, all other stored settings stay. */
   readonly pauseChange?: PauseChange;
+  /**
+   * `pause`: only `paused` changes. `reset`: `paused` stays, and the queue follows the configuration again, whose
+   * settings the update has. Absent: all settings are stored, and the queue no longer follows the configuration.
+   */
+  readonly only?: "pause" | "reset";
 };
 
 /** The settings after an update. */
 export function updatedQueue(
-  { keys, keyChanges = {}, pauses: before = [], pauseChange, ...settings }: QueueUpdate,
+  { keys, keyChanges = {}, pauses: before = [], pauseChange, only, ...all }: QueueUpdate,
 ): QueueState {
+  const { followsConfiguration: _, ...settings } = all;
   const { ordered, inherit, ...perKey } = settings.perKey;
   const pauses = pauseChange ? changedPauses(before, pauseChange) : before;
   const rest = {
     ...settings,
     perKey: { ...perKey, ...(ordered && { ordered }), ...(inherit && { inherit }) },
     ...(pauses.length > 0 && { pauses }),
+    ...(only !== undefined && { followsConfiguration: true as const }),
   };
   const next = new Map(Object.entries(keys ?? {}));
   for (const [key, change] of Object.entries(keyChanges)) {
@@ -63,7 +76,11 @@ export function updatedQueue(
 }
 
 /** A queue's messages. */
-export type QueueMessage = { readonly kind: "set" } & Omit<QueueUpdate, "name" | "keys" | "pauses">;
+export type QueueMessage = Omit<QueueUpdate, "name" | "keys" | "pauses"> & {
+  readonly kind: "set";
+  /** The `keys` in force on the sender's node. They count only in place of those of the configuration. */
+  readonly keysInForce?: KeyLimits;
+};
 
 /** A queue's replies. */
 export type QueueReply = { readonly kind: "set" };

@@ -47,6 +47,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue mail --for-key acme --concurrency 2",
     "queue mail --key-concurrency 2 --inherit true",
     "queue accounts --ordered true",
+    "queue mail --reset",
   ],
   meanings: {
     for: "end the pause after this time",
@@ -67,11 +68,17 @@ export const QUEUE_COMMAND: RequestCommand = {
     "ordered",
     "inherit",
     "for-key",
+    "reset",
   ],
   request: ([name = ""], values) => {
     const settings = settingsOf(values);
     const path = `/queue/${encodeURIComponent(name)}`;
-    if (Object.keys(settings).length === 0) return { path, show: queueText };
+    const hasSettings = Object.keys(settings).length > 0;
+    if (values.reset) {
+      if (hasSettings) throw new Error("--reset can't be used together with other settings");
+      return { method: "POST", path: `${path}/reset`, show: queueText };
+    }
+    if (!hasSettings) return { path, show: queueText };
     return {
       method: "PUT",
       path,
@@ -166,8 +173,11 @@ function readRate(option: string, text: string): { limit: number; per: string } 
 function queuesText({ queues, paused = {} }: Answer): string {
   const rows = (queues as QueueAnswer[])
     .map((one) => [one.name, stateText(one), String(one.inUse.running), limitsText(one)]);
-  return [table(rows, ["NAME", "STATE", "RUNNING", "LIMITS"]), ...pausesLines(paused as Answer)]
-    .join("\n");
+  return [
+    table(rows, ["NAME", "STATE", "RUNNING", "LIMITS"]),
+    ...pausesLines(paused as Answer),
+    ...(queues as QueueAnswer[]).flatMap(({ warnings = [] }) => warnings),
+  ].join("\n");
 }
 
 function pausesLines({ all, namespaces = [] }: Answer): string[] {
@@ -233,4 +243,5 @@ interface QueueAnswer extends LimitsAnswer {
   readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };
+  readonly warnings?: readonly string[];
 }

@@ -3,7 +3,8 @@
  * @module
  */
 import { ApiError, call, part } from "../api.js";
-import { toast } from "../parts/dom.js";
+import { ask } from "../parts/dialogs.js";
+import { act, el, toast } from "../parts/dom.js";
 import { checkField, durationText, fieldRow, numberField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
 import { nameField } from "./name_field.js";
@@ -72,6 +73,32 @@ async function put(name, body) {
 }
 
 /**
+ * What a dialog says about the queue's section of the configuration, if it has one.
+ * @param {api.Queue} queue
+ */
+function configurationNote({ limitsFrom, warnings = [] }) {
+  const usual = limitsFrom === "store"
+    ? "This queue's limits were changed through the API, so edits of cluster.json don't apply until you reset it."
+    : "This queue's limits come from cluster.json. Once you set any here, edits of that file don't apply until you reset the queue.";
+  return limitsFrom && el("p", { class: "note" }, warnings[0] ? `Warning: ${warnings[0]}` : usual);
+}
+
+/**
+ * Asks whether a queue is to follow the configuration again.
+ * @param {api.Queue} queue
+ * @param {() => unknown} load
+ */
+export async function resetLimits({ name }, load) {
+  const answer = await ask(`Reset ${name} to cluster.json?`, {
+    text:
+      "The queue gets the file's limits, and follows later edits of it. All limits that were set here or through the API are dropped, also those of single tenants. A pause stays.",
+    confirm: "Reset the queue",
+    kind: "danger",
+  });
+  if (answer) await act(() => call("POST", `/queue/${part(name)}/reset`), `${name} is reset`, load);
+}
+
+/**
  * The limits of a queue, and of each of its tenants.
  * @param {api.Queue | null} queue null: a new one
  * @param {string[]} [taken] names that a new one can't have
@@ -81,7 +108,7 @@ export function editLimits(queue, taken = []) {
     text:
       "Limits apply to all nodes together; leave a field empty for no limit. A tenant is a concurrency key of the queue's jobs.",
     fields: [
-      queue === null && nameField("name", { required: true }),
+      queue === null ? nameField("name", { required: true }) : configurationNote(queue),
       limitFields(),
       limitFields("perKey.", " per tenant"),
       checkField("Keep order", "perKey.ordered", {
@@ -107,12 +134,14 @@ export function editLimits(queue, taken = []) {
  * @param {api.Queue} queue
  * @param {{key?: string, known?: string[]}} which without `key` it is asked for, and `known` ones are offered
  */
-export function editTenantLimits({ name, keys = {} }, { key, known = [] }) {
+export function editTenantLimits(queue, { key, known = [] }) {
+  const { name, keys = {} } = queue;
   const isNew = key === undefined;
   const title = `${isNew ? "Limit a tenant" : `Limits of ${key}`} in queue "${name}"`;
   return formDialog(title, {
     text: "Overrides the per-tenant limits. Leave a field empty to keep that limit.",
     fields: [
+      configurationNote(queue),
       isNew &&
       textField("Tenant", "key", {
         required: true,

@@ -3,7 +3,13 @@
  * @module
  */
 import { call, get, part } from "../api.js";
-import { editLimits, editTenantLimits, paceText, rateText } from "../forms/queue_limits.js";
+import {
+  editLimits,
+  editTenantLimits,
+  paceText,
+  rateText,
+  resetLimits,
+} from "../forms/queue_limits.js";
 import { formDialog } from "../forms/form.js";
 import {
   act,
@@ -150,7 +156,7 @@ function stateBadge({ paused, pausedBy, cooldownUntil }) {
  * @param {api.Queue} settings
  */
 function limits(settings) {
-  const { concurrency, rate, perKey, inUse } = settings;
+  const { concurrency, rate, perKey, inUse, warnings = [] } = settings;
   const each = [
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
@@ -162,7 +168,10 @@ function limits(settings) {
     rate !== null && use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),
     each.length > 0 && el("div", {}, `Per tenant: ${each.join(", ")}`),
   ];
-  return all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit");
+  return [
+    all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit"),
+    warnings.map((title) => el("div", { title }, badge("overrides cluster.json", "warning"))),
+  ];
 }
 
 /**
@@ -217,5 +226,7 @@ function changes(settings, tenants, load) {
         "aria-label": `Limit a tenant in ${name}`,
       },
     ),
+    settings.limitsFrom === "store" &&
+    button("Reset…", () => resetLimits(settings, load), { needs, "aria-label": `Reset ${name}` }),
   ];
 }

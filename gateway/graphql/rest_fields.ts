@@ -112,6 +112,7 @@ export const MUTATIONS: RestFields = {
   setQueue: {
     request: ({ name, settings }) => put(one("queue", name), settings),
   },
+  resetQueue: { request: ({ name }) => post(`${one("queue", name)}/reset`) },
   silenceAlert: {
     request: ({ id, ...how }) => post(`${one("alerts", id)}/silence`, given(how)),
   },

@@ -295,6 +295,7 @@ const ROOTS = /* GraphQL */ `
     cancelFlow(id: ID!): Flow
     retryFlow(id: ID!): Flow
     setQueue(name: ID!, settings: QueueInput!): Queue
+    resetQueue(name: ID!): Queue
     ${byId("silenceAlert", silenceSchema)}: Incident
     ${byId("closeAlert", closeSchema)}: Incident
     "rule is the body of PUT /alerts/rules/{name}."

@@ -1,5 +1,5 @@
 /**
- * Queue: `GET /queues`, `POST /queues/pause|resume`, `GET|PUT /queue/{name}`.
+ * Queue: `GET /queues`, `POST /queues/pause|resume`, `GET|PUT /queue/{name}`, `POST /queue/{name}/reset`.
  *
  * Intuition: a PUT changes what it names and leaves the rest, so that pausing a queue does not need
  * to know its concurrency. Two PUTs at once may each miss the other's change of another field: the last
@@ -14,6 +14,11 @@ import {
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
 import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
+import {
+  detachWarning,
+  isSetByConfiguration,
+  overrideWarning,
+} from "../../actors/queue/overrides.ts";
 import {
   isQueuePattern,
   namespaceOfPattern,
@@ -57,18 +62,25 @@ const OLDER_NODE =
   "the limits for individual keys were not stored, because a node with an older version " +
   "manages this queue's settings. Upgrade all nodes first";
 
+/** The settings that a queue has without stored ones. */
+type ConfiguredOf = (name: string) => QueueSettings;
+
 /** The routes. A queue that nobody has set or used has the default settings. */
-export function queueRoutes(pausesOf: ServiceOf, inheritsKeys = false): Route[] {
+export function queueRoutes(
+  pausesOf: ServiceOf,
+  configuredOf: ConfiguredOf = defaultQueueSettings,
+): Route[] {
   return [
-    listRoute(pausesOf, inheritsKeys),
-    getRoute(pausesOf),
-    setRoute(pausesOf),
+    listRoute(pausesOf, configuredOf),
+    getRoute(pausesOf, configuredOf),
+    setRoute(pausesOf, configuredOf),
+    resetRoute(pausesOf, configuredOf),
     pauseAllRoute(pausesOf, true),
     pauseAllRoute(pausesOf, false),
   ];
 }
 
-function listRoute(pausesOf: ServiceOf, inheritsKeys: boolean): Route {
+function listRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
   return route({
     method: "GET",
     path: "/queues",
@@ -89,19 +101,20 @@ function listRoute(pausesOf: ServiceOf, inheritsKeys: boolean): Route {
       const queues = [];
       for (const name of [...names].sort()) {
         if (name.startsWith(OWN_PREFIX) || isQueuePattern(name)) continue;
-        const settings = byName.get(name) ?? defaultQueueSettings(name, inheritsKeys);
+        const configured = configuredOf(name);
+        const settings = byName.get(name) ?? configured;
         const counted = { running: counts.get(name)?.get("running") ?? 0, starts: null };
         const inUse = settings.rate === null
           ? counted
           : await jobs.queueUse(settings, counted.running);
-        queues.push(view(settings, { inUse, patterns, timed }));
+        queues.push(view(settings, { inUse, patterns, timed, configured }));
       }
       return { queues, paused: pausesView(patterns) };
     },
   });
 }
 
-function getRoute(pausesOf: ServiceOf): Route {
+function getRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
   return route({
     method: "GET",
     path: "/queue/{name}",
@@ -112,13 +125,13 @@ function getRoute(pausesOf: ServiceOf): Route {
     params: z.strictObject({ name: simpleName }),
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
     handle: async ({ params: { name } }, caller) => {
-      const { jobs } = caller;
-      return await currentView(await jobs.queue(name), { jobs, pauses: pausesOf(caller) });
+      const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
+      return await currentView(await jobs.queue(name), { jobs, pauses, configured });
     },
   });
 }
 
-function setRoute(pausesOf: ServiceOf): Route {
+function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -133,9 +146,11 @@ function setRoute(pausesOf: ServiceOf): Route {
       409: { description: "A node with an older version doesn't support one of these settings" },
     },
     handle: async ({ params: { name }, body }, caller) => {
-      const [{ jobs }, pauses] = [caller, pausesOf(caller)];
+      const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
       const { for: forMs, paused, ...limits } = body;
-      const update = changed(await jobs.queue(name), forMs === undefined ? body : limits);
+      const now = await jobs.queue(name);
+      const hasLimits = Object.keys(limits).length > 0;
+      const update = changed(now, forMs === undefined ? body : limits);
       const [before = 0, after = 0] = [update, updatedQueue(update)].map(({ keys = {} }) =>
         Object.keys(keys).length
       );
@@ -143,13 +158,38 @@ function setRoute(pausesOf: ServiceOf): Route {
         return invalid([{ path: "keys", message: TOO_MANY_KEYS }]);
       }
       if (forMs !== undefined) await pauses.pauseQueues(name, forMs);
-      // Stored settings would take the place of the configured ones.
-      const isOnlyTimed = forMs !== undefined && Object.keys(limits).length === 0;
-      const settings = isOnlyTimed ? update : await jobs.setQueue(update);
+      const settings = forMs !== undefined && !hasLimits
+        ? now
+        : await jobs.setQueue(hasLimits ? update : { ...update, only: "pause" });
       if (paused === false) await pauses.pauseQueues(name, 0);
       const wanted = updatedQueue({ ...update, keys: settings.keys });
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
-      return await currentView(settings, { jobs, pauses });
+      const answer = await currentView(settings, { jobs, pauses, configured });
+      const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
+      return isDetached ? { ...answer, warnings: [detachWarning(settings)] } : answer;
+    },
+  });
+}
+
+function resetRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
+  return route({
+    method: "POST",
+    path: "/queue/{name}/reset",
+    access: { scope: "admin", over: "queues" },
+    id: "resetQueue",
+    tag: "queues",
+    summary: "Reset a queue's settings to those of the configuration",
+    description:
+      "Drops all that was set through the API, also the limits of single keys. A pause stays.",
+    params: z.strictObject({ name: userDefinedName }),
+    responses: {
+      200: { description: "The settings", schema: queueResponseSchema },
+      409: { description: "A node with an older version can't reset a queue" },
+    },
+    handle: async ({ params: { name } }, caller) => {
+      const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
+      const settings = await jobs.setQueue({ ...configured, only: "reset" });
+      return await currentView(settings, { jobs, pauses, configured });
     },
   });
 }
@@ -199,7 +239,11 @@ function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> 
 
 async function currentView(
   settings: QueueSettings,
-  { jobs, pauses }: { readonly jobs: JobService; readonly pauses: PauseService },
+  { jobs, pauses, configured }: {
+    readonly jobs: JobService;
+    readonly pauses: PauseService;
+    readonly configured: QueueSettings;
+  },
 ) {
   const [inUse, known] = await Promise.all([
     jobs.queueUse(settings),
@@ -209,6 +253,7 @@ async function currentView(
     inUse,
     patterns: pausedPatterns(known, pauses),
     timed: pauses.timed("queue"),
+    configured,
   });
 }
 
@@ -233,7 +278,8 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
 
 function view(
   settings: QueueSettings,
-  { inUse, patterns, timed }: {
+  { inUse, patterns, timed, configured }: {
+    readonly configured: QueueSettings;
     readonly inUse: QueueUse;
     readonly patterns: readonly string[];
     readonly timed: readonly TimedPause[];
@@ -242,6 +288,7 @@ function view(
   const { name, paused, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
   const pausedBy = patternOver(patterns, name);
+  const warning = overrideWarning(settings, configured);
   const [pausedUntil, cooldownUntil] = [false, true].map((isCooldown) => {
     const pause = timed.find((one) =>
       one.name === name && one.isCooldown === isCooldown && !one.hold
@@ -263,6 +310,9 @@ function view(
     },
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     inUse,
+    ...(isSetByConfiguration(configured) &&
+      { limitsFrom: settings.followsConfiguration ? "configuration" : "store" }),
+    ...(warning !== undefined && { warnings: [warning] }),
   };
 }
 

@@ -69,6 +69,12 @@ export const queueResponseSchema = z.strictObject({
       description: "Job starts in the current rate limit interval.",
     }),
   }),
+  limitsFrom: z.enum(["configuration", "store"]).optional().meta({
+    description:
+      "Only for a queue that has settings in `cluster.json`. `store`: it was changed through the " +
+      "API, so the file doesn't apply until the queue is reset.",
+  }),
+  warnings,
 }).meta({ id: "Queue" });
 
 /** A calendar. */

@@ -4,35 +4,20 @@
  * Workers aren't stored, so it asks the node that runs at the configuration's address, if one does.
  * @module
  */
-import { formatEndpoint, isWildcard } from "../../config/endpoint.ts";
 import type { Config } from "../../config/schema.ts";
 import { defaultsDifference } from "../../dispatch/workers/worker_defaults.ts";
 import { type Findings, ok, reasonOf, warning } from "../../runtime/finding.ts";
 import type { WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { QueueSettings } from "../../services/jobs/service.ts";
-import { isInUse } from "./network.ts";
+import { runningNode } from "./running_node.ts";
 
-const ANSWER_MS = 5_000;
 const NAMES_MAX = 5;
 
 type Queue = Pick<QueueSettings, "name" | "perKey">;
 
 /** `key` needs the scope `read`, if the node has keys. It finds nothing where nobody uses `defaults`. */
 export async function* checkDefaults(config: Config, key: string | undefined): Findings {
-  const url = urlOf(config.node);
-  const read = async (path: string, sentKey?: string) => {
-    const answer = await fetch(url + path, {
-      headers: sentKey ? { authorization: `Bearer ${sentKey}` } : {},
-      redirect: "manual",
-      signal: AbortSignal.timeout(ANSWER_MS),
-    });
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`${url}${path} has the status ${answer.status}`);
-    return text;
-  };
-  // Another program on that port must not get the key.
-  const isRunning = isInUse(config.node.http) &&
-    await read("/healthz").then((text) => text.includes('"alive"'), () => false);
+  const { url, isRunning, read } = await runningNode(config.node);
   if (!isRunning) {
     if (config.defaults === null) return;
     return yield ok("defaults", `workers were not compared, because no node answers at ${url}`);
@@ -51,11 +36,6 @@ export async function* checkDefaults(config: Config, key: string | undefined): F
         "and set ORRERY_KEY to a key with the scope read",
     );
   }
-}
-
-function urlOf({ hosts, http, tls }: Config["node"]): string {
-  const address = formatEndpoint(isWildcard(http.host) ? { ...http, host: "localhost" } : http);
-  return tls === null ? `http://${address}` : hosts.publicUrl ?? `https://${address}`;
 }
 
 function* checkWorkers({ workers }: WorkerList, { defaults }: Config): Findings {

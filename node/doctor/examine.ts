@@ -28,6 +28,7 @@ import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from
 import { checkMail, checkStoredMail } from "./mail.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
 import { checkNodes } from "./nodes.ts";
+import { askForQueueOverrides, checkQueueOverrides } from "./queues.ts";
 import { checkRecords } from "./records.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
@@ -67,6 +68,9 @@ export async function* examine(
   const { publicUrl } = config.node.hosts;
   if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, env["ORRERY_KEY"]?.trim()));
   yield* about("defaults", checkDefaults(config, env["ORRERY_KEY"]?.trim()));
+  if (content === "unread") {
+    yield* about("queues", askForQueueOverrides(config, env["ORRERY_KEY"]?.trim()));
+  }
   yield* about("machine", checkLimits(config, limits));
   yield* about("machine", checkEnvironment(config, env));
   yield* about("egress", checkEgress(config, env));
@@ -99,6 +103,7 @@ async function* checkContent(
     if (isShared(config.store)) yield* about("nodes", checkNodes(store, Deno.hostname()));
     yield* about("cluster.name", checkName(store, config));
     yield* checkRecords(store);
+    yield* checkQueueOverrides(store, config);
     yield* checkStoredSecrets(store, config, env);
     yield* checkStoredMail(store, config, env);
     if (version !== undefined) yield* checkRollback(store, version);

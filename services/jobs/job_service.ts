@@ -418,7 +418,7 @@ class Jobs implements JobService {
     if (snapshot === undefined) return this.#deps.queues.settings(name);
     const settings = decodeQueue(snapshot);
     this.#deps.queues.stored.apply({ settings, version: snapshot.version });
-    return settings;
+    return this.#deps.queues.inForce(settings);
   }
 
   async queueSettings(over?: string): Promise<readonly QueueSettings[]> {
@@ -428,8 +428,8 @@ class Jobs implements JobService {
   }
 
   async setQueue(settings: QueueUpdate): Promise<QueueSettings> {
-    const { name, keys: _, pauses: _pauses, ...rest } = settings;
-    const set: QueueMessage = { kind: "set", ...rest };
+    const { name, keys: keysInForce = {}, pauses: _, ...rest } = settings;
+    const set: QueueMessage = { kind: "set", ...rest, keysInForce };
     const ref = this.#system.ref<QueueMessage, QueueReply>(QUEUE_KIND, queueId(name));
     let outcome = await ref.ask(set);
     if (outcome.kind === "missing") {
@@ -444,7 +444,7 @@ class Jobs implements JobService {
     const { version } = outcome.snapshot;
     const { everywhere } = this.#deps.queues.stored.publish({ settings: committed, version });
     if (settings.pauseChange !== undefined) await everywhere();
-    return committed;
+    return this.#deps.queues.inForce(committed);
   }
 
   queueUse(settings: QueueSettings, running?: number): Promise<QueueUse> {

@@ -70,7 +70,8 @@ export class QueueSettingsCache {
     unreadable: ({ id, version }) => ({ settings: pausedQueue(id), version }),
   });
   readonly pauses: NamedPauses = new NamedPauses();
-  readonly #settings = new Map<string, QueueSettings>();
+  readonly #configured: ReadonlyMap<string, QueueSettings>;
+  readonly #settings: Map<string, QueueSettings>;
   readonly #pausedPatterns = new Set<string>();
   readonly #listeners = new Set<Listener>();
 
@@ -80,12 +81,26 @@ export class QueueSettingsCache {
     /** The `perKey.inherit` of queues that are neither configured nor stored. */
     private readonly inheritsKeys = false,
   ) {
-    for (const settings of configured) this.#settings.set(settings.name, settings);
+    this.#configured = new Map(configured.map((settings) => [settings.name, settings]));
+    this.#settings = new Map(this.#configured);
+  }
+
+  /** The settings that the queue has without stored ones. */
+  configured(name: string): QueueSettings {
+    return this.#configured.get(name) ?? defaultQueueSettings(name, this.inheritsKeys);
+  }
+
+  /** The settings that apply on this node while the store has these. */
+  inForce(stored: QueueSettings): QueueSettings {
+    const { name, paused, followsConfiguration } = stored;
+    return followsConfiguration
+      ? { ...this.configured(name), paused, followsConfiguration }
+      : stored;
   }
 
   /** The settings in force; a queue nobody spoke of is open and unlimited. */
   settings(name: string): QueueSettings {
-    return this.#settings.get(name) ?? defaultQueueSettings(name, this.inheritsKeys);
+    return this.#settings.get(name) ?? this.configured(name);
   }
 
   /** The settings of the queues that are configured or were ever set. */
@@ -167,11 +182,13 @@ export class QueueSettingsCache {
   }
 
   /** Listeners hear of the settings if they are news. */
-  #take({ settings, version }: QueueRevision): void {
+  #take({ settings: stored, version }: QueueRevision): void {
+    const settings = this.inForce(stored);
     const { name } = settings;
     const known = this.settings(name);
     this.#settings.set(name, settings);
-    if (sameSettings(known, settings)) return;
+    // A limiter may have the limits of an earlier configuration, and gives them up only for this version.
+    if (sameSettings(known, settings) && !settings.followsConfiguration) return;
     if (isQueuePattern(name) && settings.paused) this.#pausedPatterns.add(name);
     else this.#pausedPatterns.delete(name);
     if (isQueuePattern(name)) this.pauses.set(name, settings.pauses ?? []);

@@ -165,6 +165,7 @@ export function withVersionGate(
         return await jobs.update(id, changes, asked);
       },
       setQueue: async (settings) => {
+        if (settings.only === "reset") await requireFeature(deps, "queue-reset");
         await requireUsed(deps, ({ queue }) => queue?.(updatedQueue(settings)) === true);
         return await jobs.setQueue(settings);
       },

@@ -7,7 +7,7 @@ import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
 import { showsFirstStart } from "./dashboard/first_start.ts";
 import { EMBED, INVOICE, repairsFanOut, rerunsFromStep } from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
-import { FAMILY, TENANT_STEPS } from "./dashboard/tenants.ts";
+import { FAMILY, TENANT_CONFIG, TENANT_STEPS } from "./dashboard/tenants.ts";
 import { UNSERVED } from "./dashboard/unserved.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
@@ -31,7 +31,7 @@ browserTest("the dashboard shows, and does what it is told", async (test, browse
 browserTest(
   "a tenant's children are limited and deleted from the dashboard",
   async (test, browser) => {
-    await using workspace = await Workspace.create();
+    await using workspace = await Workspace.create({ config: TENANT_CONFIG });
     await workspace.writeHandler("family", FAMILY);
     const { node: { url }, client } = await workspace.serve();
     await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, TENANT_STEPS);

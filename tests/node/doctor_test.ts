@@ -163,6 +163,22 @@ Deno.test("doctor names a proxy that limits uploads, buffers, or leads nowhere",
   await node.end("SIGKILL");
 });
 
+Deno.test("doctor names the queues whose stored settings override the file", async () => {
+  const queues = { a: { concurrency: 10 }, paused: { concurrency: 10 } };
+  await using workspace = await Workspace.create({ config: { queues } });
+  const { node, client } = await workspace.serve();
+  await client.queue("a", { concurrency: 3 });
+  await client.queue("paused", { paused: true });
+  const store = { url: `sqlite:${workspace.path("orrery.db")}` };
+  const named = async (sections: Sections) =>
+    (await complaints({ store, ...sections })).match(/(?<=^warning queues: ).*?(?=\. To)/gm);
+  const said = "the stored settings of the queue a override cluster.json: concurrency is 3, not";
+  assert.deepEqual(await named({ queues, node: { http: new URL(node.url).host } }), [`${said} 10`]);
+  await node.end("SIGTERM");
+  const lowered = { a: { concurrency: 1 }, paused: { concurrency: 1 } };
+  assert.deepEqual(await named({ queues: lowered }), [`${said} 1`]);
+});
+
 Deno.test("doctor --rollback lists what uses new features, and nothing else", async () => {
   await using workspace = await Workspace.create();
   const [path, nowMs] = [workspace.path("orrery.db"), Date.now()];

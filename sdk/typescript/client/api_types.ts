@@ -513,6 +513,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/queue/{name}/reset": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Reset a queue's settings to those of the configuration
+         * @description Drops all that was set through the API, also the limits of single keys. A pause stays.
+         */
+        readonly post: operations["resetQueue"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/queues/pause": {
         readonly parameters: {
             readonly query?: never;
@@ -3336,6 +3356,13 @@ export interface components {
                 /** @description Job starts in the current rate limit interval. */
                 readonly starts: number | null;
             };
+            /**
+             * @description Only for a queue that has settings in `cluster.json`. `store`: it was changed through the API, so the file doesn't apply until the queue is reset.
+             * @enum {string}
+             */
+            readonly limitsFrom?: "configuration" | "store";
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly QueuePauses: {
             /** @description All queues are paused. */
@@ -7114,6 +7141,46 @@ export interface operations {
                 };
             };
             /** @description A node with an older version doesn't support one of these settings */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly resetQueue: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly name: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The settings */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Queue"];
+                };
+            };
+            /** @description A node with an older version can't reset a queue */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;

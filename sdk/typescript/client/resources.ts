@@ -163,6 +163,11 @@ export class Queues {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }
 
+  /** Drops all that {@link put} has set, except a pause, so that the queue follows `cluster.json` again. */
+  async reset(name: string): Promise<api.Queue> {
+    return await this.#requester.call("POST", `/queue/${segment(name)}/reset`);
+  }
+
   /**
    * Sets the cooldown of a queue, or of one `key` in it, as `ctx.postpone` does with `pause`; `for: 0` ends it. Other
    * pauses stay as they are. {@link get} has the end of a queue's in `cooldownUntil`.

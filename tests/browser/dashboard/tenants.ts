@@ -10,7 +10,29 @@ export const FAMILY = `export default {
   run: async (ctx) => void await ctx.callEach("echo", [1, 2, 3]),
 };`;
 
+export const TENANT_CONFIG = { queues: { default: {}, mail: { concurrency: 10 } } };
+
 export const TENANT_STEPS: Record<string, Step> = {
+  async "a queue that overrides the file says so, and is reset"({ page, complaints, url }) {
+    const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
+    await page.goto(`${url}/#/queues`);
+    await click("Limits of mail");
+    await page.getByText("This queue's limits come from cluster.json").waitFor();
+    await page.getByLabel("Concurrency", { exact: true }).fill("3");
+    await click("Set");
+    await page.getByText("overrides cluster.json").waitFor();
+    await picture(page, "queue-overrides");
+    await click("Limit a tenant in mail");
+    await page.getByText("concurrency is 3, not 10").waitFor();
+    await picture(page, "queue-overrides-dialog");
+    assert.deepEqual(await faults(page, complaints, { name: "queue-overrides" }), []);
+    await click("Cancel");
+    await click("Reset mail");
+    await click("Reset the queue");
+    await page.getByText("0 of 10 at once").waitFor();
+    assert.equal(await page.getByText("overrides cluster.json").count(), 0);
+  },
+
   async "the editor lets children inherit their tenant"({ page, url, client }) {
     await client.queue("default", { concurrency: 5 });
     await page.goto(`${url}/#/queues`);
