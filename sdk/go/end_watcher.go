@@ -171,7 +171,29 @@ func (w *endWatcher) begin(group *waitGroup, takesAll bool) {
 
 // follow settles the jobs that the node reports. With again, the node asks for a new request.
 func (w *endWatcher) follow(ctx context.Context, group *waitGroup, body []byte) (again bool, status int) {
-	res, err := w.client.open(ctx, request{method: http.MethodPost, path: "/jobs/wait", body: body})
+	return w.client.readEnds(ctx, body, func(id string, event endEvent) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		group.settle(id, event)
+	})
+}
+
+// rememberedOutcome asks for the outcome of a deleted job, in a request of its own. It is nil if the node has none.
+func (c *Client) rememberedOutcome(ctx context.Context, jobID string) (outcome *Job) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	body, _ := json.Marshal(map[string]any{"ids": []string{jobID}})
+	c.readEnds(ctx, body, func(id string, event endEvent) {
+		if id == jobID {
+			outcome = event.read().outcome
+		}
+	})
+	return outcome
+}
+
+// readEnds sends one request of POST /jobs/wait, and passes on what the node reports of each job.
+func (c *Client) readEnds(ctx context.Context, body []byte, each func(id string, event endEvent)) (again bool, status int) {
+	res, err := c.open(ctx, request{method: http.MethodPost, path: "/jobs/wait", body: body})
 	if err != nil {
 		return false, 0
 	}
@@ -190,9 +212,7 @@ func (w *endWatcher) follow(ctx context.Context, group *waitGroup, body []byte) 
 		case "data":
 			again = again || event == "again"
 			if event == "job" || event == "problem" {
-				w.mu.Lock()
-				group.settle(id, endEvent{event, value})
-				w.mu.Unlock()
+				each(id, endEvent{event, value})
 			}
 		}
 	}

@@ -144,6 +144,11 @@ func (h *JobHandle[R]) wait(ctx context.Context, onlyResult bool) (*Job, error) 
 			return end.outcome, nil
 		}
 		job, err := h.Get(ctx)
+		if onlyResult && h.client.ends == nil && statusOf(err) == http.StatusNotFound {
+			if outcome := h.client.rememberedOutcome(ctx, h.ID); outcome != nil && outcome.State == StateCompleted {
+				return outcome, nil
+			}
+		}
 		if err != nil || job.State.Finished() {
 			return job, err
 		}

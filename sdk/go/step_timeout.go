@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -27,11 +28,24 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 	if step.retry != nil && (step.retry.countsTimeout() || a.behavesAs("0.5")) && !a.behavesAs("0.4") {
 		defer a.countAtTimeout(step)()
 	}
+	warnOfOverrun := func() {}
+	if step.timeout > 0 {
+		warnOfOverrun = sync.OnceFunc(func() { a.logOverrun(step) })
+		defer time.AfterFunc(step.timeout+noticeAfter, warnOfOverrun).Stop()
+	}
 	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
-	if err != nil && step.timeout > 0 && !time.Now().Before(deadline) {
+	isLate := step.timeout > 0 && !time.Now().Before(deadline)
+	if isLate && err == nil {
+		warnOfOverrun()
+	} else if isLate {
 		err = Named("StepTimeoutError", fmt.Errorf("%w: %q took longer than its Timeout of %v: %w", ErrStepTimeout, step.name, step.timeout, err))
 	}
 	return result, err
+}
+
+func (a *attempt) logOverrun(step *runningStep) {
+	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has gone on after its Timeout of %v, and a late result counts. "+
+		"To end the step in time, pass its context to the calls that it makes", step.name, step.timeout))
 }
 
 // countsTimeout is false if On leaves the job's timeout out, and NotOn doesn't name it: then the job's rules decide.

@@ -3,6 +3,7 @@ package orrery
 import (
 	"context"
 	"testing"
+	"time"
 )
 
 func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
@@ -28,4 +29,23 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 			node.expect("timeout")
 		})
 	}
+}
+
+func TestALateResultCountsAndIsLogged(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{Revision: holdRevision}, func(ctx context.Context) (any, error) {
+		_, _ = StepWith(ctx, "quick", func(context.Context) (int, error) { return 1, nil }, &StepOptions[int]{Timeout: time.Hour})
+		return StepWith(ctx, "pay", func(ctx context.Context) (int, error) {
+			<-ctx.Done()
+			return 7, nil
+		}, &StepOptions[int]{Timeout: time.Millisecond})
+	})
+	var logged []string
+	report := receive(t, node.reports)
+	for ; report.Kind != "completed"; report = receive(t, node.reports) {
+		logged = append(logged, report.Lines...)
+	}
+	equal(t, jsonOf(report.Result), `"7"`)
+	equal(t, len(logged), 1)
+	contains(t, jsonOf(logged), "has gone on after its Timeout of 1ms")
 }

@@ -76,6 +76,7 @@ type Worker struct {
 	heartbeatMs   atomic.Int64
 	transfers     atomic.Int32 // large answers that are arriving
 	failing       atomic.Bool  // the last request failed
+	refused       atomic.Bool  // since the last success, a node has refused the key
 	slotsFreed    signal
 	reportsQueued signal
 	repeatsDue    signal
@@ -416,14 +417,21 @@ func (w *Worker) exchange(ctx context.Context, work workRequest, timeout time.Du
 	}
 	w.heartbeatMs.Store(answer.HeartbeatMs)
 	if w.failing.Swap(false) {
+		w.refused.Store(false)
 		w.log.Info("orrery: the worker is connected again")
 	}
 	return answer, nil
 }
 
-// noteFailure logs the first of a series of failed requests, unless it was given up on purpose.
+// noteFailure logs the first of a series of failed requests, unless it was given up on purpose. It also logs the
+// first refusal of the key in that series, which won't end by itself as an outage does.
 func (w *Worker) noteFailure(ctx context.Context, err error) {
-	if ctx.Err() == nil && !w.failing.Swap(true) {
+	if ctx.Err() != nil {
+		return
+	}
+	status := statusOf(err)
+	isFirstRefusal := (status == http.StatusUnauthorized || status == http.StatusForbidden) && !w.refused.Swap(true)
+	if !w.failing.Swap(true) || isFirstRefusal {
 		w.log.Warn("orrery: a request of the worker failed; it keeps trying", "error", err)
 	}
 }

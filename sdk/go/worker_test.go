@@ -516,3 +516,31 @@ func TestAHeartbeatThatOvertakesTheVerdictOfAnEndTakesNoEventAway(t *testing.T) 
 	})
 	equal(t, receive(t, completed), "7")
 }
+
+func TestStartFailsWhenALateNodeRefusesTheKey(t *testing.T) {
+	node := newFakeNode(t)
+	var requests atomic.Int32
+	node.intercept = func(sentWork) int {
+		if requests.Add(1) < 3 {
+			return http.StatusServiceUnavailable
+		}
+		return http.StatusUnauthorized
+	}
+	handler := testJob.Handle(func(context.Context, any) (any, error) { return nil, nil })
+	equal(t, statusOf(node.worker(WorkerOptions{Handlers: []Handler{handler}}).Start(t.Context())), http.StatusUnauthorized)
+}
+
+func TestARefusedKeyIsLoggedAlsoAfterAnOutage(t *testing.T) {
+	node := newFakeNode(t)
+	var status atomic.Int32
+	node.intercept = func(sentWork) int { return int(status.Load()) }
+	lines := make(logLines, 1000)
+	handler := testJob.Handle(func(context.Context, any) (any, error) { return nil, nil })
+	node.start(WorkerOptions{Handlers: []Handler{handler}, Logger: slog.New(slog.NewTextHandler(lines, nil))})
+	for _, next := range []int32{http.StatusServiceUnavailable, http.StatusUnauthorized} {
+		status.Store(next)
+		for !strings.Contains(receive(t, lines), http.StatusText(int(next))) {
+			continue
+		}
+	}
+}
