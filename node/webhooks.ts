@@ -43,6 +43,7 @@ export class NodeWebhooks {
     const receivers = host.workAdmission(RECEIVERS_MAX, (id) => laneOfWebhook(webhookNameOf(id)));
     this.#delivery = new WebhookDeliveryDriver({
       clock,
+      log: host.log,
       secrets: secretsIn(settings.secretsDir),
       admission: receivers,
       open: options.sealing.open,

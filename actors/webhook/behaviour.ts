@@ -9,8 +9,8 @@
  * again what nobody noted as taken.
  *
  * Invariants: webhook.WH1. Events that were acknowledged to whoever told them are sent at least once, unless they are
- * counted in `lost`. webhook.WH2. The cursor passes only what the receiver has taken, what is lost, or what a user
- * passes over. webhook.WH3. What is found out about an earlier turn changes nothing. webhook.WH4. At most `BACKLOG_MAX`
+ * counted in `lost`. webhook.WH2. The cursor passes only what the receiver has taken, what is aside, what is lost,
+ * or what a user passes over. webhook.WH3. What is found out about an earlier turn changes nothing. webhook.WH4. At most `BACKLOG_MAX`
  * events wait.
  * Not here: sending, and in which order (delivery/delivery_driver.ts).
  * @module
@@ -19,6 +19,7 @@ import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behavi
 import { unreachable } from "../../runtime/fault.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { type AlertEvent, oneLine } from "../alert/event.ts";
+import { sequencesOf } from "./aside.ts";
 import type { WebhookEvent } from "./event.ts";
 import {
   decodeWebhook,
@@ -30,7 +31,7 @@ import {
 } from "./codec.ts";
 import type { WebhookEffect, WebhookMessage, WebhookReply, WebhookTerms } from "./messages.ts";
 import { afterSending, rescheduled } from "./sending.ts";
-import { BACKLOG_MAX, TURN_EVENTS_MAX, type WebhookState } from "./state.ts";
+import { BACKLOG_MAX, TURN_ASIDE_MAX, TURN_EVENTS_MAX, type WebhookState } from "./state.ts";
 
 type WebhookStep = Step<WebhookState, WebhookReply, WebhookEffect>;
 
@@ -77,7 +78,7 @@ function receive(
   const { nowMs } = context;
   switch (message.kind) {
     case "wake":
-      return wake(state);
+      return wake(state, nowMs);
     case "news":
       return withEvents(state, message.events, context);
     case "sent":
@@ -87,26 +88,37 @@ function receive(
     case "pause":
       return state.paused === "asked" ? done(state) : done(turned(state, { paused: "asked" }));
     case "resume":
-      return done(turned(state, { paused: null, tries: 0, failingSinceMs: null }, nowMs));
+      return done(turned(state, { paused: null, ...afresh(state, nowMs) }, nowMs));
     case "seek": {
       const cursor = Math.min(Math.max(1, message.sequence), state.next);
-      return done(turned(state, { cursor, ahead: [] }, nowMs));
+      return done(turned(state, { cursor, ahead: [], aside: [] }, nowMs));
     }
     case "delete":
-      return done(turned(state, { deletedAtMs: nowMs, cursor: state.next, ahead: [] }));
+      return done(turned(state, { deletedAtMs: nowMs, cursor: state.next, ahead: [], aside: [] }));
     default:
       return unreachable(message);
   }
 }
 
-function wake(state: WebhookState): WebhookStep {
-  const { spec, turn, cursor, next, ahead, dueAtMs } = state;
+/** Earlier failures delay nothing any more. */
+function afresh({ aside }: WebhookState, nowMs: number): Partial<WebhookState> {
+  const due = aside.map((one) => ({ ...one, tries: 0, dueAtMs: nowMs }));
+  return { tries: 0, failingSinceMs: null, aside: due };
+}
+
+function wake(state: WebhookState, nowMs: number): WebhookStep {
+  const { spec, turn, tries, cursor, next, ahead, dueAtMs } = state;
   if (dueAtMs === null) return { state, effects: [] };
   const sequences: number[] = [];
   for (let at = cursor; at < next && at < cursor + TURN_EVENTS_MAX; at++) {
     if (!ahead.includes(at)) sequences.push(at);
   }
-  return { state, effects: [{ kind: "deliver", spec, turn, sequences }] };
+  // A wake-up may come ahead of its time.
+  const due = state.aside.filter((one) => one.dueAtMs <= Math.max(nowMs, dueAtMs))
+    .sort((one, other) => one.dueAtMs - other.dueAtMs).slice(0, TURN_ASIDE_MAX);
+  const retried = sequencesOf(due).slice(0, TURN_EVENTS_MAX);
+  const aside = state.aside.map(({ jobId }) => jobId);
+  return { state, effects: [{ kind: "deliver", spec, turn, sequences, retried, aside, tries }] };
 }
 
 /** Keeps the events (webhook.WH1), the oldest no longer when too many wait (webhook.WH4). */
@@ -133,7 +145,7 @@ function put(state: WebhookState, { secret, ...terms }: WebhookTerms, nowMs: num
   const body = encodeSpec(spec);
   if (body === encodeSpec(state.spec)) return done(state);
   // Another address may be well: it need not wait for what the last one did.
-  const changes = { spec, tries: 0, failingSinceMs: null };
+  const changes = { spec, ...afresh(state, nowMs) };
   return { ...done(turned(state, changes, nowMs)), carries: { body } };
 }
 

@@ -7,7 +7,7 @@ import { webhookEventSample, webhookSpec, webhookState } from "./testing/samples
 import { webhookBehaviour } from "./behaviour.ts";
 import { decodeEvent, decodeWebhook, draftOfWebhook } from "./codec.ts";
 import type { DeliveryFailure, DeliveryResult, WebhookMessage } from "./messages.ts";
-import { BACKLOG_MAX, type WebhookState } from "./state.ts";
+import { ASIDE_EVENTS_MAX, BACKLOG_MAX, type WebhookState } from "./state.ts";
 
 const HOUR_MS = 3_600_000;
 const FAILURE: DeliveryFailure = { message: "answered 500", retryAfterMs: null, gone: false };
@@ -42,6 +42,7 @@ function setup(state: WebhookState = webhookState()) {
         turn: hook.state.turn,
         done: [],
         expired: 0,
+        unsent: [],
         failure: null,
         ...part,
       }, nowMs),
@@ -61,7 +62,8 @@ Deno.test("events are kept in the commit that numbers them, and sent at once (we
   assert.deepEqual([reply, placeOf(hook.state)], [{ kind: "done" }, [1, 3, [], NOW_MS]]);
   const { effects, state } = hook.receive({ kind: "wake" });
   const { spec, turn } = state;
-  assert.deepEqual(effects, [{ kind: "deliver", spec, turn, sequences: [1, 2] }]);
+  const nothingAside = { retried: [], aside: [], tries: 0 };
+  assert.deepEqual(effects, [{ kind: "deliver", spec, turn, sequences: [1, 2], ...nothingAside }]);
   assert.equal(state.dueAtMs, NOW_MS, "it stays due until it is known what came of it");
 });
 
@@ -169,4 +171,47 @@ Deno.test("a webhook reads back as it was written", () => {
   const snapshot = { ...draftOfWebhook(state), shard: 0 as ShardId, version: 1 };
   assert.deepEqual(decodeWebhook(snapshot), state);
   assert.throws(() => decodeWebhook({ ...snapshot, head: "{}" }), { code: "corrupt" });
+});
+
+const REFUSED = { jobId: "job-0", sequences: [1], isRefused: true };
+
+Deno.test("an event is set aside only beside a success, and while there is room (webhook.WH5)", () => {
+  const hook = setup();
+  hook.news(2);
+  hook.sent({ unsent: [REFUSED], failure: FAILURE });
+  assert.deepEqual([hook.state.cursor, hook.state.aside, hook.state.tries], [1, [], 1]);
+  hook.sent({ done: [2], unsent: [REFUSED], failure: FAILURE });
+  assert.deepEqual([placeOf(hook.state), hook.state.tries], [[3, 3, [], NOW_MS + 1_000], 0]);
+  hook.news(ASIDE_EVENTS_MAX);
+  assert.equal(hook.state.dueAtMs, NOW_MS, "news don't wait for the retry");
+  const sequences = Array.from({ length: ASIDE_EVENTS_MAX }, (_, at) => at + 3);
+  hook.sent({ unsent: [{ jobId: "job-0", sequences, isRefused: false }] });
+  assert.deepEqual([hook.state.cursor, hook.state.tries], [3, 1]);
+  assert.match(hook.state.lastError?.message ?? "", /too many events wait behind refused ones/);
+});
+
+Deno.test("an older version finds its cursor at the first event that is aside, and may move it", () => {
+  const hook = setup();
+  hook.news(3);
+  hook.sent({ done: [2, 3], unsent: [REFUSED], failure: FAILURE });
+  const snapshot = { ...draftOfWebhook(hook.state), shard: 0 as ShardId, version: 1 };
+  assert.deepEqual(decodeWebhook(snapshot), hook.state);
+  const stored = JSON.parse(snapshot.head);
+  assert.deepEqual([stored.cursor, stored.ahead], [1, []]);
+  for (const change of [{ cursor: 2 }, { cursor: 1, turn: stored.turn + 1 }]) {
+    const { cursor, aside } = decodeWebhook({
+      ...snapshot,
+      head: JSON.stringify({ ...stored, ...change }),
+    });
+    assert.deepEqual([cursor, aside], [change.cursor, []]);
+  }
+});
+
+Deno.test("a receiver that takes events between its failures is not paused", () => {
+  const hook = setup();
+  hook.news(3);
+  const failure = { ...FAILURE, retryAfterMs: 1_000 };
+  hook.sent({ done: [1], failure });
+  hook.sent({ done: [2], failure }, NOW_MS + HOUR_MS);
+  assert.equal(hook.state.paused, null);
 });

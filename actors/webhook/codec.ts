@@ -2,12 +2,15 @@
  * Codec: how a webhook, and the events that it keeps, are stored.
  *
  * The events are actors of their own beside it, which never wake, so that a backlog costs a webhook's commit nothing.
+ * Versions up to 0.8.0 set no events aside. For them, the stored cursor stays at the first such event, so that they
+ * repeat events instead of losing any. The true place is stored beside it, and holds until they move theirs.
  * @module
  */
 import type { Stored } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { type Draft, passiveIndexing, type Snapshot } from "../../runtime/snapshot.ts";
 import { type Content, decoded, withFields } from "../../runtime/unreadable.ts";
+import { sequencesOf } from "./aside.ts";
 import { keptEventId, webhookActorId, webhookNameOf } from "./ids.ts";
 import type { WebhookEvent } from "./event.ts";
 import { EVENTS_KEPT_MS, WEBHOOK_KEPT_MS, type WebhookSpec, type WebhookState } from "./state.ts";
@@ -33,6 +36,7 @@ export function newWebhook(spec: WebhookSpec, nowMs: number): WebhookState {
     next: 1,
     cursor: 1,
     ahead: [],
+    aside: [],
     dueAtMs: null,
     tries: 0,
     failingSinceMs: null,
@@ -55,11 +59,26 @@ export function draftOfWebhook(state: WebhookState): Omit<Draft, "shard"> {
   };
 }
 
+/** A webhook's head. */
+interface Head extends Omit<WebhookState, "spec" | "createdAtMs" | "aside"> {
+  /** Absent: no event is aside. */
+  readonly place?: Pick<WebhookState, "cursor" | "ahead" | "aside" | "turn">;
+}
+
+/** The cursor for versions that set no events aside. */
+function firstUndelivered({ cursor, aside }: Pick<WebhookState, "cursor" | "aside">): number {
+  return Math.min(cursor, ...sequencesOf(aside));
+}
+
 /** What changes of it. */
-export function encodeWebhook({ spec, createdAtMs: _, ...rest }: WebhookState): Stored {
-  const { deletedAtMs, dueAtMs } = rest;
+export function encodeWebhook({ spec, createdAtMs: _, aside, ...rest }: WebhookState): Stored {
+  const { deletedAtMs, dueAtMs, cursor, ahead, turn } = rest;
+  const place = { cursor, ahead, aside, turn };
+  const head: Head = aside.length === 0
+    ? rest
+    : { ...rest, cursor: firstUndelivered(place), ahead: [], place };
   return {
-    head: JSON.stringify(rest),
+    head: JSON.stringify(head),
     index: {
       wakeAtMs: dueAtMs,
       lane: laneOfWebhook(spec.name),
@@ -82,9 +101,10 @@ export function decodeWebhook({ id, head, body, createdAtMs }: Snapshot): Webhoo
     const spec = JSON.parse(body) as WebhookSpec;
     withFields(spec, { name: "string", url: "string", batch: "number", secret: "object" });
     withFields(spec.filter, { states: "array", queues: "array", names: "array", tags: "array" });
-    const rest = JSON.parse(head) as Omit<WebhookState, "spec" | "createdAtMs">;
+    const { place, ...rest } = JSON.parse(head) as Head;
     withFields(rest, { next: "number", cursor: "number", ahead: "array", turn: "number" });
-    return { ...rest, spec, createdAtMs };
+    const holds = place?.turn === rest.turn && firstUndelivered(place) === rest.cursor;
+    return { ...rest, aside: [], ...holds && place, spec, createdAtMs };
   });
 }
 

@@ -15,6 +15,15 @@ export interface DeliveryFailure {
   readonly gone: boolean;
 }
 
+/** Events of one job that a turn has left. */
+export interface Unsent {
+  readonly jobId: string;
+  /** Ascending. */
+  readonly sequences: readonly number[];
+  /** The first was sent and not taken. False: they wait behind events that are aside. */
+  readonly isRefused: boolean;
+}
+
 /** What came of one turn of sending. */
 export interface DeliveryResult {
   readonly kind: "sent";
@@ -24,6 +33,9 @@ export interface DeliveryResult {
   readonly done: readonly number[];
   /** How many of them are kept no longer. */
   readonly expired: number;
+  /** Empty for batches, which keep the order of all events. */
+  readonly unsent: readonly Unsent[];
+  /** One that tells it to stop, or else the latest. */
   readonly failure: DeliveryFailure | null;
 }
 
@@ -60,6 +72,17 @@ export interface WebhookEffect {
   readonly kind: "deliver";
   readonly spec: WebhookSpec;
   readonly turn: number;
-  /** Sequence numbers, ascending. */
+  /** Sequence numbers, ascending, of events that aren't aside. */
   readonly sequences: readonly number[];
+  /** Those of events that are aside and due, each job's ascending. */
+  readonly retried: readonly number[];
+  /** The ids of all jobs that are aside. */
+  readonly aside: readonly string[];
+  /** Turns that have failed in a row. */
+  readonly tries: number;
+}
+
+/** Tells whether the receiver wants no more requests for now. */
+export function tellsToStop(failure: DeliveryFailure | null): boolean {
+  return Boolean(failure?.gone || failure?.retryAfterMs);
 }

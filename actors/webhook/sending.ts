@@ -3,7 +3,8 @@
  * @module
  */
 import { exponentialBackoff } from "../../runtime/backoff.ts";
-import type { DeliveryFailure, DeliveryResult } from "./messages.ts";
+import { asideAfter, sequencesOf } from "./aside.ts";
+import { type DeliveryFailure, type DeliveryResult, tellsToStop } from "./messages.ts";
 import {
   RETRY_AFTER_MAX_MS,
   RETRY_FIRST_MS,
@@ -24,24 +25,45 @@ export function afterSending(
   at: Circumstances,
 ): WebhookState {
   if (sent.turn !== state.turn) return state; // (webhook.WH3)
-  const taken = sent.done.length - sent.expired;
-  const passed = {
+  const { nowMs, chance } = at;
+  const { done, expired, unsent, failure } = sent;
+  const retryAtMs = (tries: number) => nowMs + backoffMs(tries, chance);
+  const { aside, blocking } = asideAfter(state.aside, sent, { nowMs, retryAtMs });
+  const isWell = done.length > expired;
+  const passed: WebhookState = {
     ...state,
-    ...advanced(state, sent.done),
-    lost: state.lost + sent.expired,
-    deliveredAtMs: taken > 0 ? at.nowMs : state.deliveredAtMs,
+    ...advanced(state, [...done, ...sequencesOf(aside)]),
+    ...isWell && { deliveredAtMs: nowMs, tries: 0, failingSinceMs: null },
+    aside,
+    lost: state.lost + expired,
     dueAtMs: null,
   };
-  if (sent.failure !== null) return failed(passed, sent.failure, at);
-  const well = taken > 0 && { tries: 0, failingSinceMs: null, lastError: null };
-  return rescheduled({ ...passed, ...well }, at.nowMs);
+  const [first] = blocking;
+  const refused = unsent.findLast(({ isRefused }) => isRefused);
+  if (failure !== null && (first !== undefined || refused === undefined || tellsToStop(failure))) {
+    return failed(passed, failure, at);
+  }
+  if (first !== undefined) {
+    const message = `too many events wait behind refused ones, such as those of job ${first.jobId}`;
+    return failed(passed, { message, retryAfterMs: null, gone: false }, at);
+  }
+  if (failure !== null && refused !== undefined) {
+    const message = `the events of job ${refused.jobId} are set aside: ${failure.message}`;
+    return rescheduled({ ...passed, lastError: { message, atMs: nowMs } }, nowMs);
+  }
+  const isMended = isWell && aside.length === 0;
+  return rescheduled({ ...passed, ...isMended && { lastError: null } }, nowMs);
 }
 
-/** When it sends next: as it was, or at `atMs`, if there is anything to send and nothing in the way. */
+/** When it sends next, if there is anything to send and nothing in the way: as planned, or else from `atMs` on. */
 export function rescheduled(state: WebhookState, atMs: number): WebhookState {
-  const { paused, deletedAtMs, cursor, next } = state;
-  const idle = paused !== null || deletedAtMs !== null || cursor >= next;
-  return { ...state, dueAtMs: idle ? null : state.dueAtMs ?? atMs };
+  const { paused, deletedAtMs, cursor, next, aside, tries, dueAtMs } = state;
+  const idle = paused !== null || deletedAtMs !== null || cursor >= next && aside.length === 0;
+  if (idle) return { ...state, dueAtMs: null };
+  // News don't hurry a receiver that fails, but they don't wait for the retry of what is aside.
+  if (tries > 0 && dueAtMs !== null) return state;
+  const firstMs = cursor < next ? atMs : Math.min(...aside.map((one) => one.dueAtMs));
+  return { ...state, dueAtMs: Math.min(dueAtMs ?? Infinity, Math.max(atMs, firstMs)) };
 }
 
 function advanced(
@@ -72,11 +94,14 @@ function failed(
     tries,
     paused: gaveUp ? "failing" : state.paused,
   };
+  const askedMs = Math.min(retryAfterMs ?? 0, RETRY_AFTER_MAX_MS);
+  return rescheduled(next, nowMs + Math.max(backoffMs(tries, chance), askedMs));
+}
+
+function backoffMs(tries: number, chance: number): number {
   const plain = exponentialBackoff(tries - 1, {
     minTimeout: RETRY_FIRST_MS,
     maxTimeout: RETRY_LONGEST_MS,
   });
-  const drawn = Math.round(plain * (0.8 + 0.4 * chance));
-  const delayMs = Math.max(drawn, Math.min(retryAfterMs ?? 0, RETRY_AFTER_MAX_MS));
-  return rescheduled(next, nowMs + delayMs);
+  return Math.round(plain * (0.8 + 0.4 * chance));
 }

@@ -22,6 +22,18 @@ export interface WebhookSpec {
   readonly secret: WebhookSecret;
 }
 
+/** A job whose events wait by themselves, because the receiver refuses the first of them. */
+export interface AsideJob {
+  readonly jobId: string;
+  /** Ascending. */
+  readonly sequences: readonly number[];
+  /** How often it was refused, and when for the first time, ms. */
+  readonly tries: number;
+  readonly sinceMs: number;
+  /** When it is sent again, ms. */
+  readonly dueAtMs: number;
+}
+
 /** A webhook. Events are numbered from 1 as they come; those from `cursor` to before `next` are to be sent. */
 export interface WebhookState {
   readonly spec: WebhookSpec;
@@ -30,10 +42,11 @@ export interface WebhookState {
   readonly paused: "asked" | "failing" | null;
   /** The number of the next event that comes. */
   readonly next: number;
-  /** Every event before it was taken by the receiver, or given up. */
+  /** Every event before it was taken by the receiver, set aside, or given up. */
   readonly cursor: number;
-  /** Numbers after `cursor` that the receiver has taken already, ascending. */
+  /** Numbers after `cursor` that the receiver has taken already, or that are aside, ascending. */
   readonly ahead: readonly number[];
+  readonly aside: readonly AsideJob[];
   /** When it sends next, ms; null: there is nothing to send, or it is paused. */
   readonly dueAtMs: number | null;
   /** Failures since the last success. */
@@ -55,6 +68,11 @@ export const BACKLOG_MAX = 100_000;
 export const EVENTS_KEPT_MS = 3 * 86_400_000;
 /** Events of one turn of sending: as many may be sent again after a crash. */
 export const TURN_EVENTS_MAX = 100;
+/** Jobs and events that can be aside: they are written with each change of their webhook. */
+export const ASIDE_JOBS_MAX = 200;
+export const ASIDE_EVENTS_MAX = 1_000;
+/** Jobs that are aside and retried in one turn: half of the requests at once stay for the others. */
+export const TURN_ASIDE_MAX = 4;
 /** How long a deleted webhook is kept, ms: longer than its events, so that another one of its name finds none of them. */
 export const WEBHOOK_KEPT_MS = EVENTS_KEPT_MS + 86_400_000;
 /** Pauses between tries: the first, ms, doubled each time, up to the longest. */

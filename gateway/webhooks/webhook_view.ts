@@ -2,6 +2,7 @@
  * WebhookView: a webhook as users see it. Its secret is in no answer but that to its creation.
  * @module
  */
+import { sequencesOf } from "../../actors/webhook/aside.ts";
 import type { WebhookSecret, WebhookState } from "../../actors/webhook/state.ts";
 import { z } from "../../deps.ts";
 import { jobStateName } from "../schemas/fields.ts";
@@ -58,7 +59,8 @@ export const webhookTestResponseSchema = z.strictObject({
 export function webhookView(state: WebhookState): z.input<typeof webhookResponseSchema> {
   const { spec: { name, url, description, filter, batch, secret }, cursor, next, ahead } = state;
   const { states, queues, names, tags, progress } = filter;
-  const { lastError, paused, lost, failingSinceMs } = state;
+  const { lastError, paused, lost, aside } = state;
+  const failingSinceMs = state.failingSinceMs ?? aside[0]?.sinceMs ?? null;
   return {
     id: name,
     url,
@@ -74,7 +76,7 @@ export function webhookView(state: WebhookState): z.input<typeof webhookResponse
     status: paused !== null ? "paused" : failingSinceMs !== null ? "failing" : "active",
     why: paused === null ? null : paused === "asked" ? "it was asked for" : "the receiver failed",
     sequence: next - 1,
-    waiting: next - cursor - ahead.length,
+    waiting: next - cursor - ahead.length + sequencesOf(aside).length,
     createdAt: iso(state.createdAtMs),
     deliveredAt: isoOrNull(state.deliveredAtMs),
     failingSince: isoOrNull(failingSinceMs),

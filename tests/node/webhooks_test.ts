@@ -218,7 +218,7 @@ async function passesRefusedEvent({ client, receiver }: Scene): Promise<void> {
     async (request) => {
       const { subject } = await request.json();
       subjects.push(subject);
-      return new Response(null, { status: subject === "refused" ? 500 : 200 });
+      return new Response(null, { status: subject === "refused" ? 422 : 200 });
     },
   );
   await subscribe(client, receiver, {
@@ -232,18 +232,21 @@ async function passesRefusedEvent({ client, receiver }: Scene): Promise<void> {
     });
   await client.submit({ id: "refused", name: "noop" });
   await waiting(1);
-  await client.bulk(Array.from({ length: 40 }, () => ({ name: "noop" })));
-  await waiting(41);
+  await client.bulk(Array.from({ length: 120 }, () => ({ name: "noop" })));
+  await waiting(121);
   await post(client, "/webhook/in/resume");
-  await eventually(() => subjects[40], { what: "41 requests" });
-  assert.equal(new Set(subjects.slice(0, 41)).size, 41);
+  await waiting(1);
+  assert.equal(subjects.filter((subject) => subject !== "refused").length, 120);
+  const { status, lastError } = await webhook(client);
+  assert.equal(status, "failing");
+  assert.match(lastError?.message ?? "", /job refused are set aside: the receiver answered 422/);
 }
 
 const STEPS = {
   "events are signed, filtered, in each job's order, and the secret is shown once": signsAndFilters,
   "a receiver that was unreachable misses nothing, and gets it in order, in batches": catchesUp,
   "events are sent again from a time or a number, and a test delivery returns its result": replays,
-  "other jobs' events pass a refused one before it is retried": passesRefusedEvent,
+  "other jobs' events pass a refused one, which is set aside": passesRefusedEvent,
 };
 
 Deno.test("a webhook", async (test) => {

@@ -11,6 +11,7 @@
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
+import type { Log } from "../../../runtime/telemetry/log.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { type Convert, openWebhook } from "../../sealed_secrets.ts";
@@ -22,11 +23,13 @@ import { type Answer, performExchange } from "../../../runtime/http/http_request
 import { withSecretUrl } from "../../../runtime/http/secret_url.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import { decodeEvent } from "../codec.ts";
-import type {
-  DeliveryFailure,
-  DeliveryResult,
-  WebhookEffect,
-  WebhookMessage,
+import {
+  type DeliveryFailure,
+  type DeliveryResult,
+  tellsToStop,
+  type Unsent,
+  type WebhookEffect,
+  type WebhookMessage,
 } from "../messages.ts";
 import type { WebhookSpec } from "../state.ts";
 import { keptEventId, webhookActorId } from "../ids.ts";
@@ -49,10 +52,14 @@ const ANSWER_BYTES_MAX = 4 * 1024;
 const EXCERPT_CHARS_MAX = 200;
 /** The receiver is no more: 410 Gone. */
 const GONE = 410;
+const REFUSED =
+  "a webhook's receiver takes other events, but not those of this job; they are retried for " +
+  "three days and then dropped, so make it answer them with 2xx";
 
 /** What deliveries need of their node. */
 export interface WebhookDeliveryOptions {
   readonly clock: Clock;
+  readonly log: Log;
   readonly secrets: SecretStore;
   /** Decrypts stored secrets. */
   readonly open: Convert;
@@ -71,6 +78,17 @@ export interface WebhookDeliveryOptions {
 
 /** What became of one request: null: it was taken. */
 type Outcome = DeliveryFailure | null;
+
+/** Events of one job, in their order. */
+type Chain = readonly [NumberedEvent, ...NumberedEvent[]];
+
+/** A turn, and what has come of it so far. */
+interface Turn {
+  readonly spec: WebhookSpec;
+  readonly id: ActorId;
+  readonly done: number[];
+  readonly unsent: Unsent[];
+}
 
 /** The sending of one node. */
 export class WebhookDeliveryDriver {
@@ -95,7 +113,9 @@ export class WebhookDeliveryDriver {
     return await this.#send(testMessage({ id, webhook: spec.name, nowMs }), spec);
   }
 
-  async #turn({ spec, turn, sequences }: WebhookEffect, id: ActorId): Promise<DeliveryResult> {
+  async #turn(effect: WebhookEffect, id: ActorId): Promise<DeliveryResult> {
+    const { spec, turn, retried, aside, tries } = effect;
+    const sequences = [...retried, ...effect.sequences];
     const found = await this.options.read(sequences.map((one) => keptEventId(id, one)));
     const events: NumberedEvent[] = [];
     const done: number[] = [];
@@ -107,16 +127,32 @@ export class WebhookDeliveryDriver {
       else events.push({ sequence, event });
     }
     const expired = done.length;
-    const chains = spec.batch > 1 ? [events.slice(0, spec.batch)] : chainsOf(events);
+    const again = events.filter(({ sequence }) => retried.includes(sequence));
+    const others = events.slice(again.length);
+    const isBehind = ({ event }: NumberedEvent) => aside.includes(event.job.id);
+    const unsent = chainsOf(others.filter(isBehind))
+      .map((chain) => unsentOf(chain, { at: 0, isRefused: false }));
+    const free = others.filter((one) => !isBehind(one));
+    const under = { spec, id, done, unsent };
+    // Events can be aside from before the webhook got its `batch`.
     const failure = spec.batch > 1
-      ? await this.#whole(chains[0] ?? [], { spec, done })
-      : await this.#sideBySide(chains, { spec, id, done });
-    return { kind: "sent", turn, done, expired, failure };
+      ? await this.#whole((again.length > 0 ? again : free).slice(0, spec.batch), under)
+      : await this.#sideBySide([...chainsOf(again), ...rotated(chainsOf(free), tries)], under);
+    const refused = unsent.findLast(({ isRefused }) => isRefused);
+    if (refused !== undefined && aside.length === 0 && done.length > expired) {
+      this.options.log("warn", REFUSED, {
+        event: "webhook.refused",
+        webhook: spec.name,
+        jobId: refused.jobId,
+        problem: failure?.message,
+      });
+    }
+    return { kind: "sent", turn, done, expired, unsent, failure };
   }
 
   async #whole(
     events: readonly NumberedEvent[],
-    { spec, done }: { readonly spec: WebhookSpec; readonly done: number[] },
+    { spec, done }: Turn,
   ): Promise<Outcome> {
     if (events.length === 0) return null;
     const failure = await this.#send(batchMessage(spec.name, events), spec);
@@ -125,32 +161,33 @@ export class WebhookDeliveryDriver {
   }
 
   /**
-   * Sends each chain in its order (webhook.WD1), some at once, until the turn was long enough. A failure ends only
-   * its own sender, so a receiver that is down gets one request of each.
+   * Sends each chain in its order (webhook.WD1), some at once, until the turn was long enough. A failure ends its
+   * sender unless there were as many successes, so a receiver that is down gets one request of each.
    */
   async #sideBySide(
-    chains: readonly (readonly NumberedEvent[])[],
-    { spec, id, done }: {
-      readonly spec: WebhookSpec;
-      readonly id: ActorId;
-      readonly done: number[];
-    },
+    chains: readonly Chain[],
+    { spec, id, done, unsent }: Turn,
   ): Promise<Outcome> {
     const { clock, maySend } = this.options;
     const untilMs = clock.monotonicMs() + TURN_MS;
     const waiting = chains.values();
     let failure: Outcome = null;
-    const isToldToStop = () => Boolean(failure?.gone || failure?.retryAfterMs);
-    const goesOn = () => !isToldToStop() && clock.monotonicMs() < untilMs && maySend(id);
+    /** Successes less failures. */
+    let lead = 0;
+    const goesOn = () => !tellsToStop(failure) && clock.monotonicMs() < untilMs && maySend(id);
     const work = async (): Promise<void> => {
       for (const chain of waiting) {
-        for (const event of chain) {
+        for (const [at, event] of chain.entries()) {
           if (!goesOn()) return;
           const outcome = await this.#send(singleMessage(event), spec);
-          if (outcome === null) done.push(event.sequence);
-          else {
-            if (!isToldToStop()) failure = outcome;
-            return;
+          if (outcome === null) {
+            done.push(event.sequence);
+            lead++;
+          } else {
+            if (!tellsToStop(failure)) failure = outcome;
+            if (!tellsToStop(outcome)) unsent.push(unsentOf(chain, { at, isRefused: true }));
+            if (--lead < 0) return;
+            break;
           }
         }
       }
@@ -199,8 +236,8 @@ export class WebhookDeliveryDriver {
 }
 
 /** Events by job, each job's in their order; jobs in the order of their first. */
-function chainsOf(events: readonly NumberedEvent[]): readonly (readonly NumberedEvent[])[] {
-  const chains = new Map<string, NumberedEvent[]>();
+function chainsOf(events: readonly NumberedEvent[]): readonly Chain[] {
+  const chains = new Map<string, [NumberedEvent, ...NumberedEvent[]]>();
   for (const event of events) {
     const { id } = event.event.job;
     const chain = chains.get(id);
@@ -208,6 +245,22 @@ function chainsOf(events: readonly NumberedEvent[]): readonly (readonly Numbered
     else chain.push(event);
   }
   return [...chains.values()];
+}
+
+/** The first chain, and then others at each try: refused jobs in front must not hide that the receiver is well. */
+function rotated(chains: readonly Chain[], tries: number): readonly Chain[] {
+  const others = chains.slice(1);
+  const at = tries * (REQUESTS_AT_ONCE_MAX - 1) % Math.max(1, others.length);
+  return [...chains.slice(0, 1), ...others.slice(at), ...others.slice(0, at)];
+}
+
+/** The chain from the index `at` on. */
+function unsentOf(
+  chain: Chain,
+  { at, isRefused }: { readonly at: number; readonly isRefused: boolean },
+): Unsent {
+  const sequences = chain.slice(at).map(({ sequence }) => sequence);
+  return { jobId: chain[0].event.job.id, sequences, isRefused };
 }
 
 function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: number): Outcome {

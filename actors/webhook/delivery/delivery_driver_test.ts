@@ -1,0 +1,102 @@
+/** A webhook and its sending together, with a real receiver. Time passes only between turns. */
+import assert from "node:assert/strict";
+import type { ActorId, ShardId } from "../../../runtime/ids.ts";
+import { SECRET_STORE } from "../../../runtime/secrets/secrets_driver.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
+import { contextOf, NOW_MS } from "../../job/testing/samples.ts";
+import { webhookBehaviour } from "../behaviour.ts";
+import { webhookActorId } from "../ids.ts";
+import type { WebhookMessage } from "../messages.ts";
+import { webhookEventSample, webhookSpec, webhookState } from "../testing/samples.ts";
+import { WebhookDeliveryDriver } from "./delivery_driver.ts";
+
+const MINUTE_MS = 60_000;
+
+function setup() {
+  const receiver = { refuses: /^bad/, requests: 0, taken: [] as string[] };
+  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+    const { subject, data } = await request.json();
+    receiver.requests++;
+    if (receiver.refuses.test(subject)) return new Response("no such order", { status: 422 });
+    receiver.taken.push(`${subject} ${data.version}`);
+    return new Response(null);
+  });
+  const url = `http://127.0.0.1:${server.addr.port}`;
+  const spec = webhookSpec({ url, secret: { kind: "text", text: "a secret of enough characters" } });
+  const hook = { state: webhookState({ spec }), nowMs: NOW_MS, logged: [] as unknown[] };
+  const behaviour = webhookBehaviour({ pauseAfterMs: 10 * MINUTE_MS, report: () => [] });
+  const kept = new Map<ActorId, Snapshot>();
+  const receive = (message: WebhookMessage) => {
+    const context = contextOf({ id: webhookActorId("in"), nowMs: hook.nowMs });
+    const { state, effects, carries } = behaviour.receive(hook.state, message, context);
+    hook.state = state;
+    for (const draft of carries?.inserts ?? []) {
+      kept.set(draft.id, { ...draft, shard: 0 as ShardId, version: 1 });
+    }
+    return effects;
+  };
+  let sent = Promise.withResolvers<WebhookMessage>();
+  const driver = new WebhookDeliveryDriver({
+    clock: new VirtualClock(NOW_MS),
+    log: (_level, _message, fields) => void hook.logged.push(fields?.["event"]),
+    secrets: SECRET_STORE,
+    open: (text) => text,
+    allowPrivate: true,
+    admission: { begin: () => true, end: () => {} },
+    maySend: () => true,
+    read: (ids) => Promise.resolve(ids.map((id) => kept.get(id))),
+    send: (_id, message) => sent.resolve(message),
+  });
+  const pass = async (ms: number) => {
+    const untilMs = hook.nowMs + ms;
+    while ((hook.state.dueAtMs ?? Infinity) <= untilMs) {
+      hook.nowMs = Math.max(hook.nowMs, hook.state.dueAtMs!);
+      sent = Promise.withResolvers();
+      driver.perform(receive({ kind: "wake" })[0]!);
+      receive(await sent.promise);
+    }
+    hook.nowMs = untilMs;
+  };
+  const news = (prefix: string, length: number, version = 1) => {
+    const events = Array.from({ length }, (_, at) => webhookEventSample(prefix + at, version));
+    receive({ kind: "news", events });
+  };
+  return { receiver, hook, pass, news, [Symbol.asyncDispose]: () => server.shutdown() };
+}
+
+Deno.test("a refused event holds up only its own job, and pauses nothing (webhook.WD1)", async () => {
+  await using scene = setup();
+  const { receiver, hook, news, pass } = scene;
+  news("bad", 1);
+  news("good", 120);
+  news("bad", 1, 2);
+  await pass(0);
+  assert.equal(receiver.taken.splice(0).length, 120);
+  await pass(20 * MINUTE_MS);
+  news("later", 1);
+  await pass(0);
+  assert.deepEqual(receiver.taken.splice(0), ["later0 1"]);
+  assert.match(hook.state.lastError?.message ?? "", /job bad0 .*answered 422: no such order/);
+  assert.deepEqual(hook.logged, ["webhook.refused"]);
+  receiver.refuses = /^$/;
+  await pass(6 * MINUTE_MS);
+  assert.deepEqual(receiver.taken, ["bad0 1", "bad0 2"]);
+  assert.partialDeepStrictEqual(hook.state, { dueAtMs: null, lastError: null, lost: 0 });
+});
+
+Deno.test("more refused jobs than there are requests at once hold up no others", async () => {
+  await using scene = setup();
+  scene.news("bad", 20);
+  scene.news("good", 110);
+  await scene.pass(10_000);
+  assert.equal(scene.receiver.taken.length, 110);
+});
+
+Deno.test("a receiver that refuses everything gets few requests, and is paused", async () => {
+  await using scene = setup();
+  scene.news("bad", 50);
+  await scene.pass(20 * MINUTE_MS);
+  assert.deepEqual([scene.hook.state.paused, scene.hook.state.aside], ["failing", []]);
+  assert.ok(scene.receiver.requests <= 8 * 12, String(scene.receiver.requests));
+});
