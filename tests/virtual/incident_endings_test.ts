@@ -4,6 +4,7 @@ import { ALERT_KINDS, type AlertEvent, type AlertKind } from "../../actors/alert
 import { incidentId, subjectOf } from "../../actors/alert/ids.ts";
 import { draftOfIncident, INCIDENT_KIND } from "../../actors/alert/incident/codec.ts";
 import { RECHECKS } from "../../actors/alert/incident/recheck_driver.ts";
+import { OPEN_KEPT_MAX } from "../../actors/alert/incident/state.ts";
 import { eventOf, ruleOf } from "../../actors/alert/testing/samples.ts";
 import { draftOfWebhook, newWebhook } from "../../actors/webhook/codec.ts";
 import { webhookSpec } from "../../actors/webhook/testing/samples.ts";
@@ -234,5 +235,31 @@ for (const kind of ALERT_KINDS) {
       await inTurn(end, wait(within))(node);
       assert.deepEqual(await statuses(), ["resolved"], title);
     }
+  });
+}
+
+/** More jobs than an incident knows by name. */
+function many(job: Record<string, unknown>): Act {
+  return send("POST /jobs", Array.from({ length: OPEN_KEPT_MAX + 20 }, () => job));
+}
+
+Deno.test("an incident of very many late jobs lasts until they start", async () => {
+  const { node, statuses } = failingNode();
+  const late = many({ name: "other", queue: "q", sla: { startWithin: "1s" } });
+  await inTurn(rule("sla.start"), send("PUT /queue/q", { paused: true }), late, wait("2h"))(node);
+  assert.deepEqual(await statuses(), ["firing"]);
+  await inTurn(send("PUT /queue/q", { paused: false }), wait("5s"))(node);
+  assert.deepEqual(await statuses(), ["resolved"]);
+});
+
+for (const kind of ["job.failed", "sla.finish"] as const) {
+  Deno.test(`an incident of ${kind} with very many jobs ends when the last recovers`, async () => {
+    const { node, statuses } = failingNode();
+    const failed = many({ name: "work", tags: ["many"], sla: { succeedWithin: "1s" } });
+    await inTurn(rule(kind), failedJob, wait("2s"), failed, wait("3s"), mend)(node);
+    await inTurn(send("POST /jobs/retry", { tag: "many" }), wait("3s"))(node);
+    assert.deepEqual(await statuses(), ["firing"]);
+    await inTurn(send("POST /job/j/retry"), wait("3s"))(node);
+    assert.deepEqual(await statuses(), ["resolved"]);
   });
 }

@@ -25,7 +25,7 @@ import type { Draft } from "../../../runtime/snapshot.ts";
 import { draftOfJob } from "../../job/codec.ts";
 import type { BeginTrace } from "../../job/job_trace.ts";
 import { deliveryJob } from "../delivery/job.ts";
-import type { AlertEvent, AlertStatus } from "../event.ts";
+import type { AlertEvent, AlertKind, AlertStatus } from "../event.ts";
 import { fingerprint, notificationId } from "../ids.ts";
 import type { Sample } from "../notification.ts";
 import type { AlertRule } from "../rule.ts";
@@ -60,6 +60,9 @@ export interface IncidentContext {
   readonly beginTrace?: BeginTrace | undefined;
 }
 
+/** These report a recovery only for a job that was affected. Schedules and nodes also report that all is well. */
+const ABOUT_JOBS: ReadonlySet<AlertKind> = new Set(["job.failed", "sla.start", "sla.finish"]);
+
 const NOT_NOTIFIED: ChannelState = { told: null, episode: 0, count: 0, atMs: 0, job: null };
 
 /** One message's work on one incident. */
@@ -78,7 +81,7 @@ export class IncidentTransition {
       const mark = fingerprint(event.id).slice(0, SEEN_CHARS);
       if (this.#state.seen.includes(mark)) continue;
       // Every successful run of a schedule is reported; most of them are no news and need no commit.
-      if (event.status === "resolved" && !this.#state.open.includes(event.subject)) continue;
+      if (event.status === "resolved" && !this.#awaits(event)) continue;
       this.#set({ seen: [...this.#state.seen, mark].slice(-SEEN_KEPT_MAX) });
       if (event.status === "firing") this.#fired(event);
       else this.#recovered(event);
@@ -207,11 +210,18 @@ export class IncidentTransition {
     this.#set({ open: [...known.slice(cut), subject], openMore: openMore + cut });
   }
 
+  /** Tells whether this recovery is that of a subject. A job that isn't known by name is one of `openMore`. */
+  #awaits({ kind, subject }: AlertEvent): boolean {
+    const { open, openMore } = this.#state;
+    return open.includes(subject) || openMore > 0 && ABOUT_JOBS.has(kind);
+  }
+
   #recovered(event: AlertEvent): void {
-    const open = this.#state.open.filter((subject) => subject !== event.subject);
-    if (open.length === this.#state.open.length) return;
-    this.#set({ open });
-    const { status, openMore } = this.#state;
+    const { status, open: before, openMore: more } = this.#state;
+    const open = before.filter((subject) => subject !== event.subject);
+    const openMore = open.length === before.length ? more - 1 : more;
+    // Those without a name can't be checked, so they get `resolveAfter` from the latest recovery.
+    this.#set({ open, openMore, ...openMore > 0 && { lastAtMs: this.scene.context.nowMs } });
     const over = open.length === 0 && openMore === 0;
     if (!over || status !== "firing") return;
     this.#resolve(sampleOf(event));
@@ -260,10 +270,10 @@ export class IncidentTransition {
     }
   }
 
-  /** When it is taken for over unless there is news of it, ms. Subjects that found no place can't be told to be over. */
+  /** When it is taken for over unless there is news of it, ms. Only subjects with a name can be checked. */
   #quietAtMs({ resolveAfterMs }: AlertRule): number {
-    const { lasts, lastAtMs, openMore } = this.#state;
-    return lasts === true && openMore === 0 ? Infinity : lastAtMs + resolveAfterMs;
+    const { lasts, lastAtMs, open, openMore } = this.#state;
+    return lasts === true && (open.length > 0 || openMore === 0) ? Infinity : lastAtMs + resolveAfterMs;
   }
 
   #evaluateRate(rule: AlertRule): void {
