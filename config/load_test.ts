@@ -149,6 +149,11 @@ Deno.test("loadConfig() warns of values that may be meant differently, and accep
     warned(JSON.stringify({ alerts: { channels, rules } })).warnings.join(),
     /^alerts\.rules\[0\]\.silence\[1\]\.timezone: BST is an abbreviation for .* read as Asia\/Dhaka/,
   );
+  const silent = [{ on: ["failure-rate"], channels: ["ops"], match: { name: "fail" } }];
+  assert.match(
+    warned(JSON.stringify({ alerts: { channels, rules: silent } })).warnings.join(),
+    /^alerts\.rules\[0\]\.match\.name: events of failure-rate have no name/,
+  );
   const latin1 = '{"store": {"url": "sqlite:J\u00fcrgen/db"}}';
   const folder = warned(Uint8Array.from(latin1, (char) => char.charCodeAt(0)));
   assert.equal(folder.config.store.url, "sqlite:J\uFFFDrgen/db");

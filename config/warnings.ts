@@ -2,6 +2,7 @@
  * Warnings: values that may be meant differently. They are accepted, because nodes may have run with them.
  * @module
  */
+import { ruleWarnings } from "../actors/alert/rule_warnings.ts";
 import { zoneCaution } from "../actors/schedule/recurrence/zone.ts";
 import { RETENTION_UNIT, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
 import type { Config } from "./schema.ts";
@@ -17,6 +18,9 @@ export function warningsOf(
     ...unitWarnings("handlers.timeout", timeout, TIMEOUT_UNIT),
     ...unitWarnings("retention.completed", completed, RETENTION_UNIT),
     ...unitWarnings("retention.failed", failed, RETENTION_UNIT),
+    ...alerts.rules.flatMap((rule, at) =>
+      ruleWarnings(rule).map((text) => `alerts.rules[${at}].${text}`)
+    ),
     ...alerts.rules.flatMap(({ silence }, rule) =>
       silence.flatMap((span, at) => {
         const caution = span.kind === "daily" ? zoneCaution(span.timezone) : null;

@@ -235,6 +235,7 @@ export async function editRule({ channels, rules }, rule) {
     },
   });
   if (saved !== null) toast(`Saved the rule ${saved.name}`);
+  for (const warning of saved?.warnings ?? []) toast(warning, "bad");
   return saved !== null;
 }
 

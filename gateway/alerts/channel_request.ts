@@ -62,7 +62,7 @@ export const channelResponseSchema = z.strictObject({
   warnings,
 }).meta({ id: "AlertChannel" });
 
-/** What is stored for a request; `before`: the channel that it replaces (alert.AS5). */
+/** What is stored for a request; `before`: the channel whose fields it keeps if it leaves them out (alert.AS5). */
 export function channelToStore(
   asked: z.output<typeof channelSchema>,
   { name, before, allowHttp }: {
@@ -94,11 +94,11 @@ export function channelToStore(
   for (const field of ["from", "to", "requireTls"] as const) {
     const isGiven = asked[field] !== undefined;
     if (type !== "email" && isGiven) return refused(field, "is only for email");
-    if (type === "email" && !isGiven && field !== "requireTls") {
+    if (type === "email" && !isGiven && kept === undefined && field !== "requireTls") {
       return refused(field, "is required");
     }
   }
-  return { ok: true, value: { ...asked, name, url, secret } };
+  return { ok: true, value: { ...kept, ...asked, name, url, secret } };
 }
 
 function mailServerProblem(text: string): string | null {

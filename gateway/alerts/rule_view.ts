@@ -8,12 +8,12 @@ import type { SilentSpan } from "../../actors/alert/silence.ts";
 import { WEEKDAYS } from "../../config/alerts/rules.ts";
 import { z } from "../../deps.ts";
 import { iso } from "../schemas/moment.ts";
-import { ms } from "../schemas/responses.ts";
+import { ms, warnings } from "../schemas/responses.ts";
 import { source } from "./channel_request.ts";
 
 const texts = z.array(z.string());
 
-/** A rule. Without `source` it can be sent back as it is. */
+/** A rule. Without `source` and `warnings` it can be sent back as it is. */
 export const ruleResponseSchema = z.strictObject({
   name: z.string(),
   source,
@@ -38,6 +38,7 @@ export const ruleResponseSchema = z.strictObject({
     days: texts.optional(),
     timezone: z.string().optional(),
   })),
+  warnings,
 }).meta({ id: "AlertRule" });
 
 /** The JSON of a rule, but for its source. */

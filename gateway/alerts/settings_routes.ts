@@ -2,9 +2,15 @@
  * Rules and channels: `GET /alerts/rules|channels`, `PUT` and `DELETE /alerts/rules|channels/{name}`.
  * @module
  */
+import {
+  channelsExposingPasswords,
+  EXPOSED_PASSWORD,
+} from "../../actors/alert/delivery/exposed_passwords_driver.ts";
+import { ruleWarnings } from "../../actors/alert/rule_warnings.ts";
 import { channelOfStored } from "../../actors/alert/settings/stored_channel.ts";
 import { rule } from "../../config/alerts/rules.ts";
 import { z } from "../../deps.ts";
+import { SECRET_STORE } from "../../runtime/secrets/secrets_driver.ts";
 import type { AlertService } from "../../services/alerts/alert_service.ts";
 import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
 import { invalid } from "../http/problem.ts";
@@ -77,7 +83,12 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
         }
         const outcome = await settings.putRule({ ...body, name });
         if (outcome.kind !== "done") return unmetProblem(outcome, "rule", name);
-        return { ...ruleView({ ...body, name }), source: sourceOf(false) };
+        const warnings = ruleWarnings(body);
+        return {
+          ...ruleView({ ...body, name }),
+          source: sourceOf(false),
+          ...warnings.length > 0 && { warnings },
+        };
       },
     }),
     deleteRoute(settings, "rule"),
@@ -126,11 +137,17 @@ function channelRoutes(alerts: AlertService, rules: WebhookRules): Route[] {
         if (!checked.ok) return invalid(checked.errors);
         const outcome = await settings.putChannel(checked.value);
         if (outcome.kind !== "done") return unmetProblem(outcome, "channel", name);
+        const channel = channelOfStored(checked.value, false);
+        const exposed = await channelsExposingPasswords({ [name]: channel }, SECRET_STORE);
+        const warnings = [
+          ...privateAddressWarnings(checked.value.url.split(/\s+/), rules).warnings ?? [],
+          ...exposed.map(() => EXPOSED_PASSWORD),
+        ];
         return {
           name,
-          ...channelView(channelOfStored(checked.value, false), await alerts.lastError(name)),
+          ...channelView(channel, await alerts.lastError(name)),
           source: sourceOf(false),
-          ...privateAddressWarnings(checked.value.url.split(/\s+/), rules),
+          ...warnings.length > 0 && { warnings },
         };
       },
     }),

@@ -84,3 +84,36 @@ Deno.test("a channel or webhook whose address gets no deliveries is stored with 
     }
   }
 });
+
+Deno.test("a rule is stored with a warning for each part that can have no effect", async () => {
+  const { ask } = setup();
+  const cases: [object, RegExp][] = [
+    [{ on: ["failure-rate"], match: { name: "fail" } }, /^match\.name: events of failure-rate /],
+    [{ on: ["job.failed", "node.lost"], match: { queue: "mail" } }, /events of node\.lost have no/],
+    [{ on: ["source.backlog"], threshold: { age: "5m" } }, /^threshold\.depth: .*,threshold\.age/],
+    [{ on: ["job.failed"], match: { name: "fail", tag: "eu" } }, /^undefined$/],
+    [{ on: ["queue.backlog"], match: { queue: "mail" }, threshold: { age: "5m" } }, /^undefined$/],
+  ];
+  for (const [rule, expected] of cases) {
+    const body = { ...rule, channels: ["ops"] };
+    const { status, json } = await ask("PUT /alerts/rules/r", { body });
+    assert.equal(status, 200);
+    assert.match(String(json["warnings"]), expected);
+  }
+});
+
+Deno.test("a change of a mail channel keeps what it leaves out, and warns of a bare password", async () => {
+  const { ask } = setup();
+  const put = async (body: object) =>
+    (await ask("PUT /alerts/channels/mail", { body: { type: "email", ...body } })).json;
+  const [from, to] = ["orrery@example.com", ["ops@example.com"]];
+  const url = "smtp://orrery@mail.example:587";
+  await put({ url, secret: "hidden", from, to: ["dev@example.com"], requireTls: true });
+  const changed = await put({ from, to });
+  assert.partialDeepStrictEqual(changed, { to, requireTls: true, hasSecret: true });
+  assert.equal(changed["warnings"], undefined);
+  const bare = await put({ requireTls: false });
+  assert.partialDeepStrictEqual(bare, { from, to, requireTls: false });
+  assert.match(String(bare["warnings"]), /password is sent unencrypted .* requireTls/);
+  assert.equal((await put({ type: "slack", url: "https://chat.example" }))["to"], undefined);
+});

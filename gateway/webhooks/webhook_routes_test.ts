@@ -99,7 +99,14 @@ Deno.test("a replay goes on with a number, or with the first event that came at 
     system.nowMs = clock.wallMs() + at * 1_000;
     await tell({ kind: "news", events: [webhookEventSample(`job-${at}`)] });
   }
-  await tell({ kind: "sent", turn: 0, done: [1, 2, 3, 4, 5], expired: 0, unsent: [], failure: null });
+  await tell({
+    kind: "sent",
+    turn: 0,
+    done: [1, 2, 3, 4, 5],
+    expired: 0,
+    unsent: [],
+    failure: null,
+  });
   const waiting = async (body: unknown) =>
     (await ask("POST /webhook/in/replay", { body })).json["waiting"];
   assert.equal(await waiting({ sequence: 4 }), 2);

@@ -273,7 +273,9 @@ export class IncidentTransition {
   /** When it is taken for over unless there is news of it, ms. Only subjects with a name can be checked. */
   #quietAtMs({ resolveAfterMs }: AlertRule): number {
     const { lasts, lastAtMs, open, openMore } = this.#state;
-    return lasts === true && (open.length > 0 || openMore === 0) ? Infinity : lastAtMs + resolveAfterMs;
+    return lasts === true && (open.length > 0 || openMore === 0)
+      ? Infinity
+      : lastAtMs + resolveAfterMs;
   }
 
   #evaluateRate(rule: AlertRule): void {

@@ -23,7 +23,10 @@ function setup() {
     return new Response(null);
   });
   const url = `http://127.0.0.1:${server.addr.port}`;
-  const spec = webhookSpec({ url, secret: { kind: "text", text: "a secret of enough characters" } });
+  const spec = webhookSpec({
+    url,
+    secret: { kind: "text", text: "a secret of enough characters" },
+  });
   const hook = { state: webhookState({ spec }), nowMs: NOW_MS, logged: [] as unknown[] };
   const behaviour = webhookBehaviour({ pauseAfterMs: 10 * MINUTE_MS, report: () => [] });
   const kept = new Map<ActorId, Snapshot>();

@@ -4122,6 +4122,8 @@ export interface components {
                 readonly days?: readonly string[];
                 readonly timezone?: string;
             }[];
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly AlertRuleRequest: {
             /** @description The rule's name, by default built from `on` and `channels`. Changing it starts new incidents. */
