@@ -2,9 +2,9 @@
  * Warnings: values that may be meant differently. They are accepted, because nodes may have run with them.
  * @module
  */
-import { ruleWarnings } from "../actors/alert/rule_warnings.ts";
 import { zoneCaution } from "../actors/schedule/recurrence/zone.ts";
 import { RETENTION_UNIT, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
+import { ruleWarnings } from "./alerts/rule_warnings.ts";
 import type { Config } from "./schema.ts";
 
 /** The warnings for `config`, which was parsed from `written`. */

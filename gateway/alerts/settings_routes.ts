@@ -6,8 +6,8 @@ import {
   channelsExposingPasswords,
   EXPOSED_PASSWORD,
 } from "../../actors/alert/delivery/exposed_passwords_driver.ts";
-import { ruleWarnings } from "../../actors/alert/rule_warnings.ts";
 import { channelOfStored } from "../../actors/alert/settings/stored_channel.ts";
+import { ruleWarnings } from "../../config/alerts/rule_warnings.ts";
 import { rule } from "../../config/alerts/rules.ts";
 import { z } from "../../deps.ts";
 import { SECRET_STORE } from "../../runtime/secrets/secrets_driver.ts";

@@ -11,7 +11,7 @@
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
-import type { Log } from "../../../runtime/telemetry/log.ts";
+import type { ActorHost } from "../../host_driver.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { type Convert, openWebhook } from "../../sealed_secrets.ts";
@@ -59,7 +59,7 @@ const REFUSED =
 /** What deliveries need of their node. */
 export interface WebhookDeliveryOptions {
   readonly clock: Clock;
-  readonly log: Log;
+  readonly log: ActorHost["log"];
   readonly secrets: SecretStore;
   /** Decrypts stored secrets. */
   readonly open: Convert;

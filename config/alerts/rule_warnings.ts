@@ -2,8 +2,7 @@
  * RuleWarnings: the parts of a rule that can have no effect. Such rules are accepted, because nodes have run with them.
  * @module
  */
-import type { AlertKind, LabelName } from "./event.ts";
-import type { AlertRule } from "./rule.ts";
+import type { AlertKind, LabelName } from "../../actors/alert/event.ts";
 
 type Matchable = LabelName | "tag";
 
@@ -31,9 +30,15 @@ const MATCHABLE: Readonly<Record<AlertKind, readonly Matchable[]>> = {
   "source.backlog": OF_BROKER,
 };
 
+interface RuleParts {
+  readonly on: readonly AlertKind[];
+  readonly match: { readonly [Name in Matchable]?: readonly string[] };
+  readonly threshold: { readonly depth: number | null; readonly ageMs: number | null };
+}
+
 /** Each warning begins with the path of its field in the rule. */
 export function ruleWarnings(
-  { on, match, threshold }: Pick<AlertRule, "on" | "match" | "threshold">,
+  { on, match, threshold }: RuleParts,
 ): string[] {
   const warnings = (Object.keys(match) as Matchable[]).flatMap((label) => {
     const silent = on.filter((kind) => !MATCHABLE[kind].includes(label));
