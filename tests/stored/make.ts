@@ -5,6 +5,7 @@
  * A node gets data and is killed, so that the store has running jobs.
  * @module
  */
+import assert from "node:assert/strict";
 import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { writeRecording } from "../support/recordings.ts";
@@ -20,8 +21,14 @@ async function make(version: Release, kind: StoreKind): Promise<StoredWorld> {
   const { node, client } = await workspace.serve({ source, store: store.url });
   const additions = additionsOf(version);
   await fill(client);
-  for (const one of additions) await one.fill(client);
+  for (const one of additions) await one.fill(client, store);
   const told = await tellHook(client, receiver);
+  const { type } = told["/ops"]!.body as { type: string };
+  assert.equal(
+    type,
+    "orrery.alert.firing",
+    "opening.ts waits for the end of the last alert's incident",
+  );
   const answers = await readAll(client, additions.flatMap(({ read }) => read));
   let key: string | undefined;
   // The oldest goes last, because it makes the API key that further requests would need.

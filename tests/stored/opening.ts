@@ -21,11 +21,15 @@ function assertKept(now: unknown, then: unknown, where: string): void {
     if (name === "detail" || name === "version") continue;
     const found = (now as Fields | undefined)?.[name];
     if (name === "warnings") assertKept(timeless(found), timeless(value), `${where} ${name}`);
-    else if (name === "waiting" && ((then as Fields).upfront as Fields | undefined)?.waiting) {
+    else if (name === "waiting" && value === null && waitsForParents(then as Fields)) {
       // Version 0.7.0 gave no reason for a job that waits for its parents.
       assertKept(found, { reason: "flow-parents" }, `${where} ${name}`);
     } else assertKept(found, value, `${where} ${name}`);
   }
+}
+
+function waitsForParents({ upfront }: Fields): boolean {
+  return (upfront as Fields | undefined)?.waiting === true;
 }
 
 /** Leaves out the warning that schedules get once the last date of the calendar `free` has passed. */

@@ -31,7 +31,7 @@ export interface Addition {
   readonly config?: Readonly<Record<string, unknown>>;
   /** Paths to read whose answers stay the same. */
   readonly read: readonly string[];
-  fill(client: Client): Promise<void>;
+  fill(client: Client, store: Pick<Opened, "postgres">): Promise<void>;
   /** Stores what must come after the answers were read. May return the secret of an API key. */
   finish(client: Client, version: Release): Promise<string | undefined>;
   /** Stores what a running node would consume. */
