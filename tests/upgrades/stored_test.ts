@@ -1,48 +1,24 @@
 /**
  * Stores of earlier releases with data of every kind: all of it is found unchanged, and goes on.
- * `tests/stored/make.ts` created them.
+ * This file has every release on SQLite, and the last release on every store. stored_earlier_test.ts has the others.
  */
 import assert from "node:assert/strict";
 import { examine } from "../../node/doctor/examine.ts";
 import { FEATURES } from "../../services/versions/features.ts";
-import { assertOpens } from "../stored/opening.ts";
-import { kindsOf, worldOf } from "../stored/releases.ts";
+import { worldOf } from "../stored/releases.ts";
 import { CLUSTER_NAME } from "../stored/since_0_6.ts";
 import { STORES } from "../stored/stores.ts";
 import { RELEASES } from "../support/previous_release.ts";
-import { Workspace } from "../support/workspace.ts";
+import { testStores } from "./stored_cases.ts";
 
-for (const version of RELEASES) {
-  for (const kind of kindsOf(version)) {
-    Deno.test(
-      `the ${kind} store of ${version} opens completely, and its work goes on`,
-      { ignore: !STORES[kind].isInstalled },
-      async () => {
-        const world = await worldOf(version, kind);
-        await using store = await STORES[kind].start();
-        await store.restore(world.texts);
-        await assertOpens(world, { url: store.url, postgres: store.postgres, version });
-      },
-    );
-  }
-}
-
-for (const kind of kindsOf("0.6.0")) {
-  Deno.test(`the ${kind} store of 0.6.0 keeps its cluster's name`, {
-    ignore: !STORES[kind].isInstalled,
-  }, async () => {
-    await using store = await STORES[kind].start();
-    await store.restore((await worldOf("0.6.0", kind)).texts);
-    await using workspace = await Workspace.create({ config: { shards: 4 } });
-    await assert.rejects(workspace.start({ store: store.url }), new RegExp(CLUSTER_NAME));
-  });
-}
+testStores("main");
 
 const NEW_FEATURES = [
   ["0.4.0", ["workflows-2", "declared-pause", "suspects"]],
   ["0.5.0", ["workflows-3", "named-pauses", "metadata", "rate-burst"]],
   ["0.6.0", ["from-step", "signal-keys", "inherited-keys", "inherited-retry", "large-values"]],
   ["0.7.0", ["timed-pauses", "upfront-flows", "from-step-2", "skip-unstarted"]],
+  ["0.8.0", ["only-failed", "fresh-idempotency-keys", "strict-signal-keys"]],
 ] as const;
 
 for (const [version, features] of NEW_FEATURES) {
