@@ -87,8 +87,9 @@ const THROTTLED = { name: "echo", queue: "digests", throttle: { key: "digest-1",
 const queueOneCall = (payload: number): string =>
   `select orrery.submit('echo', '${payload}'::json, queue => 'syncs',
     options => '{"unique": {"key": "sync-1", "onConflict": "queue-one"}}')`;
+/** Its queue is paused, so that it can't fail before the lists of jobs are compared. */
 const LIMITED_CALL =
-  `select orrery.submit('insisting', id => 'insisting-from-sql', queue => 'insisting',
+  `select orrery.submit('insisting', id => 'insisting-from-sql', queue => 'syncs',
   options => '{"maxPostponements": 0}')`;
 
 const pathOf = (id: string): string => `/job/${encodeURIComponent(id)}`;
@@ -290,15 +291,15 @@ async function assertTurnIsFree(client: Client): Promise<void> {
 
 async function assertSqlCallsGoOn({ client, postgres }: Opened): Promise<void> {
   assert.ok(postgres);
-  const { error } = await client.reach("insisting-from-sql", "failed");
-  assert.equal(error?.name, "TooManyPostponements");
-
   // This node numbers its calls from the start, and the stored job's higher number must not outrank them.
   await untilSyncHas(client, 2);
   await postgres.sql(queueOneCall(3));
   const id = await untilSyncHas(client, 3);
   await ask(client, "PUT /queue/syncs", { paused: false });
   assert.equal(await resultOf(client, id), 3);
+
+  const { error } = await client.reach("insisting-from-sql", "failed");
+  assert.equal(error?.name, "TooManyPostponements");
 }
 
 async function assertGoesOn(opened: Opened): Promise<void> {
