@@ -130,6 +130,8 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
           return unreachable(message);
       }
     },
+    // An entry can be told twice, as by its own driver and by that of ordered keys. The first time deletes it.
+    isDoneIfMissing: ({ kind }) => kind === "told",
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   };
 }

@@ -139,3 +139,9 @@ Deno.test("what was told twice, or too early, changes nothing; every moment is t
     assert.ok(told.has(NOW_MS + 50) && state.overAtMs !== null);
   }));
 });
+
+Deno.test("an entry that is told twice causes no dead letter", () => {
+  const { isDoneIfMissing } = outboxBehaviour(WEBHOOK_OUTBOX);
+  assert.equal(isDoneIfMissing?.({ kind: "told" }), true);
+  assert.equal(isDoneIfMissing?.({ kind: "wake" }), false);
+});

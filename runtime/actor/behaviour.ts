@@ -95,6 +95,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   receive(state: State, message: Message, context: ReducerContext): Step<State, Reply, Effect>;
   /** True: the message doesn't fit this state, so its sender may know a later one (system.C5); absent: never. */
   mayBeOutdated?(state: State, message: Message): boolean;
+  /** True: this system message has nothing left to do if its actor is missing, so it is no dead letter; absent: never. */
+  isDoneIfMissing?(message: Message): boolean;
   /** True: the version that this message makes must also exceed those that the store has lost; absent: never. */
   needsUnusedVersion?(message: Message): boolean;
   /** True while the actor must stay in memory, e.g. because an attempt of it is running here; absent: never. */

@@ -510,7 +510,9 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const waiting = this.#mailbox.drain();
     this.#leave();
     for (const envelope of waiting) {
-      if (letter && envelope.lane === "system") {
+      const isDone = letter === "no-such-actor" &&
+        this.behaviour.isDoneIfMissing?.(envelope.message);
+      if (letter && envelope.lane === "system" && !isDone) {
         this.host.deadLetter(this.id, { message: envelope.message, reason: letter, error: null });
       }
       envelope.settle(settled);

@@ -3,7 +3,7 @@ import { Fault, InvariantError } from "../fault.ts";
 import { MAILBOX_SYSTEM_MAX, MESSAGE_CRASHES_MAX } from "../limits.ts";
 import type { WriteOutcome } from "../store/port.ts";
 import { ADD, APPLIED, fault, GET, setup, SNAPSHOT } from "../testing/cell_fixture.ts";
-import { counterDraft } from "../testing/counter.ts";
+import { counter, counterDraft } from "../testing/counter.ts";
 
 Deno.test("offer() waits for the load, then handles one message at a time (actor.B1)", () => {
   const { cell, commits, send, answer, settled } = setup();
@@ -335,6 +335,14 @@ Deno.test("loaded(undefined) answers users with missing and sets system messages
   cell.loaded(undefined);
   assert.deepEqual(settled, ["add missing", "get missing"]);
   assert.deepEqual(events, ["left", "letter no-such-actor"]);
+});
+
+Deno.test("loaded(undefined) makes no dead letter of a message that has nothing left to do", () => {
+  const { cell, send, settled, events } = setup({ ...counter, isDoneIfMissing: () => true });
+  send(ADD, "system");
+  events.length = 0;
+  cell.loaded(undefined);
+  assert.deepEqual([settled, events], [["add missing"], ["left"]]);
 });
 
 Deno.test("loaded() of an actor of another kind is missing, and causes no crash", () => {

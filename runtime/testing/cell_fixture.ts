@@ -25,7 +25,7 @@ export function fault(code: FaultCode): Fault {
 }
 
 /** A cell whose host does nothing by itself: the test answers loads, commits and repairs. */
-export function setup() {
+export function setup(behaviour = counter) {
   const clock = new VirtualClock();
   const events: string[] = [];
   const commits: { transition: Transition; done: (outcome: WriteOutcome | Fault) => void }[] = [];
@@ -96,7 +96,7 @@ export function setup() {
   const cell = new Cell<CounterState, CounterMessage, number, string>(
     actorId("c"),
     0 as ShardId,
-    counter,
+    behaviour,
     host,
   );
   const settled: string[] = [];
