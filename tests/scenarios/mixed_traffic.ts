@@ -34,10 +34,16 @@ export const DECLINED_HANDLER = `export default {
   },
 };`;
 
-/** Sends a request that must succeed; repeats it while shards move. */
+/** These do no harm if they arrive twice. */
+const IDEMPOTENT = /^(GET|PUT) |\/pause$/;
+
+/** Sends a request that must succeed. As a client does, it repeats a refused one, and an idempotent one whose outcome is unknown. */
 export async function ask(client: Client, request: string, json?: unknown): Promise<Fields> {
   const [method = "", path = ""] = request.split(" ");
-  const { status, body } = await untilAvailable(() => client.send<Fields>(path, { method, json }));
+  const { status, body } = await eventually(async () => {
+    const answer = await untilAvailable(() => client.send<Fields>(path, { method, json }));
+    return answer.status === 504 && IDEMPOTENT.test(request) ? undefined : answer;
+  }, { what: `a known outcome of ${request}` });
   assert.ok(status < 300, `${request}: ${status} ${JSON.stringify(body)}`);
   return body;
 }
