@@ -1,7 +1,7 @@
 /**
  * LiveReleases: the releases whose nodes and libraries a run of the tests starts.
  *
- * An ordinary run starts the last release, and the oldest one that can be mixed with this version, so that it takes no
+ * An ordinary run starts the last two releases, and the oldest one that can be mixed with this version, so that it takes no
  * longer with each release. `deno task test:all-releases` and the long form also start those in between.
  * @module
  */
@@ -18,7 +18,7 @@ export function releasesSince(oldest: Release): Release[] {
 
 /** Tells whether this run tests `version`. `oldest` is the first release that has what the test needs. */
 export function isTested(version: Release, oldest = RELEASES.at(-1)!): boolean {
-  return STARTS_ALL || version === RELEASES[0] || version === oldest;
+  return STARTS_ALL || RELEASES.indexOf(version) < 2 || version === oldest;
 }
 
 /** Like `isTested`, but also false if the clone lacks that release's source. */
