@@ -28,6 +28,8 @@ Deno.test("decorate() passes optional arguments and getters through several laye
 });
 
 Deno.test("decorate() doesn't compile unless every member is named", () => {
-  // @ts-expect-error: `sum` is not named.
-  decorate(new Calculator(), { name: "passes", base: "passes" });
+  type Accepts<Given> = Given extends Parameters<typeof decorate<Calculator>>[1] ? true : false;
+  const partial: Accepts<{ name: "passes"; base: "passes" }> = false;
+  const whole: Accepts<{ name: "passes"; base: "passes"; sum: "passes" }> = true;
+  assert.notEqual(partial, whole);
 });
