@@ -11,6 +11,7 @@ import { isActorId } from "../../runtime/ids.ts";
 import type { Inbox } from "../../runtime/store/inbox.ts";
 import { decorate } from "../../services/decorate.ts";
 import type { WritableJobFeed } from "../../services/events/buffered_feed.ts";
+import { mapConcurrently } from "../../services/jobs/concurrently.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { Refused } from "../../services/refused.ts";
@@ -47,8 +48,11 @@ export function withWaitingIds(
     return await jobs.get(id) ?? (hadRow ? undefined : first);
   }
   /** A command can't be taken back from an earlier job, so the inbox is asked first. */
-  async function onceTaken<Answer>(id: string, ask: () => Promise<Answer>): Promise<Answer> {
+  async function waitForRow(id: string): Promise<void> {
     if (isActorId(id) && await inbox.has(id)) await get(id);
+  }
+  async function onceTaken<Answer>(id: string, ask: () => Promise<Answer>): Promise<Answer> {
+    await waitForRow(id);
     return await ask();
   }
   return decorate(jobs, {
@@ -62,13 +66,16 @@ export function withWaitingIds(
     command: (id, command, terms) => onceTaken(id, () => jobs.command(id, command, terms)),
     update: (id, changes, asked) => onceTaken(id, () => jobs.update(id, changes, asked)),
     purge: (id, asked) => onceTaken(id, () => jobs.purge(id, asked)),
+    bulk: async (request) => {
+      await mapConcurrently(request.ids ?? [], waitForRow);
+      return await jobs.bulk(request);
+    },
     submitAll: "passes",
     findUnique: "passes",
     list: "passes",
     counts: "passes",
     matches: "passes",
     failures: "passes",
-    bulk: "passes",
     queue: "passes",
     queueSettings: "passes",
     setQueue: "passes",
