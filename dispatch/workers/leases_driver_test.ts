@@ -19,6 +19,7 @@ function setup() {
     registry: { get() {} },
     neighbours: { endedUnreported() {} },
     mayWork: () => true,
+    hasRevision: () => true,
     unheard: () => () => false,
     onLoss() {},
     endPolls() {},
