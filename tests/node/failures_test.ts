@@ -14,6 +14,7 @@ import { createJobService, type JobServiceDeps } from "../../services/jobs/job_s
 import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";
 import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
+import { PLAIN_JOBS } from "../../services/testing/wiring.ts";
 
 const START_MS = Date.UTC(2030, 0, 1);
 const bill = {
@@ -147,7 +148,9 @@ Deno.test("retrying jobs of an earlier version get their group, which only their
     assert.deepEqual([old, index].map(isOldIndex!), [true, false]);
     await system.ref("job", draft.id).ask(message);
   }
-  const all = createJobService({ system, clock: system.clock } as unknown as JobServiceDeps);
+  const all = createJobService(
+    { ...PLAIN_JOBS, system, clock: system.clock } as unknown as JobServiceDeps,
+  );
   const blue = new NamespacedJobs(all, ["blue"]);
   const query = { dismissed: false, retrying: true, limit: 9 };
   const { id } = (await all.failures({ ...query, queue: "red" })).groups[0]!;
@@ -158,7 +161,9 @@ Deno.test("retrying jobs of an earlier version get their group, which only their
 Deno.test("a team sees, counts and dismisses only its own failures", async () => {
   const system = new FakeSystem(START_MS).host(plainJobBehaviour());
   for (const team of ["red", "blue"]) system.insert(failedDraft(team, team));
-  const all = createJobService({ system, clock: system.clock } as unknown as JobServiceDeps);
+  const all = createJobService(
+    { ...PLAIN_JOBS, system, clock: system.clock } as unknown as JobServiceDeps,
+  );
   const blue = new NamespacedJobs(all, ["blue"]);
   const query = { dismissed: false, limit: 9 };
   const { id } = (await all.failures({ ...query, queue: "red" })).groups[0]!;
