@@ -6466,6 +6466,13 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
+            };
             /** @description Not allowed in the job's current state */
             readonly 409: {
                 headers: {
@@ -7442,6 +7449,13 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
+            };
             /** @description Not allowed in the schedule's current state */
             readonly 409: {
                 headers: {
@@ -7852,6 +7866,13 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Calendar"];
                 };
             };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
+            };
             /** @description The calendar is defined in a file on the node */
             readonly 409: {
                 headers: {
@@ -8031,6 +8052,13 @@ export interface operations {
                 content: {
                     readonly "application/json": components["schemas"]["Flow"];
                 };
+            };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Not allowed in the flow's current state */
             readonly 409: {
@@ -8870,6 +8898,13 @@ export interface operations {
                 content: {
                     readonly "application/json": components["schemas"]["Webhook"];
                 };
+            };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Refused */
             readonly default: {
@@ -10168,6 +10203,13 @@ export interface operations {
                 content: {
                     readonly "application/json": components["schemas"]["Key"];
                 };
+            };
+            /** @description Its record could not be read, and was deleted */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description The key is defined in the configuration file */
             readonly 409: {
