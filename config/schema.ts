@@ -282,6 +282,10 @@ const inherit = z.strictObject({
       "The default of `perKey.inherit` in every queue whose limits weren't changed through the API.",
     relation: "Use the same `inherit` on all nodes.",
   }),
+  ordered: field(z.boolean().default(true), {
+    description:
+      "In an ordered queue, a job from `ctx.submit` that inherits its key takes the last place in that key's order; false: it takes no place.",
+  }),
   retry: field(z.boolean().default(false), {
     description: "The default of `retry.inherit` in new jobs; see docs/reference/retries.md.",
   }),

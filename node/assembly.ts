@@ -149,6 +149,8 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
+      submittedTakePlace: config.inherit.ordered,
+      isOrdered: (queue) => queues.isOrdered(queue),
       defaultKeyOf: ({ name, queue }): unknown =>
         declarations.optionsOf(name, queue)?.concurrencyKey,
       restraintOf: (queue, key) => queues.restraintOf(queue, key),

@@ -92,10 +92,12 @@ export interface JobSpec {
   readonly retention: { readonly completedMs: number; readonly failedMs: number };
   readonly concurrencyKey: string | null;
   /**
-   * `caller`: it is a child, and has inherited its key. `declined`: its handler has asked for none
-   * (submitting/inherited_keys.ts).
+   * `caller`: it has its key from a job that created it, and takes no place in that key's order. `declined`: its
+   * handler has asked for none (submitting/inherited_keys.ts).
    */
   readonly keyOrigin?: "caller" | "declined";
+  /** The ordered keys whose turn the jobs that wait for it had when it was created, each as `QUEUE KEY`. */
+  readonly callersTurns?: readonly string[];
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */
   readonly traceId: string | null;
   /** The span of its submission (16 hex digits), the parent of its attempts' spans; absent: they are not traced. */

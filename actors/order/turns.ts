@@ -56,7 +56,7 @@ export function keyIdOf({ queue, concurrencyKey }: JobSpec): ActorId {
 }
 
 /** Tells whether such a job takes a place if its queue is ordered (submit.IK2). */
-function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
+export function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
   return concurrencyKey !== null && keyOrigin !== "caller";
 }
 
@@ -69,6 +69,15 @@ function mayHavePlace(job: JobState): boolean {
 /** Tells whether the next job of its unique key waits for it. That one may have a place already, so this one takes none. */
 function isFollowed({ spec }: JobState): boolean {
   return spec.uniqueKey !== undefined && spec.observer !== undefined;
+}
+
+/** Such a job, with the warning that its next commits add to its log (submit.IK3). */
+function withoutPlace(job: JobState, nowMs: number): JobState {
+  const keyWarning =
+    `${new Date(nowMs).toISOString()} this job runs without a place in the order ` +
+    `of its key "${job.spec.concurrencyKey}", so other jobs of that key may run beside it: it is ` +
+    "older than perKey.ordered, and its successor under its unique key waits for it";
+  return { ...job, keyWarning };
 }
 
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
@@ -111,8 +120,11 @@ export function withTurns(jobs: JobBehaviour, isOrdered: IsOrdered): JobBehaviou
     receive: (job, message, context) => {
       if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
         if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
-        if (job.turn === undefined && needsTurn(job) && mayHavePlace(job) && !isFollowed(job)) {
-          return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
+        if (job.turn === undefined && needsTurn(job) && mayHavePlace(job)) {
+          if (!isFollowed(job)) {
+            return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
+          }
+          if (job.keyWarning === undefined) job = withoutPlace(job, context.nowMs);
         }
       }
       // Version 0.7.0 gave places to such jobs.

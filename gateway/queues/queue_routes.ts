@@ -56,6 +56,7 @@ const queuesResponseSchema = z.strictObject({
 })
   .meta({ id: "Queues" });
 
+const UNFINISHED = ["scheduled", "pending", "running", "retrying"] as const;
 const TOO_MANY_KEYS =
   `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys`;
 const OLDER_NODE =
@@ -166,9 +167,28 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
       const answer = await currentView(settings, { jobs, pauses, configured });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
-      return isDetached ? { ...answer, warnings: [detachWarning(settings)] } : answer;
+      const warnings = [
+        ...isDetached ? [detachWarning(settings)] : answer.warnings ?? [],
+        ...settings.perKey.ordered && !now.perKey.ordered
+          ? await lateOrderWarnings(name, jobs)
+          : [],
+      ];
+      return { ...answer, ...(warnings.length > 0 && { warnings }) };
     },
   });
+}
+
+/** For a queue that has just become ordered. */
+async function lateOrderWarnings(name: string, jobs: JobService): Promise<string[]> {
+  const counts = (await jobs.counts()).get(name);
+  const unfinished = UNFINISHED.reduce((sum, state) => sum + (counts?.get(state) ?? 0), 0);
+  return unfinished === 0 ? [] : [
+    `the queue ${name} already has ${unfinished} unfinished ${
+      unfinished === 1 ? "job" : "jobs"
+    }. ` +
+    "Those with a key take their place only when they would start, so new jobs may overtake them, " +
+    "or run beside them. If their order matters, let them finish before you submit more",
+  ];
 }
 
 function resetRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {

@@ -181,6 +181,8 @@ export class SimProcess {
       maxPostponementsOf: () => undefined,
       keyRules: {
         inherits: () => false,
+        submittedTakePlace: true,
+        isOrdered: (queue) => queue === ORDERED_QUEUE,
         defaultKeyOf: () => undefined,
         restraintOf: () => undefined,
       },

@@ -27,7 +27,7 @@ const WHAT = "job body";
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
- * k incarnation.
+ * w ordered keys of its callers · k incarnation.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
 /**
@@ -72,6 +72,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     d: spec.metadata,
     t: spec.traceContext,
     c: spec.keyOrigin,
+    w: spec.callersTurns,
     u: spec.uniqueKey,
     o: spec.hasOwnDelivery && 1,
     i: retry.inherited,
@@ -101,6 +102,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   const metadata = namedTextsIn(annotations, "d");
   const traceContext = namedTextsIn(annotations, "t");
   const keyOrigin = annotations.raw("c");
+  const callersTurns = annotations.texts("w");
   const uniqueKey = annotations.text("u", undefined);
   const callOrder = annotations.text("n", undefined);
   const incarnation = annotations.text("k", undefined);
@@ -137,6 +139,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (metadata !== undefined) spec.metadata = metadata;
   if (traceContext !== undefined) spec.traceContext = traceContext;
   if (keyOrigin === "caller" || keyOrigin === "declined") spec.keyOrigin = keyOrigin;
+  if (callersTurns.length > 0) spec.callersTurns = callersTurns;
   if (uniqueKey !== undefined) spec.uniqueKey = uniqueKey;
   if (callOrder !== undefined) spec.callOrder = callOrder;
   if (incarnation !== undefined) spec.incarnation = incarnation;

@@ -5,8 +5,9 @@
  * handler, and a fan-out that is under way follows a change of the setting.
  *
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
- * key takes no place in that key's order, because whoever has the turn may be waiting for it. submit.IK3. A job's log
- * says once that its children escape its key's limit or pause, or get their handler's key instead.
+ * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
+ * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
+ * pause, get their handler's key instead, or may block its ordered key.
  * @module
  */
 import type { Behaviour, ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -23,6 +24,9 @@ import { readRelayTask, RELAY_HANDLER, RELAY_QUEUE, relayJob } from "./relay.ts"
 export interface KeyRules {
   /** Tells whether the queue has `perKey.inherit`. */
   inherits(queue: string): boolean;
+  /** Tells whether submitted jobs that inherit their key take a place in this queue's order, if it has one. */
+  readonly submittedTakePlace: boolean;
+  isOrdered(queue: string): boolean;
   /** The `concurrencyKey` that the job's handler declares. */
   defaultKeyOf(job: Pick<JobSpec, "name" | "queue">): unknown;
   /** What holds back the jobs of a key in a queue; undefined: nothing. */
@@ -38,55 +42,110 @@ export function withInheritedKeys(jobs: JobBehaviour, rules: KeyRules): JobBehav
     ...jobs,
     receive: (job, message, context) => {
       const step = jobs.receive(job, message, context);
-      return step.state === job ? step : withWarningLogged(withKeys(step, rules, context));
+      return step.state === job ? step : withWarningLogged(withKeys(step, { job, rules, context }));
     },
   };
 }
 
-function withKeys(step: JobStep, rules: KeyRules, { id, nowMs }: ReducerContext): JobStep {
-  const { spec: parent, keyWarning } = step.state;
-  const { concurrencyKey: key } = parent;
-  if (key === null || step.carries?.inserts === undefined) return step;
-  let escaped: { readonly spec: JobSpec; readonly restraint: string } | undefined;
-  let overruled: JobSpec | undefined;
+/** A job that creates others in one commit. */
+interface Creator {
+  readonly spec: JobSpec;
+  readonly nowMs: number;
+  /** The ordered keys that wait for it after this commit: its own, and those of its callers. */
+  readonly turns: readonly string[];
+}
+
+/** A new job with its key, and the rest of a sentence about it for its creator's log. */
+interface Keyed {
+  readonly spec: JobSpec;
+  readonly warning?: string | undefined;
+}
+
+function withKeys(
+  step: JobStep,
+  { job, rules, context: { id, nowMs } }: {
+    readonly job: JobState;
+    readonly rules: KeyRules;
+    readonly context: ReducerContext;
+  },
+): JobStep {
+  const { spec: parent, keyWarning, finishedAtMs } = step.state;
+  const { concurrencyKey, callersTurns = [] } = parent;
+  if (step.carries?.inserts === undefined) return step;
+  if (concurrencyKey === null && callersTurns.length === 0) return step;
+  const keepsTurn = job.turn !== undefined && finishedAtMs === null;
+  const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
+  const creator = { spec: parent, nowMs, turns };
+  let warning: string | undefined;
   const inserts = step.carries.inserts.map((draft) =>
     withSpec(draft, (spec) => {
-      if (spec.submittedBy !== id || spec.keyOrigin === "declined") return spec; // (submit.IK1)
+      if (spec.submittedBy !== id) return spec;
       const isAwaited = isChildId(draft.id);
-      if (spec.concurrencyKey !== null) {
-        const isOther = spec.concurrencyKey !== key && rules.inherits(spec.queue);
-        if (isOther && spec.concurrencyKey === rules.defaultKeyOf(spec)) overruled ??= spec;
-        const isPassedOn = isAwaited && parent.keyOrigin === "caller" &&
-          spec.concurrencyKey === key && spec.queue === parent.queue;
-        return isPassedOn ? { ...spec, keyOrigin: "caller" } : spec; // (submit.IK2)
-      }
-      if (rules.inherits(spec.queue)) {
-        return { ...spec, concurrencyKey: key, ...(isAwaited && { keyOrigin: "caller" }) }; // (submit.IK2)
-      }
-      const restraint = rules.restraintOf(parent.queue, key) ?? rules.restraintOf(spec.queue, key);
-      if (restraint !== undefined) escaped ??= { spec, restraint };
-      return spec;
+      const keyed = keyedJob(spec, { creator, rules, isAwaited });
+      warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
+      return isAwaited && turns.length > 0 ? { ...keyed.spec, callersTurns: turns } : keyed.spec;
     })
   );
   const keyed = { ...step, carries: { ...step.carries, inserts } };
-  if (keyWarning !== undefined) return keyed; // (submit.IK3)
-  const warned = ({ name }: JobSpec, how: string) => {
-    const line = `${new Date(nowMs).toISOString()} this job creates jobs of ${name} ${how}`;
-    return withState(keyed, { ...step.state, keyWarning: line });
-  };
-  if (escaped !== undefined) {
-    const { spec, restraint } = escaped;
-    return warned(
-      spec,
-      `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +
-        `that key, set perKey.inherit on their queue: orrery queue ${spec.queue} --inherit true`,
-    );
+  if (warning === undefined || keyWarning !== undefined) return keyed; // (submit.IK3)
+  const line = `${new Date(nowMs).toISOString()} ${warning}`;
+  return withState(keyed, { ...step.state, keyWarning: line });
+}
+
+/** Names of queues have no spaces. */
+function turnOf({ queue, concurrencyKey }: JobSpec): string {
+  return `${queue} ${concurrencyKey}`;
+}
+
+function keyedJob(
+  spec: JobSpec,
+  { creator, rules, isAwaited }: {
+    readonly creator: Creator;
+    readonly rules: KeyRules;
+    readonly isAwaited: boolean;
+  },
+): Keyed {
+  const { concurrencyKey: key, keyOrigin, queue } = creator.spec;
+  if (spec.keyOrigin === "declined") return { spec }; // (submit.IK1)
+  if (spec.concurrencyKey !== null) {
+    const isPassedOn = keyOrigin === "caller" && turnOf(spec) === turnOf(creator.spec);
+    const isInTurn = isAwaited && (isPassedOn || creator.turns.includes(turnOf(spec)));
+    const isOverruled = key !== null && spec.concurrencyKey !== key && rules.inherits(spec.queue) &&
+      spec.concurrencyKey === rules.defaultKeyOf(spec);
+    return {
+      spec: isInTurn ? { ...spec, keyOrigin: "caller" } : spec, // (submit.IK2)
+      warning: isOverruled
+        ? `with the concurrencyKey "${spec.concurrencyKey}" that their handler declares, so they ` +
+          `don't inherit its key "${key}". To give them that key, name it in the call`
+        : undefined,
+    };
   }
-  return overruled === undefined ? keyed : warned(
-    overruled,
-    `with the concurrencyKey "${overruled.concurrencyKey}" that their handler declares, so they ` +
-      `don't inherit its key "${key}". To give them that key, name it in the call`,
-  );
+  if (key === null) return { spec };
+  if (!rules.inherits(spec.queue)) {
+    const restraint = rules.restraintOf(queue, key) ?? rules.restraintOf(spec.queue, key);
+    const warning = restraint &&
+      `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +
+        `that key, set perKey.inherit on their queue: orrery queue ${spec.queue} --inherit true`;
+    return { spec, warning };
+  }
+  const heir = { ...spec, concurrencyKey: key };
+  if (isAwaited || !rules.submittedTakePlace) return { spec: { ...heir, keyOrigin: "caller" } }; // (submit.IK2)
+  return {
+    spec: heir,
+    warning: rules.isOrdered(heir.queue) ? whyBlocking(heir, creator) : undefined,
+  };
+}
+
+/** For a submitted job that takes a place with its inherited key; undefined: it just follows the job before it. */
+function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefined {
+  const isDelayed = spec.runAtMs > nowMs;
+  if (!isDelayed && !turns.includes(turnOf(spec))) return undefined;
+  const effect = isDelayed
+    ? `the key's later jobs wait for them until ${new Date(spec.runAtMs).toISOString()}`
+    : "they can't start before the job that has the key's turn has ended, with all its waits and rounds";
+  return `that inherit its ordered key "${spec.concurrencyKey}" in the queue ${spec.queue}, so ` +
+    `${effect}. Submit them with inheritKey: false (Python: concurrency_key=orrery.NO_KEY, Go: ` +
+    "NoConcurrencyKey), or set inherit.ordered to false on the nodes. If you mean it, name the key in the call";
 }
 
 /** The draft with a changed spec: its own, or for a relay, that of the job which it is to make. */

@@ -16,7 +16,7 @@ import type { JobSpec } from "../../../actors/job/spec.ts";
 import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
 import type { Place } from "../../../actors/order/page.ts";
-import { keyIdOf } from "../../../actors/order/turns.ts";
+import { keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
 import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
@@ -63,8 +63,8 @@ export class OrderedSubmissions {
     answer: SubmitAnswer,
   ): void {
     const step = (submission: Submission) => {
-      const { concurrencyKey, queue } = submission.spec;
-      const isOrdered = concurrencyKey !== null && deps.queues.isOrdered(queue);
+      const { spec } = submission;
+      const isOrdered = takesPlace(spec) && deps.queues.isOrdered(spec.queue);
       return isOrdered ? this.#enqueue(deps, submission) : submission;
     };
     layer(step, new UnorderedSubmissions(deps).submitAll)(submissions, answer);

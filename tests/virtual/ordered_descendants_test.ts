@@ -1,0 +1,126 @@
+/** Jobs that could block an ordered key, because they have the key of a job that created them. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { commandNode } from "../support/command_node.ts";
+import { only, protocolNode } from "../support/protocol_node.ts";
+
+const ACCOUNT = { queue: "accounts", concurrencyKey: "account-7" };
+const QUEUES = { accounts: { perKey: { ordered: true } } };
+const WITH_PLACE = { defaults: "0.8" };
+const WITHOUT_PLACE = { defaults: "0.8", inherit: { ordered: false } };
+const ADVICE = /inherit its ordered key "account-7".*inheritKey: false.*inherit\.ordered/;
+
+const RUNS = {
+  leaf: () => {},
+  delays: (ctx: HandlerContext) => ctx.submit("leaf", null, { delay: "14d" }),
+  delaysById: (ctx: HandlerContext) => ctx.submit("leaf", null, { delay: "14d", id: "review" }),
+  mails: (ctx: HandlerContext) => ctx.submit("leaf", "mail"),
+  async approves(ctx: HandlerContext) {
+    await ctx.call("mails", null, { queue: "accounts" });
+    await ctx.waitFor("approved");
+  },
+  async rounds(ctx: HandlerContext, round: number | null) {
+    if (round === 3) await ctx.waitFor("approved");
+    await ctx.submit("leaf", "mail");
+    await ctx.continueAsNew((round ?? 0) + 1);
+  },
+};
+
+/** Runs a job of this handler, and a plain one after it. Returns the completed leaves, and all lines of all logs. */
+async function outcomeOf(name: string, config: object) {
+  const { client, pass, log } = commandNode(RUNS, { ...config, queues: QUEUES });
+  await client.submit(name, null, ACCOUNT);
+  await pass("1m");
+  await client.submit("leaf", "next", ACCOUNT);
+  await pass("1m");
+  const { jobs } = await client.jobs({ queue: "accounts" });
+  const done = jobs.filter((job) => job.name === "leaf" && job.state === "completed");
+  return {
+    done: done.map(({ payload }) => payload).sort(),
+    lines: (await Promise.all(jobs.map(({ id }) => log(id)))).flat(),
+  };
+}
+
+const BLOCKED = {
+  delays: ["next"],
+  delaysById: ["next"],
+  approves: ["mail"],
+  rounds: ["mail", "mail", "mail"],
+};
+
+for (const [name, done] of Object.entries(BLOCKED)) {
+  Deno.test(`${name}: an inherited key that blocks is logged once, and can do without a place`, async () => {
+    const before = await outcomeOf(name, WITH_PLACE);
+    assert.deepEqual(before.done, []);
+    assert.match(only(before.lines), ADVICE);
+    assert.deepEqual(await outcomeOf(name, WITHOUT_PLACE), { done, lines: [] });
+  });
+}
+
+Deno.test("a job that follows its finished parent in the order causes no warning", async () => {
+  assert.deepEqual(await outcomeOf("mails", WITH_PLACE), { done: ["mail", "next"], lines: [] });
+});
+
+Deno.test("a submitted job that names the key takes its place, also if inherited keys take none", async () => {
+  const { client, pass, log } = commandNode({
+    leaf: () => {},
+    main: (ctx) => ctx.submit("leaf", null, { concurrencyKey: "account-7", delay: "1d" }),
+  }, { ...WITHOUT_PLACE, queues: QUEUES });
+  const { id } = await client.submit("main", null, ACCOUNT);
+  await pass("1m");
+  const next = await client.submit("leaf", null, ACCOUNT);
+  await pass("1m");
+  assert.deepEqual([(await next.get()).waiting?.reason, await log(id)], ["key-order", []]);
+});
+
+Deno.test("a worker's job gets the warning, too", async () => {
+  const { ask, workerOf } = await protocolNode({ defaults: "0.8", queues: QUEUES });
+  const worker = workerOf("w");
+  await ask("POST /job", { name: "greet", id: "deposit", ...ACCOUNT });
+  const request = JSON.stringify({ name: "greet", delay: "14d" });
+  await worker.report(only(await worker.poll()), {
+    kind: "completed",
+    submitted: [{ request, payload: "null", number: 1 }],
+  });
+  assert.match(JSON.stringify(await ask("GET /job/deposit/logs")), /inheritKey: false/);
+});
+
+Deno.test("a descendant that names the ordered key of a job which waits for it runs within that job's turn", async () => {
+  const done: unknown[] = [];
+  const { client, pass } = commandNode({
+    leaf: (_, what) => void done.push(what),
+    async middle(ctx, depth: number) {
+      if (depth > 0) return await ctx.call("middle", depth - 1, { concurrencyKey: "other" });
+      await ctx.call("leaf", "called", ACCOUNT);
+      await ctx.callEach("leaf", ["item"], ACCOUNT);
+      await ctx.call("leaf", "of another key", { ...ACCOUNT, concurrencyKey: "account-8" });
+    },
+    main: (ctx, depth: number) => ctx.call("middle", depth, { queue: "plain" }),
+  }, { queues: QUEUES });
+  await client.submit("leaf", "first of 8", {
+    ...ACCOUNT,
+    concurrencyKey: "account-8",
+    delay: "10s",
+  });
+  for (const depth of [0, 1]) await client.submit("main", depth, ACCOUNT);
+  await client.submit("leaf", "next", ACCOUNT);
+  await pass("1m");
+  assert.deepEqual(done, [
+    ...["called", "item", "first of 8", "of another key"],
+    ...["called", "item", "of another key", "next"],
+  ]);
+});
+
+Deno.test("ordering a queue with unfinished jobs warns, and so does a job that then gets no place", async () => {
+  const { client, pass, log } = commandNode({ leaf: () => {}, main: (ctx) => ctx.sleep("1h") });
+  const order = async (queue: string) =>
+    (await client.queues.put(queue, { perKey: { ordered: true } })).warnings;
+  const unique = { key: "u", onConflict: "queue-one" } as const;
+  const first = await client.submit("main", null, { ...ACCOUNT, unique });
+  await pass("1s");
+  await client.submit("leaf", null, { ...ACCOUNT, unique });
+  assert.match(`${await order("accounts")}`, /already has 2 unfinished jobs/);
+  assert.deepEqual([await order("accounts"), await order("empty")], [undefined, undefined]);
+  await pass("2h");
+  assert.match(only(await log(first.id)), /runs without a place in the order of its key/);
+});
