@@ -182,7 +182,14 @@ export function assemble(options: AssemblyOptions): Assembly {
   const settings = jobSettingsOf(config.jobs, { versions, log: host.log });
   const parts = { config, clock, system, versions, quotas, queues, feed, retries, ...settings };
   const { queueOf, optionsOf } = declarations;
-  const submissions = submissionsOf({ ...parts, isForWorkers, queueOf, optionsOf });
+  const submissions = submissionsOf({
+    ...parts,
+    isForWorkers,
+    queueOf,
+    optionsOf,
+    events,
+    log: host.log,
+  });
   workers.leases.join(workerHooks({ submissions, metrics, traces }));
   return {
     ...options,

@@ -4,13 +4,16 @@
  * Invariants: alert.AE1. A job fails for good, misses a service level and makes up for either at most once in
  * each of its lives, and each is one event with an id of its own, however often its transition is looked at.
  * A hold is told like a failure, once, however often the job is tried meanwhile.
- * alert.AE2. Jobs in queues of the program's own raise nothing: an alert about an alert would never end.
+ * alert.AE2. Jobs in queues of the program's own raise nothing: an alert about an alert would never end. Only
+ * relays do, with the labels of the job that they were to create.
  * @module
  */
+import { decoded, ifReadable } from "../../runtime/unreadable.ts";
 import type { JobEvent } from "../job/events.ts";
 import { hasHold } from "../job/failure/hold.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
 import { traceparentOf } from "../job/job_trace.ts";
+import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import { OWN_PREFIX } from "../queue/namespaces.ts";
 import { type AlertEvent, type AlertKind, type AlertStatus, oneLine } from "./event.ts";
 import { RESOLVED_BY_SUCCESS } from "./schedule_alert_events.ts";
@@ -25,12 +28,17 @@ export function alertEventsOf(
   // A purged job has lost its labels.
   const job = after.purged ? before : after;
   const { spec } = job;
-  if (before === after || spec.queue.startsWith(OWN_PREFIX)) return []; // (alert.AE2)
+  const isExempt = spec.queue.startsWith(OWN_PREFIX) && spec.queue !== RELAY_QUEUE; // (alert.AE2)
+  if (before === after || isExempt) return [];
   const events: AlertEvent[] = [];
   const trace = traceparentOf(spec);
   const add = (kind: AlertKind, status: AlertStatus | "closed", message: string): void => {
     const schedule = spec.scheduleId;
     const node = job.running?.node ?? job.attempts.at(-1)?.node;
+    // An operator may have changed a relay's payload.
+    const task = ifReadable(() => decoded(id, "a relay", () => relayTaskOf(spec)));
+    const { queue, name, tags } = task?.spec ?? spec;
+    const isLost = task !== undefined && status === "firing";
     events.push({
       // A later job may have the same id, and reach the same version.
       id: `${id}/${after.createdAtMs}/${version}/${kind}/${status}`,
@@ -40,13 +48,15 @@ export function alertEventsOf(
       // A later run of a schedule mends what an earlier one missed.
       subject: kind.startsWith("schedule.") ? schedule ?? id : id,
       labels: {
-        queue: spec.queue,
-        name: spec.name,
+        queue,
+        name,
         ...(node !== undefined && { node }),
         ...(schedule !== undefined && { schedule }),
       },
-      ...(spec.tags.length > 0 && { tags: spec.tags }),
-      message: oneLine(message),
+      ...(tags.length > 0 && { tags }),
+      message: oneLine(
+        isLost ? `the job ${task.id} of ${name} was not created: ${message}` : message,
+      ),
       atMs,
       ...(trace !== undefined && { trace }),
     });

@@ -16,7 +16,9 @@ import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, OptionsOf, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
-import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
+import type { RelayDeps } from "../../services/jobs/submit/relay_handler.ts";
+import type { RefusalDeps } from "../sql_jobs/refusal.ts";
+import { relayHandlerWithQuotas } from "../sql_jobs/relays.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 
 /** Relays that run at once on a node, besides its slots. */
@@ -25,7 +27,7 @@ const RELAYS_MAX = 16;
 /** The capacity for relays on every node, besides its slots. */
 export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 
-export interface SubmissionsOptions extends RelayDeps {
+export interface SubmissionsOptions extends RelayDeps, Pick<RefusalDeps, "events" | "log"> {
   readonly config: Pick<Config, "retention" | "limits" | "inherit">;
   readonly quotas: Quotas;
   readonly versions: VersionGate;
@@ -72,7 +74,7 @@ export function submissionsOf(
       return submission;
     },
     check: readSubmission(defaults),
-    handlers: new Map([[RELAY_HANDLER, relayHandler({ ...deps, versions })]]),
+    handlers: new Map([[RELAY_HANDLER, relayHandlerWithQuotas({ ...deps, quotas, versions })]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.
       if (submitter !== undefined && quotas.holds(submitter)) {

@@ -11,35 +11,22 @@
  */
 import { RELAYED_KEPT_MIN_MS, relayJob } from "../../actors/job/submitting/relay.ts";
 import { callOrderOf } from "../../actors/job/call_order.ts";
-import { draftOfState, newJob } from "../../actors/job/codec.ts";
-import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
-import type { JobState } from "../../actors/job/state.ts";
-import { unchanged } from "../../actors/job/step.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
+import { allOf, insertRefused, type RefusalDeps } from "./refusal.ts";
 import { readSqlRow, refusalIdsOf, type SqlSubmission } from "./sql_submission.ts";
 import { submissionProblem } from "../../gateway/jobs/submit/submission_parser.ts";
-import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { isActorId } from "../../runtime/ids.ts";
 import type { InboxRow } from "../../runtime/store/inbox.ts";
-import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { Log } from "../../runtime/telemetry/log.ts";
 import type { Submission, SubmitOutcome } from "../../services/jobs/service.ts";
 import { Refused } from "../../services/refused.ts";
 
-/** The name of the error of a job that was refused. */
-const REFUSED_ERROR = "SubmissionRefused";
-
 /** What admission needs of the node. */
-export interface AdmissionDeps {
-  readonly system: Pick<ActorSystem, "create" | "read">;
-  readonly clock: Pick<Clock, "wallMs" | "after">;
-  readonly events: Pick<JobEvents, "withMessages" | "publish">;
+export interface AdmissionDeps extends RefusalDeps {
   readonly submit: (submission: Submission) => Promise<SubmitOutcome>;
   readonly defaults: JobDefaults;
-  readonly log: Log;
 }
 
 /** One per node. */
@@ -124,29 +111,12 @@ export class Admission {
   }
 
   /** Inserts a failed job: under the id that the caller was given, if that is free. */
-  async #refuse(
+  #refuse(
     { row, spec }: SqlSubmission,
     why: string,
     receipt: number | undefined,
   ): Promise<boolean> {
-    const { system, clock, events, log } = this.deps;
-    const atMs = clock.wallMs();
-    const error = { name: REFUSED_ERROR, message: why };
-    const before = newJob(spec, atMs);
-    const after: JobState = { ...before, state: "failed", finishedAtMs: atMs, error };
-    for (const id of refusalIdsOf(row)) {
-      const event = { id, version: 1, atMs, before, after };
-      const { state, carries } = events.withMessages(unchanged(after), event);
-      if ((await system.create({ ...draftOfState(state, id), receipt })).kind === "exists") {
-        continue;
-      }
-      events.publish([event]);
-      log("warn", `a job from SQL was refused: ${why}`, { event: "sql.refused", job: id });
-      // An insert carries nothing else, so its alerts and webhook events follow in a second commit.
-      await allOf((carries?.inserts ?? []).map((entry) => system.create(entry)));
-      return true;
-    }
-    return false;
+    return insertRefused(this.deps, { spec, why, ids: refusalIdsOf(row), receipt });
   }
 }
 
@@ -163,10 +133,4 @@ function keptLonger(submission: SqlSubmission): SqlSubmission {
     failedMs: Math.max(failedMs, RELAYED_KEPT_MIN_MS),
   };
   return { ...submission, spec: { ...submission.spec, retention } };
-}
-
-/** As `Promise.all`, but rejects only after all have ended. */
-async function allOf<Value>(promises: readonly Promise<Value>[]): Promise<Value[]> {
-  await Promise.allSettled(promises);
-  return await Promise.all(promises);
 }

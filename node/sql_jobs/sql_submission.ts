@@ -114,16 +114,39 @@ function refusal(
   const name = userDefinedName.safeParse(fields["name"]).data ?? "unknown";
   const asked = userDefinedName.safeParse(fields["queue"]).data ??
     defaults.queueOf?.(name, namespaces) ?? QUEUE_DEFAULT;
+  const queue = covers(namespaces, asked) ? asked : namespaces?.[0] ?? QUEUE_DEFAULT; // (sql.Q3)
+  const { id: _id, unique: _unique, payload: _trace, ...options } = fields;
+  const { valid, dropped } = validPartOf({ ...options, name, queue }, { row, defaults });
   const spec: JobSpec = {
-    ...SPEC_DEFAULTS,
-    name,
-    queue: covers(namespaces, asked) ? asked : namespaces?.[0] ?? QUEUE_DEFAULT, // (sql.Q3)
+    ...valid ?? { ...SPEC_DEFAULTS, name, queue, runAtMs: nowMs },
     payload: keptPayload(row.payload),
-    runAtMs: nowMs,
+    // With its own, the failed job might be gone before anybody has seen it.
     retention: defaults.retention,
     ...callerOf(row),
   };
-  return { kind: "refused", row, spec, why };
+  const lacking = fields["unique"] === undefined ? dropped : [...dropped, "unique"];
+  const note = lacking.length === 0 ? "" : `. A retry runs the job without ${lacking.join(", ")}`;
+  return { kind: "refused", row, spec, why: why + note };
+}
+
+/** The job of a request without its invalid fields, and their names. `valid` is absent if that doesn't mend it. */
+function validPartOf(
+  fields: Fields,
+  { row, defaults }: { readonly row: InboxRow; readonly defaults: JobDefaults },
+): { readonly valid?: JobSpec; readonly dropped: readonly string[] } {
+  const parser = new SubmissionParser({ wallMs: () => row.atMs }, defaults);
+  const context = { idempotencyKey: null, traceId: null, caller: { namespaces: row.namespaces } };
+  const optional = Object.keys(fields).filter((name) => name !== "name" && name !== "queue");
+  const dropped: string[] = [];
+  for (;;) {
+    const kept = Object.entries(fields).filter(([name]) => !dropped.includes(name));
+    const parsed = parser.parse(Object.fromEntries(kept), context);
+    if (!(parsed instanceof Problem)) return { valid: parsed.spec, dropped };
+    const named = (parsed.more.errors ?? []).map(({ path }) => path.split(/[.[]/)[0]);
+    const wrong = optional.filter((name) => named.includes(name) && !dropped.includes(name));
+    if (wrong.length === 0) return { dropped: optional };
+    dropped.push(...wrong);
+  }
 }
 
 /** Not an id made of a key, so that the corrected request can use the key; nor one that a flow or a job may need. */

@@ -295,6 +295,39 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.equal(all.filter((id) => id.startsWith("refused-")).length, 2);
   },
 
+  async "a full quota refuses a call with a unique key, unless that adds no job"(scene) {
+    const { app, client } = scene;
+    const call = (key: string, chars: number) =>
+      app.submit(
+        `'nobody', to_json(repeat('x', ${chars})), queue => 'small',
+        options => '{"unique": {"key": "${key}"}, "delivery": "at-most-once"}'`,
+      );
+    const holder = await call("held", 1);
+    await untilInboxIsEmpty(scene);
+    for (let n = 0; n < 8; n++) await call(`key-${n}`, 200_000);
+    await eventually(
+      async () => (await client.list("queue=small")).length === 9 || undefined,
+      { what: "a job for each call" },
+    );
+    const failed = await failedJobs(scene, "small");
+    assert.ok(failed.length > 0 && failed.length < 8, `${failed.length}`);
+    assert.match(failed[0]?.error?.message ?? "", /storage/);
+    assert.match(JSON.stringify(failed[0]), /"delivery":"at-most-once"/);
+    await untilLogged(scene, holder, `${await call("held", 200_000)} from SQL was not created`);
+    assert.equal((await client.list("queue=small")).length, 9);
+  },
+
+  async "a refused call keeps its valid options, and names the others"({ app, client }) {
+    const id = await app.submit(
+      `'payload', queue => 'worse', concurrency_key => 'acme', delay => '1 day', options =>
+      '{"delivery": "at-most-once", "expires": "never", "retention": {"failed": 0}}'`,
+    );
+    const job = await client.reach(id, "failed");
+    assert.partialDeepStrictEqual(job, { delivery: "at-most-once", concurrencyKey: "acme" });
+    assert.ok(Date.parse(job.runAt) - Date.parse(job.createdAt) > 23 * 3_600_000, job.runAt);
+    assert.match(job.error!.message, /A retry runs the job without expires$/);
+  },
+
   async "a trigger submits with the rights of a role that can read nothing"(scene) {
     const { server, app, client } = scene;
     await server.sql("create role billing login password 'b'");
@@ -415,7 +448,11 @@ Deno.test("jobs from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
   };
   await using workspace = await Workspace.create({
     inline: ["ledger"],
-    config: { namespaces: { tiny: { storageMiB: 1 } }, alerts, webhooks: { allowPrivate: true } },
+    config: {
+      namespaces: { tiny: { storageMiB: 1 }, small: { storageMiB: 1 } },
+      alerts,
+      webhooks: { allowPrivate: true },
+    },
   });
   await workspace.writeHandler("payload", PAYLOAD_HANDLER);
   await using app = await Application.connect(server.url);

@@ -18,7 +18,7 @@ import type { JobSpec } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withState } from "../step.ts";
 import { isChildId } from "./child_ids.ts";
-import { readRelayTask, RELAY_HANDLER, RELAY_QUEUE, relayJob } from "./relay.ts";
+import { relayJob, relayTaskOf } from "./relay.ts";
 
 /** What the queues' settings say now. */
 export interface KeyRules {
@@ -152,9 +152,7 @@ function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefin
 function withSpec(draft: NewActor, change: (spec: JobSpec) => JobSpec): NewActor {
   if (draft.kind !== JOB_KIND) return draft;
   const job = decodeJob(draft as Snapshot);
-  const task = job.spec.name === RELAY_HANDLER && job.spec.queue === RELAY_QUEUE
-    ? readRelayTask(JSON.parse(job.spec.payload))
-    : undefined;
+  const task = relayTaskOf(job.spec);
   const before = task?.spec ?? job.spec;
   const after = change(before);
   if (after === before) return draft;

@@ -85,6 +85,12 @@ export function relayJob(
   };
 }
 
+/** What a job is to make; undefined: it is no relay. */
+export function relayTaskOf({ name, queue, payload }: JobSpec): RelayTask | undefined {
+  const isRelay = name === RELAY_HANDLER && queue === RELAY_QUEUE;
+  return isRelay ? readRelayTask(JSON.parse(payload)) : undefined;
+}
+
 /** What the payload of a relay asks for. */
 export function readRelayTask(payload: unknown): RelayTask {
   const { body, ...task } = payload as StoredRelayTask;

@@ -1,0 +1,37 @@
+/**
+ * Relays of calls from SQL: a call with `unique` asks for room in its quota only here, because only its key tells
+ * whether it adds a job. A handler's submission has had its room since the attempt.
+ * @module
+ */
+import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
+import { readRelayTask } from "../../actors/job/submitting/relay.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
+import { Refused } from "../../services/refused.ts";
+import { insertRefused, type RefusalDeps } from "./refusal.ts";
+
+type Deps = RelayDeps & RefusalDeps & { readonly quotas: QuotaAccount };
+
+/** The handler of all relays. One from SQL that finds its quota full makes a failed job, also if it is repeated. */
+export function relayHandlerWithQuotas(
+  deps: Deps,
+): (
+  ctx: { readonly jobId: string },
+  payload: unknown,
+) => ReturnType<ReturnType<typeof relayHandler>> {
+  const [unmetered, metered] = [relayHandler({ ...deps, quotas: undefined }), relayHandler(deps)];
+  return async (ctx, payload) => {
+    const { spec } = readRelayTask(payload);
+    const isFromSql = spec.submittedBy === undefined;
+    if (!isFromSql || !deps.quotas.holds(spec)) return await unmetered(ctx, payload);
+    const id = actorId(`refused-${ctx.jobId}`);
+    if (await deps.system.read(id) !== undefined) return { id, made: false };
+    try {
+      return await metered(ctx, payload);
+    } catch (error) {
+      if (!(error instanceof Refused && error.reason === "storage-full")) throw error;
+      await insertRefused(deps, { spec, why: error.message, ids: [id] });
+      return { id, made: false };
+    }
+  };
+}
