@@ -19,6 +19,7 @@ import type { InlineRun } from "../../handler/inline_runner.ts";
 import { isPublicAddress } from "../../runtime/http/addresses.ts";
 import type { ConnectionRules } from "../../runtime/http/connection.ts";
 import { type Answer, type Exchange, performExchange } from "../../runtime/http/http_request.ts";
+import { withSecretUrl } from "../../runtime/http/secret_url.ts";
 import { readText, type TextAnswer } from "./answer_text.ts";
 import {
   followRedirect,
@@ -82,7 +83,7 @@ export function httpHandler(
     });
     try {
       const signal = AbortSignal.any([ctx.signal, deadline.signal]);
-      const came = await perform(exchange, { allows, egress, signal });
+      const came = await withSecretUrl(() => perform(exchange, { allows, egress, signal }));
       const answer = withoutSecrets(await readText(came, { bytesMax: BODY_BYTES_MAX }), own);
       if (order.expects(answer.status)) return resultOf(answer);
       const error = new HttpStatusError(answer, {

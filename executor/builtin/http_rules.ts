@@ -104,7 +104,9 @@ export function followRedirect(
   if (!REDIRECTS.has(status) || location === undefined) return null;
   const url = URL.canParse(location, from.url) ? new URL(location, from.url) : null;
   if (!url || !isHttp(url)) {
-    throw invalid(`http: the server redirects to ${location}, which is not an http URL`);
+    // Alerts and spans repeat this message, and the address may have a token.
+    const shown = url ? `${url.protocol}…` : "a malformed address";
+    throw invalid(`http: the server redirects to ${shown}, which is not an http URL`);
   }
   if (from.url.protocol === "https:" && url.protocol === "http:") { // (builtin.Y2)
     throw invalid("http: the server redirects from https to http");

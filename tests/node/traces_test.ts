@@ -184,7 +184,7 @@ Deno.test("a node's spans show the course of each request", async (test) => {
   const channels = { ops: { type: "webhook", url: receiver.url, allowPrivate: true } };
   const told = { on: ["job.failed"], match: { queue: "told" }, channels: ["ops"], group: 10 };
   await using workspace = await Workspace.create({
-    handlers: ["flaky"],
+    handlers: ["flaky", "fetching"],
     config: { executors: { http: { allowPrivate: true } }, alerts: { channels, rules: [told] } },
   });
   const args = ["--id", "a"];
@@ -197,6 +197,30 @@ Deno.test("a node's spans show the course of each request", async (test) => {
   await first.node.end();
 
   for (const [by, more] of Object.entries(SET_UPS)) {
+    await test.step(`no span has the secrets of a URL, with ${by}`, async () => {
+      const env = { ...collector.env("a"), ...more };
+      const { client, node } = await workspace.serve({ args, env });
+      await using _ = { [Symbol.asyncDispose]: async () => void await node.end() };
+      const { origin } = new URL(receiver.url);
+      const urlsOf = async (name: string, url: string, count: number) => {
+        const trace = newTrace();
+        const body = { name, payload: { url }, retry: { attempts: 1 } };
+        await post({ client, trace }, "/job", { body });
+        const spans = await collector.until(count, isIn(trace));
+        const shown = spans.map(({ attributes, status }) => [attributes, status]);
+        assert.doesNotMatch(JSON.stringify(shown), /hunter2/);
+        return spanNamed(spans, "GET").attributes["url.full"];
+      };
+      const ofHttpJob = await urlsOf("http", `${origin}/hunter2?token=hunter2`, 4);
+      assert.match(`${ofHttpJob}`, /^http:\/\/[^/]+$/);
+      assert.equal(
+        await urlsOf("fetching", `${origin}/rates?appid=hunter2&hunter2==`, 5),
+        `${origin}/rates?appid=[redacted]&[redacted]`,
+      );
+      await client.request("/jobs?search=hunter2");
+      await collector.until(1, ({ attributes }) => attributes["url.query"] === "search=[redacted]");
+      collector.spans.length = 0;
+    });
     await test.step(`a node that is drained exports its remaining spans, with ${by}`, async () => {
       const never = "3600000";
       const env = { ...collector.env("a"), ...more, OTEL_BSP_SCHEDULE_DELAY: never };

@@ -88,7 +88,10 @@ export async function startSdk(
   const tracer = provider.getTracer("orrery");
   const denoTracesHttp = redirectDenoSpans(tracer);
   if (!denoTracesHttp) traceOutgoingRequests(tracer);
-  const relay = relayHostSpans(settings, resource, (span) => processor.onEnd(span));
+  const relay = relayHostSpans(settings, resource, (span) => {
+    hideSecretUrls.onEnd(span);
+    processor.onEnd(span);
+  });
   return {
     serve: denoTracesHttp ? (handler) => handler : traceRequests(tracer),
     async close() {
