@@ -2,7 +2,8 @@
  * FileHooks: runs the `onStart` and `onStop` of handler files in one thread, with time limits.
  *
  * Intuition: several files may export the same function, for an application that they share: it runs once. An `onStart`
- * that failed is called again when a job needs it, because its database may be back by then.
+ * that failed is called again when a job needs it, because its database may be back by then. One that hangs is never
+ * called beside itself, because both calls might succeed, so its thread has to be replaced.
  * @module
  */
 import type { Clock } from "../runtime/clock.ts";
@@ -10,6 +11,8 @@ import type { FileExports, Hook } from "./catalog/file_exports.ts";
 
 /** How long `onStart` may take, ms. */
 const START_HOOK_MS_MAX = 30_000;
+/** An `onStart` that is merely slow has ended by then, ms. */
+const HUNG_AFTER_MS = 300_000;
 /** How long `onStop` may take, ms: it is part of the time that a node needs to stop. */
 export const STOP_HOOK_MS_MAX = 5_000;
 
@@ -24,6 +27,13 @@ export interface FileHooksParts {
   readonly clock: Pick<Clock, "after">;
   /** A hook has thrown, or has not ended in time. */
   failed(url: string, hook: HookName, error: unknown): void;
+  /** An `onStart` seems never to end. Undefined: nothing outlasts its first timeout, as in a test. */
+  readonly hung: ((url: string) => void) | undefined;
+}
+
+/** `then` says what follows from it. */
+export function hungStartError(then: string): Error {
+  return new HookTimeout(`onStart has not ended within ${HUNG_AFTER_MS / 60_000} minutes: ${then}`);
 }
 
 class HookTimeout extends Error {
@@ -68,13 +78,16 @@ export class FileHooks {
     await Promise.allSettled(stops);
   }
 
-  #startOnce({ onStart }: HookedFile): Promise<unknown> {
+  #startOnce({ onStart, url }: HookedFile): Promise<unknown> {
     if (onStart === undefined) return Promise.resolve();
     let call = this.#starts.get(onStart);
     if (call === undefined) {
       call = Promise.resolve().then(() => onStart());
       call.catch(() => this.#starts.delete(onStart));
       this.#starts.set(onStart, call);
+      const { clock, hung } = this.#parts;
+      const timer = hung && clock.after(HUNG_AFTER_MS, () => hung(url));
+      call.finally(() => timer?.cancel()).catch(() => {});
     }
     return call;
   }

@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { FileHooks, type HookedFile } from "./file_hooks.ts";
 
 function setUp() {
-  const timers = new Set<() => void>();
+  const timers = new Map<() => void, number>();
   const failures: string[] = [];
   const hooks = new FileHooks({
-    clock: { after: (_ms, then) => (timers.add(then), { cancel: () => void timers.delete(then) }) },
+    clock: { after: (ms, then) => (timers.set(then, ms), { cancel: () => void timers.delete(then) }) },
     failed: (url, hook, error) => failures.push(`${url} ${hook} ${error}`),
+    hung: (url) => failures.push(`${url} hangs`),
   });
-  return { hooks, failures, expire: () => timers.forEach((then) => then()) };
+  const expire = (upToMs = 30_000) => timers.forEach((ms, then) => ms <= upToMs && then());
+  return { hooks, failures, expire };
 }
 
 const file = (url: string, hooks: Partial<HookedFile>): HookedFile => ({
@@ -55,4 +57,17 @@ Deno.test("FileHooks does not stop a file that never started", async () => {
   await hooks.start(file("a", { onStart: () => Promise.reject("down"), onStop: assert.fail }));
   await hooks.stop();
   assert.deepEqual(failures, ["a onStart down"]);
+});
+
+Deno.test("FileHooks tells of an onStart that never ends, and not of a slow one", async () => {
+  const { hooks, failures, expire } = setUp();
+  const connected = Promise.withResolvers<void>();
+  const slow = hooks.start(file("slow", { onStart: () => connected.promise }));
+  const stuck = hooks.start(file("stuck", { onStart: () => new Promise(() => {}) }));
+  expire();
+  await stuck;
+  connected.resolve();
+  await (await slow)(() => {})();
+  expire(300_000);
+  assert.deepEqual(failures.filter((one) => one.endsWith("hangs")), ["stuck hangs"]);
 });

@@ -4,7 +4,7 @@
  * @module
  */
 import { reportOf } from "../handler/attempt/error_report.ts";
-import { FileHooks } from "./file_hooks.ts";
+import { FileHooks, type FileHooksParts, hungStartError } from "./file_hooks.ts";
 import { logHookFailure } from "./handler_log.ts";
 import type { InlineModule, InlineModules } from "./modules/inline_modules.ts";
 import type { ExecutorEnv } from "./options.ts";
@@ -21,11 +21,11 @@ export class InlineHooks {
   readonly #stopping = new Set<Promise<void>>();
 
   constructor({ clock, log }: Pick<ExecutorEnv, "clock" | "log">) {
-    this.#hooks = new FileHooks({
-      clock,
-      failed: (url, hook, error) =>
-        logHookFailure(log, { kind: "hook-failed", url, hook, error: reportOf(error) }),
-    });
+    const failed: FileHooksParts["failed"] = (url, hook, error) =>
+      logHookFailure(log, { kind: "hook-failed", url, hook, error: reportOf(error) });
+    const hung = (url: string) =>
+      failed(url, "onStart", hungStartError("the file's inline jobs fail until it ends, or you restart the node"));
+    this.#hooks = new FileHooks({ clock, failed, hung });
   }
 
   /** Starts those of `modules` that are new, and returns all of them, ready to run. */

@@ -18,6 +18,8 @@ export type SchedulerEvent =
   /** Orders that came one after another; `wallMs` is the time on the clock of their `beginByMs`. */
   | { readonly kind: "run"; readonly orders: readonly WireOrder[]; readonly wallMs: number }
   | { readonly kind: "seat-up"; readonly sandbox: number }
+  /** An `onStart` doesn't end, and only a new sandbox can call it again. */
+  | { readonly kind: "hook-hung"; readonly sandbox: number }
   | { readonly kind: "seat-down"; readonly sandbox: number; readonly problem: string }
   | {
     readonly kind: "sandbox-said";

@@ -145,6 +145,7 @@ class Host {
       down: (problem: string) => on({ kind: "seat-down", sandbox: sandbox.id, problem }),
       told: (event: HostEvent) => this.#channel.send(event),
       stuck: () => this.#channel.send({ kind: "stuck" }),
+      hung: () => on({ kind: "hook-hung", sandbox: sandbox.id }),
       reported: (events: readonly SandboxEvent[]) =>
         on({ kind: "sandbox-said", sandbox: sandbox.id, events }),
     };

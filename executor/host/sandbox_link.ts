@@ -38,6 +38,8 @@ export interface LinkListener {
   down(problem: string): void;
   /** Its thread runs on after `terminate`. */
   stuck(): void;
+  /** An `onStart` in it doesn't end. */
+  hung(): void;
   reported(events: readonly SandboxEvent[]): void;
   /** News about its hooks, for the node. */
   told(event: HostEvent): void;
@@ -138,6 +140,7 @@ export class SandboxLink {
   #hearLife(event: LifeEvent): void {
     if (event.kind === "hook-failed" || event.kind === "late-call") this.#listener.told(event);
     else if (event.kind === "stopped") this.terminate();
+    else if (event.kind === "hook-hung") this.#listener.hung();
     else if (event.kind === "has-stop-hook") {
       this.#stopUrl ??= event.url;
       this.#listener.told({ kind: "has-stop-hook" });

@@ -120,6 +120,11 @@ export class HostScheduler {
       case "seat-up":
         this.#sandboxUp(event.sandbox);
         break;
+      case "hook-hung": {
+        const sandbox = this.sandboxes.get(event.sandbox);
+        if (sandbox) this.retire(sandbox);
+        break;
+      }
       case "seat-down":
         this.sandboxFailed(this.sandboxes.get(event.sandbox), event.problem);
         break;

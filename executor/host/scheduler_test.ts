@@ -262,3 +262,15 @@ Deno.test("HostScheduler reports lines that a sandbox had logged and not sent be
   const report = { kind: "log", lines: ["round 7"] };
   assert.deepEqual(world.told.at(-1), { kind: "said", ticket: 1, report });
 });
+
+Deno.test("HostScheduler replaces a sandbox whose onStart hangs, and lets its attempts end", () => {
+  const world = hostWorld();
+  world.order(1);
+  world.claim(1);
+  world.step({ kind: "hook-hung", sandbox: 1 });
+  world.order(2);
+  assert.equal(world.posted.filter(({ sandbox }) => sandbox === 1).length, 1);
+  assert.deepEqual(world.terminated, []);
+  world.end(1);
+  assert.deepEqual([world.terminated, world.ended.get(1)], [[1], "ok"]);
+});

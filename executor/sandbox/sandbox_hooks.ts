@@ -4,10 +4,10 @@
  * @module
  */
 import { reportOf } from "../../handler/attempt/error_report.ts";
-import { FileHooks, type HookedFile, realTimers, type Starter } from "../file_hooks.ts";
+import { FileHooks, type FileHooksParts, type HookedFile, hungStartError, realTimers, type Starter } from "../file_hooks.ts";
 import type { HookFailure } from "../pool/protocol.ts";
 
-export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly url: string };
+export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly url: string } | { readonly kind: "hook-hung" };
 type Post = (event: HookEvent) => void;
 
 /** Must be created before the output is redirected. */
@@ -20,11 +20,13 @@ export class SandboxHooks {
 
   constructor(post: Post) {
     this.#post = post;
-    this.#hooks = new FileHooks({
-      clock: realTimers(),
-      failed: (url, hook, error) =>
-        post({ kind: "hook-failed", url, hook, error: reportOf(error) }),
-    });
+    const failed: FileHooksParts["failed"] = (url, hook, error) =>
+      post({ kind: "hook-failed", url, hook, error: reportOf(error) });
+    const hung = (url: string) => {
+      failed(url, "onStart", hungStartError("a new sandbox will call it again"));
+      post({ kind: "hook-hung" });
+    };
+    this.#hooks = new FileHooks({ clock: realTimers(), failed, hung });
   }
 
   get running(): boolean {

@@ -16,6 +16,7 @@ export class TestFiles {
   readonly #hooks = new FileHooks({
     clock: realTimers(),
     failed: (_url, _hook, error) => this.#errors.push(error),
+    hung: undefined,
   });
   #started: Promise<void> | undefined;
 
