@@ -10,6 +10,11 @@ import { callProvider, models, PROVIDER_JOB } from "./provider.ts";
 import { search } from "./search.ts";
 
 const TURNS_MAX = 20;
+/** The SDK reports these ends of a reply like any other, without an error. */
+const UNFINISHED: Readonly<Record<string, string>> = {
+  "length": "The model's reply was cut off at its limit of tokens. Ask for less at once.",
+  "content-filter": "The model or the provider's filter refused to answer. Ask something else.",
+};
 
 /** The tools have no `execute`: the SDK would run that inside the model's step, where a job can't wait. */
 const tools = {
@@ -63,6 +68,8 @@ function askModel(ctx: HandlerContext, messages: ModelMessage[]) {
       if (part.type === "text-delta") live.write(part.text);
     }
     ctx.signal.throwIfAborted();
+    const problem = UNFINISHED[await result.finishReason];
+    if (problem) throw Object.assign(new Error(problem), { retryable: false });
     return {
       id,
       text: await result.text,

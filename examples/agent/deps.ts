@@ -3,7 +3,7 @@
  * @module
  */
 export { createOpenAICompatible } from "@ai-sdk/openai-compatible";
-export { APICallError, cosineSimilarity, embedMany, streamText } from "ai";
+export { APICallError, cosineSimilarity, embedMany, StreamProviderError, streamText } from "ai";
 export type { ModelMessage } from "ai";
 export { Hono } from "hono";
 export { z } from "zod";
