@@ -288,4 +288,30 @@ nodeSuite("the hooks of the worker library", {}, {
       assert.match(errors!, /Error: the application's own/);
       assert.equal(ran.code, 1);
     },
+
+  async "a worker that starts before its node tells of a refusal at once"({ node }) {
+    let isUp = false;
+    let refusals = 0;
+    await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+      const { method, headers } = request;
+      const body = await request.bytes();
+      if (!isUp) return new Response(null, { status: 502 });
+      refusals++;
+      return await fetch(`${node().url}/work`, { method, headers, body });
+    });
+    const told: string[] = [];
+    const logger = { warn() {}, error: (line: string) => void told.push(line) };
+    const url = `http://127.0.0.1:${proxy.addr.port}`;
+    const options = { url, logger, queues: ["no queue"], handlers: [{ name: "early", run() {} }] };
+    for (const more of [{}, { onRefused: ({ name }: Error) => told.push(name) }]) {
+      const worker = createWorker({ ...options, ...more });
+      [isUp, refusals] = [false, 0];
+      await worker.start();
+      isUp = true;
+      await eventually(() => refusals > 4 || undefined, { what: "further tries" });
+      await worker.stop();
+    }
+    assert.match(told[0]!, /refuses this worker.*400.*`onRefused`/s);
+    assert.deepEqual(told.slice(1), ["RefusedError"]);
+  },
 });

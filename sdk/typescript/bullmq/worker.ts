@@ -142,6 +142,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       ...settingsOf(name, this.opts),
       library: libraryWith(this.#rate),
       onReconnect: () => this.#confirmLimiter(),
+      onRefused: fail,
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),

@@ -19,7 +19,7 @@ export async function replay(settings: Settings, options: ReplayOptions): Promis
       `a handler left a rejected promise unhandled in a trial replay: ${reportOf(reason).message}`,
     );
   const around = (begin: () => void) => owningRejections(onStray, begin);
-  const unwatch = watchRejections();
+  const unwatch = watchRejections(settings.log);
   try {
     return await replayInline(trial, { definitions, middleware, strict, queues, around });
   } finally {

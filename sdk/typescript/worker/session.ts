@@ -48,6 +48,9 @@ const LISTENERS_MS = 2_000;
 /** A problem that lasts is repeated so often. */
 const WARN_AGAIN_MS = 60_000;
 
+/** They refuse a worker's key or declaration. A 404 may come from a proxy that has no node yet. */
+const ABOUT_THE_WORKER = [400, 401, 403, 422];
+
 /** What may change while a worker runs. */
 export interface Capacity {
   readonly concurrency: number;
@@ -69,6 +72,8 @@ export class Session {
   #unwatchRejections: (() => void) | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
   #hasStarted = false;
+  /** No node has accepted or refused the worker yet. */
+  #isUnchecked = true;
   #isScheduled = false;
   #isPolling = false;
   /** The slots that the latest poll has asked for. */
@@ -128,7 +133,7 @@ export class Session {
       this.#connection.close();
       throw error;
     }
-    this.#unwatchRejections = watchRejections();
+    this.#unwatchRejections = watchRejections(this.#settings.log);
     this.#hasStarted = true;
     this.#schedule();
   }
@@ -178,7 +183,9 @@ export class Session {
   async #introduce(): Promise<void> {
     for (let left = this.#settings.urls.length; left > 0; left--) {
       try {
-        return void await this.#connection.send("", START_MS).answer;
+        await this.#connection.send("", START_MS).answer;
+        this.#isUnchecked = false;
+        return;
       } catch (error) {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
@@ -358,6 +365,10 @@ export class Session {
 
   /** Notes a failure; returns the pause before the next try, ms. */
   #backOff(error: Error): number {
+    if (this.#isUnchecked && error instanceof RefusedError && ABOUT_THE_WORKER.includes(error.status)) {
+      this.#isUnchecked = false;
+      this.#call("onRefused", () => this.#settings.onRefused(withUpgradeAdvice(error)));
+    }
     this.#failed(error.message, { isCutOff: !(error instanceof RateLimitedError) });
     return Math.min(BACKOFF_MS.max, BACKOFF_MS.first * 2 ** (this.#failures - 1));
   }
@@ -378,12 +389,16 @@ export class Session {
   #succeeded(): void {
     if (this.#warnedAtMs !== undefined) this.#settings.warn("connected again");
     this.#warnedAtMs = undefined;
+    this.#isUnchecked = false;
     this.#failures = 0;
     if (!this.#wasCutOff) return;
     this.#wasCutOff = false;
-    const { onReconnect, log } = this.#settings;
-    Promise.resolve().then(onReconnect)
-      .catch((error) => log("error", `onReconnect threw\n${stackText(error)}`));
+    this.#call("onReconnect", this.#settings.onReconnect);
+  }
+
+  #call(option: string, callback: () => unknown): void {
+    Promise.resolve().then(callback)
+      .catch((error) => this.#settings.log("error", `${option} threw\n${stackText(error)}`));
   }
 
   /** Resolves when `holds` is true, or after `timeoutMs`. */

@@ -39,6 +39,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "onWarning",
   "library",
   "onReconnect",
+  "onRefused",
   "defaults",
   "timeout",
 ];
@@ -63,6 +64,7 @@ export interface Settings {
   readonly name: string | undefined;
   readonly library: string | undefined;
   readonly onReconnect: () => unknown;
+  readonly onRefused: (error: Error) => unknown;
   readonly defaults: WorkerOptions["defaults"];
   readonly strict: boolean;
   readonly middleware: readonly Middleware[];
@@ -123,6 +125,14 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
       console.warn(`orrery worker: ${message} (and onWarning threw)`, error);
     }
   };
+  const logRefusal = ({ message }: Error) =>
+    log(
+      "error",
+      `the node refuses this worker, which runs no jobs but keeps trying: ${message}. ` +
+        "To end the process instead, use the option `onRefused`",
+    );
+  const { onRefused = logRefusal } = options;
+  check(typeof onRefused === "function", "`onRefused` must be a function");
   const middleware = checkedMiddleware(options.middleware, "createWorker");
   const { fallback } = options;
   check(
@@ -146,6 +156,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     name,
     library,
     onReconnect,
+    onRefused,
     defaults,
     strict,
     middleware,
