@@ -4,9 +4,11 @@
  * Intuition: the global limit wins while it is set, and the limiter applies again after it, whichever processes set
  * them. So each is noted in the queue's settings, as the rate of a concurrency key that no job has, and whoever changes
  * a note makes the queue's rate follow. When the program removes the limits, a limiter's note stays only if a worker still
- * has a limiter.
+ * has a limiter. A rate that the notes don't explain is an operator's. An unchanged worker keeps it if it is lower, because
+ * the program's limit then holds too.
  * @module
  */
+import process from "node:process";
 import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
@@ -47,14 +49,48 @@ export async function setRate(
   if (asksFor06()) return await replaceRate(link, rate);
   if (rate === null) return await removeRate(link);
   const before = await link.client.queues.get(link.queue);
-  const note = async () =>
-    isSame(noteIn(before, whose), rate) ? before : await putNote(link, whose, rate);
-  if (!isSame(before.rate, rate)) await follow(link, await note());
-  else if (wantedIn(before) !== null) {
-    const after = await unless(403, note());
-    if (after && !isOverridden(before)) await follow(link, after);
+  const isNoted = isSame(noteIn(before, whose), rate);
+  const wanted = wantedIn(before);
+  const isOperators = wanted !== null && isOverridden(before);
+  if (isSame(before.rate, rate)) {
+    if (wanted !== null && !isNoted) {
+      await unless(403, isOperators ? putNote(link, whose, rate) : apply(link, before, whose, rate));
+    }
+  } else if (isOperators && isNoted && whose === "worker" && isLower(before.rate, wanted)) {
+    warnOfOperator(link, `its rate of ${textOf(before.rate)} stays, because it is below the program's ${textOf(wanted)}. To end that, remove the queue's rate and restart a worker`);
+  } else if (isOperators || !isNoted) {
+    const after = await apply(link, before, whose, rate);
+    if (isOperators && !isSame(after.rate, before.rate)) {
+      const option = whose === "worker" && globalIn(before) === null ? "limiter" : "setGlobalRateLimit";
+      warnOfOperator(link, `the program has replaced ${textOf(before.rate)} with ${textOf(after.rate)}. To keep the operator's choice, change \`${option}\` in the program`);
+    }
   }
   return globalIn(before) !== null;
+}
+
+/** Changes the note together with the rate, which others would otherwise take for an operator's in between. */
+async function apply(
+  link: Link,
+  before: Settings,
+  whose: keyof typeof NOTES,
+  rate: Rate,
+): Promise<Settings> {
+  const wanted = whose === "worker" ? noteIn(before, "global") ?? rate : rate;
+  const update = { rate: wanted, keys: { [NOTES[whose]]: { rate } } };
+  return await follow(link, await link.client.queues.put(link.queue, update));
+}
+
+function warnOfOperator({ queue }: Link, outcome: string): void {
+  const text = `orrery/bullmq: an operator has changed the rate of the queue ${queue}, and ${outcome}.`;
+  process.emitWarning(text, "OrreryWarning", "operator-rate");
+}
+
+function textOf(rate: Rate | null): string {
+  return rate === null ? "an unlimited rate" : `${rate.limit} in ${spanMsOf(rate) / 1_000} s`;
+}
+
+function isLower(rate: Rate | null, other: Rate): boolean {
+  return rate !== null && rate.limit / spanMsOf(rate) < other.limit / spanMsOf(other);
 }
 
 /** Removes the queue's rate, but not a limiter that a worker still has. Tells whether there was a global limit. */
@@ -140,10 +176,11 @@ function spanMsOf({ per }: Rate): number {
 }
 
 /** Each answer shows the notes that others have changed meanwhile. */
-async function follow({ client, queue }: Link, settings: Settings): Promise<void> {
+async function follow({ client, queue }: Link, settings: Settings): Promise<Settings> {
   for (let tries = 0; tries < TRIES_MAX && isOverridden(settings); tries++) {
     settings = await client.queues.put(queue, { rate: wantedIn(settings) });
   }
+  return settings;
 }
 
 function noteIn({ keys }: Settings, whose: keyof typeof NOTES): Rate | null {
