@@ -5,7 +5,9 @@ function setUp() {
   const timers = new Map<() => void, number>();
   const failures: string[] = [];
   const hooks = new FileHooks({
-    clock: { after: (ms, then) => (timers.set(then, ms), { cancel: () => void timers.delete(then) }) },
+    clock: {
+      after: (ms, then) => (timers.set(then, ms), { cancel: () => void timers.delete(then) }),
+    },
     failed: (url, hook, error) => failures.push(`${url} ${hook} ${error}`),
     hung: (url) => failures.push(`${url} hangs`),
   });

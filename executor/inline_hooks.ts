@@ -24,7 +24,11 @@ export class InlineHooks {
     const failed: FileHooksParts["failed"] = (url, hook, error) =>
       logHookFailure(log, { kind: "hook-failed", url, hook, error: reportOf(error) });
     const hung = (url: string) =>
-      failed(url, "onStart", hungStartError("the file's inline jobs fail until it ends, or you restart the node"));
+      failed(
+        url,
+        "onStart",
+        hungStartError("the file's inline jobs fail until it ends, or you restart the node"),
+      );
     this.#hooks = new FileHooks({ clock, failed, hung });
   }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { asksFor06, behavesAs, readCompat } from "./compat_driver.ts";
+import { asksFor06, asksFor07, behavesAs, readCompat } from "./compat_driver.ts";
 
 Deno.test("ORRERY_COMPAT takes a version as people write it, and 0.3 includes 0.4", () => {
   const meaning = (value: string) => [behavesAs("0.3", value), behavesAs("0.4", value)];
@@ -44,4 +44,9 @@ Deno.test("a program that may not read the environment runs without the setting"
     }).output();
     assert.equal(new TextDecoder().decode(stdout), `"${read}"\n`);
   }
+});
+
+Deno.test("ORRERY_COMPAT has the cases of 0.7 only if it names 0.7", () => {
+  for (const value of ["0.7", "0.7.0", "0.5,0.7"]) assert.ok(asksFor07(value), value);
+  for (const value of ["", "0.5", "0.6", "0.8", "yes"]) assert.ok(!asksFor07(value), value);
 });

@@ -9,7 +9,9 @@ import type { HandlerContext } from "./orrery.ts";
 /** The options of every handler that calls the provider. A cooldown of their queue holds up no other work. */
 export const PROVIDER_JOB = { queue: "provider", retry: { attempts: 5 }, maxPostponements: 20 };
 
-const ERROR_BODY = z.object({ error: z.object({ type: z.unknown(), code: z.unknown() }).partial() });
+const ERROR_BODY = z.object({
+  error: z.object({ type: z.unknown(), code: z.unknown() }).partial(),
+});
 /** The SDK finds the status of an error in a stream only if that has a number, and OpenAI's have only names. */
 const STATUSES = new Map<unknown, number>([
   ["rate_limit_exceeded", 429],

@@ -4,10 +4,19 @@
  * @module
  */
 import { reportOf } from "../../handler/attempt/error_report.ts";
-import { FileHooks, type FileHooksParts, type HookedFile, hungStartError, realTimers, type Starter } from "../file_hooks.ts";
+import {
+  FileHooks,
+  type FileHooksParts,
+  type HookedFile,
+  hungStartError,
+  realTimers,
+  type Starter,
+} from "../file_hooks.ts";
 import type { HookFailure } from "../pool/protocol.ts";
 
-export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly url: string } | { readonly kind: "hook-hung" };
+export type HookEvent = HookFailure | { readonly kind: "has-stop-hook"; readonly url: string } | {
+  readonly kind: "hook-hung";
+};
 type Post = (event: HookEvent) => void;
 
 /** Must be created before the output is redirected. */

@@ -12,7 +12,8 @@ Deno.test("on Bun, no promise that a job forgets ends the worker", { ignore: !BU
   const program = workspace.path("application.mjs");
   await bundleForNode("tests/support/forgetful_application.ts", program);
   const run = async (...args: string[]) => {
-    const { code, stderr } = await new Deno.Command(BUN!, { args: [program, url, ...args] }).output();
+    const { code, stderr } = await new Deno.Command(BUN!, { args: [program, url, ...args] })
+      .output();
     return { code, errors: new TextDecoder().decode(stderr) };
   };
   const { code, errors } = await run();

@@ -292,13 +292,16 @@ nodeSuite("the hooks of the worker library", {}, {
   async "a worker that starts before its node tells of a refusal at once"({ node }) {
     let isUp = false;
     let refusals = 0;
-    await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
-      const { method, headers } = request;
-      const body = await request.bytes();
-      if (!isUp) return new Response(null, { status: 502 });
-      refusals++;
-      return await fetch(`${node().url}/work`, { method, headers, body });
-    });
+    await using proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      async (request) => {
+        const { method, headers } = request;
+        const body = await request.bytes();
+        if (!isUp) return new Response(null, { status: 502 });
+        refusals++;
+        return await fetch(`${node().url}/work`, { method, headers, body });
+      },
+    );
     const told: string[] = [];
     const logger = { warn() {}, error: (line: string) => void told.push(line) };
     const url = `http://127.0.0.1:${proxy.addr.port}`;

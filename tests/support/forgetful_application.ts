@@ -12,7 +12,10 @@ import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 const [url = "", isOwn] = process.argv.slice(2);
 const FORMS: Record<string, () => unknown> = {
   rejected: () => Promise.reject(new Error("rejected")),
-  thrown: () => setImmediate().then(() => { throw new Error("thrown"); }),
+  thrown: () =>
+    setImmediate().then(() => {
+      throw new Error("thrown");
+    }),
   late: () => setTimeout(() => Promise.reject(new Error("late")), 50),
   read: () => readFile(`${import.meta.filename}.missing`),
 };

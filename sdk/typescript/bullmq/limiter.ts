@@ -54,15 +54,30 @@ export async function setRate(
   const isOperators = wanted !== null && isOverridden(before);
   if (isSame(before.rate, rate)) {
     if (wanted !== null && !isNoted) {
-      await unless(403, isOperators ? putNote(link, whose, rate) : apply(link, before, whose, rate));
+      await unless(
+        403,
+        isOperators ? putNote(link, whose, rate) : apply(link, before, whose, rate),
+      );
     }
   } else if (isOperators && isNoted && whose === "worker" && isLower(before.rate, wanted)) {
-    warnOfOperator(link, `its rate of ${textOf(before.rate)} stays, because it is below the program's ${textOf(wanted)}. To end that, remove the queue's rate and restart a worker`);
+    warnOfOperator(
+      link,
+      `its rate of ${textOf(before.rate)} stays, because it is below the program's ${
+        textOf(wanted)
+      }. To end that, remove the queue's rate and restart a worker`,
+    );
   } else if (isOperators || !isNoted) {
     const after = await apply(link, before, whose, rate);
     if (isOperators && !isSame(after.rate, before.rate)) {
-      const option = whose === "worker" && globalIn(before) === null ? "limiter" : "setGlobalRateLimit";
-      warnOfOperator(link, `the program has replaced ${textOf(before.rate)} with ${textOf(after.rate)}. To keep the operator's choice, change \`${option}\` in the program`);
+      const option = whose === "worker" && globalIn(before) === null
+        ? "limiter"
+        : "setGlobalRateLimit";
+      warnOfOperator(
+        link,
+        `the program has replaced ${textOf(before.rate)} with ${
+          textOf(after.rate)
+        }. To keep the operator's choice, change \`${option}\` in the program`,
+      );
     }
   }
   return globalIn(before) !== null;
@@ -81,7 +96,8 @@ async function apply(
 }
 
 function warnOfOperator({ queue }: Link, outcome: string): void {
-  const text = `orrery/bullmq: an operator has changed the rate of the queue ${queue}, and ${outcome}.`;
+  const text =
+    `orrery/bullmq: an operator has changed the rate of the queue ${queue}, and ${outcome}.`;
   process.emitWarning(text, "OrreryWarning", "operator-rate");
 }
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
+import { asksFor06, asksFor07 } from "../../../runtime/compat_driver.ts";
 import {
   type Job as StoredJob,
   RefusedError,
@@ -260,8 +260,10 @@ function timingOf(
   }
   const every = Number(repeat.every);
   const from = (atMs: number, runsNow = false) => ({ runsNow, every, startAt: new Date(atMs) });
+  const isOf07 = asksFor07();
+  if (isOf07 && startMs > nowMs) return from(msOf(keptStart(before, repeat)) ?? startMs);
   // As in BullMQ, an unchanged interval keeps its times, because programs compute `startDate` anew at every start.
-  if (before?.every === every && !(isAligned && before.state === "ended")) {
+  if (before?.every === every && !((isAligned || isOf07) && before.state === "ended")) {
     return from(Date.parse(before.startAt ?? before.createdAt));
   }
   if (startMs > nowMs) return from(startMs);
@@ -270,9 +272,9 @@ function timingOf(
 }
 
 /** A promotion has moved the start, and an upsert of the same rule must not bring that time back. */
-function keptStart(before: Schedule | undefined, { pattern, tz, startDate }: RepeatOptions) {
+function keptStart(before: Schedule | undefined, { pattern, every, tz, startDate }: RepeatOptions) {
   const old = before?.job && originOf(before.job.name, before.job.metadata)?.opts.repeat;
-  const isSame = old && old.pattern === pattern && old.tz === tz &&
+  const isSame = old && old.pattern === pattern && old.every === every && old.tz === tz &&
     msOf(old.startDate) === msOf(startDate);
   return isSame && msOf(before.startAt)! > Date.now() ? before.startAt : undefined;
 }

@@ -365,7 +365,9 @@ export class Session {
 
   /** Notes a failure; returns the pause before the next try, ms. */
   #backOff(error: Error): number {
-    if (this.#isUnchecked && error instanceof RefusedError && ABOUT_THE_WORKER.includes(error.status)) {
+    if (
+      this.#isUnchecked && error instanceof RefusedError && ABOUT_THE_WORKER.includes(error.status)
+    ) {
       this.#isUnchecked = false;
       this.#call("onRefused", () => this.#settings.onRefused(withUpgradeAdvice(error)));
     }

@@ -95,31 +95,37 @@ Deno.test("the end of a limiter", async (test) => {
     await scene.queue.removeGlobalRateLimit();
     assert.equal(await limitOf(scene), 50);
   });
-  await step("an unchanged worker keeps an operator's lower rate, and others warn", async (scene) => {
-    const warnings: string[] = [];
-    const hear = ({ code, message }: Error & { code?: string }) =>
-      code === "operator-rate" && warnings.push(message);
-    process.on("warning", hear);
-    using _ = { [Symbol.dispose]: () => void process.off("warning", hear) };
-    const after = async (done: Promise<unknown>) => {
-      await done;
-      await setImmediate();
-      return `${await limitOf(scene)}: ${warnings.splice(0)}`;
-    };
-    assert.equal(await after(Promise.all([10, 10, 10].map((max) => start(scene, max)))), "10: ");
-    await setByOperator(scene, 2);
-    assert.match(await after(start(scene, 10, asTeam)), /^2: .* 2 in 3600 s stays/);
-    assert.match(await after(start(scene, 20)), /^20: .*replaced 2 in 3600 s with 20 .*`limiter`/);
-    for (const limit of [50, null]) {
-      await setByOperator(scene, limit);
-      assert.match(await after(start(scene, 20)), /^20: .*replaced .*`limiter`/);
-    }
-    assert.equal(await after(scene.queue.setGlobalRateLimit(7, HOUR_MS)), "7: ");
-    assert.equal(await after(start(scene, 20, asTeam)), "7: ");
-    await setByOperator(scene, 2);
-    assert.match(await after(start(scene, 20)), /^2: .*stays/);
-    assert.match(await after(scene.queue.setGlobalRateLimit(7, HOUR_MS)), /^7: .*`setGlobalRate/);
-  });
+  await step(
+    "an unchanged worker keeps an operator's lower rate, and others warn",
+    async (scene) => {
+      const warnings: string[] = [];
+      const hear = ({ code, message }: Error & { code?: string }) =>
+        code === "operator-rate" && warnings.push(message);
+      process.on("warning", hear);
+      using _ = { [Symbol.dispose]: () => void process.off("warning", hear) };
+      const after = async (done: Promise<unknown>) => {
+        await done;
+        await setImmediate();
+        return `${await limitOf(scene)}: ${warnings.splice(0)}`;
+      };
+      assert.equal(await after(Promise.all([10, 10, 10].map((max) => start(scene, max)))), "10: ");
+      await setByOperator(scene, 2);
+      assert.match(await after(start(scene, 10, asTeam)), /^2: .* 2 in 3600 s stays/);
+      assert.match(
+        await after(start(scene, 20)),
+        /^20: .*replaced 2 in 3600 s with 20 .*`limiter`/,
+      );
+      for (const limit of [50, null]) {
+        await setByOperator(scene, limit);
+        assert.match(await after(start(scene, 20)), /^20: .*replaced .*`limiter`/);
+      }
+      assert.equal(await after(scene.queue.setGlobalRateLimit(7, HOUR_MS)), "7: ");
+      assert.equal(await after(start(scene, 20, asTeam)), "7: ");
+      await setByOperator(scene, 2);
+      assert.match(await after(start(scene, 20)), /^2: .*stays/);
+      assert.match(await after(scene.queue.setGlobalRateLimit(7, HOUR_MS)), /^7: .*`setGlobalRate/);
+    },
+  );
   await step("obliterate leaves an operator's rate", async (scene) => {
     await (await start(scene, 1)).close();
     await setByOperator(scene, 50);
