@@ -182,6 +182,13 @@ Deno.test("a count has the jobs that a command selects", async (test) => {
   }
 });
 
+Deno.test("running jobs early selects fewer of them than a count has", async () => {
+  const { client } = await scene();
+  const jobs = client.matching({ ids: ["retries-late"], asOf: MIDDLE, dryRun: true });
+  assert.equal(await jobs.count(), 1);
+  assert.equal((await jobs.progress("run").next()).value.matched, 0);
+});
+
 Deno.test("ids and asOf narrow every count, together with other filters", async () => {
   const { graphql, client } = await scene();
   const count = (filter: JobFilter) => client.matching(filter).count();
