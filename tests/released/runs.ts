@@ -29,7 +29,7 @@ const RUN_MS_MAX = 1_800_000;
 /** The tests in each of these folders share a process: loading the product takes longer than most of them. */
 const IN_ONE_PROCESS = ["tests/virtual/", "node/test_node/", "sdk/typescript/", "cli/"];
 
-/** What CI runs: workflows in all three languages, types, the command line, and jobs over HTTP. */
+/** What `--short` runs: workflows in all three languages, types, the command line, and jobs over HTTP. */
 const SHORT: readonly string[] = [
   ...IN_ONE_PROCESS.map((folder) => `${folder}**`),
   ...["tests/sdk/*_workflows_test.ts", "sdk/python/tests/*"],
