@@ -142,7 +142,6 @@ function skipped(): string[] {
   for (const { asRoot } of suites) {
     if (asRoot && Deno.uid() !== 0) lines.push(`skipped without root: ${asRoot}`);
   }
-  if (isCore && Deno.uid() !== 0) lines.push("skipped without root: the cut and the full disk");
   if (asked.words.length > 0) return lines;
   if (isCore) return [...lines, "skipped: the rest of each suite (.ci/run all runs it)"];
   if (suites.length > 0) {

@@ -61,7 +61,7 @@ Deno.test("the core set has only files that a suite runs in full, each once", ()
   const names = planCore([]).map(({ name }) => name);
   assert.deepEqual(names.filter((name) => !heavy.some((run) => run.name === name)), []);
   assert.equal(new Set(names).size, names.length);
-  assert.match(Deno.readTextFileSync(".ci/run"), /^run_core\(\)[^}]*^ {2}suite test:core /m);
+  assert.match(Deno.readTextFileSync(".ci/run"), /^run_core\(\)[^}]*^ {2}whole_suite test:core /m);
 });
 
 Deno.test("the core set narrows only the conformance tests to one language", () => {
