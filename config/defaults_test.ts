@@ -23,7 +23,7 @@ Deno.test("the defaults of 0.8 are these fields, from the file, a flag or a vari
 
 Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
   for (const [section, fields] of Object.entries(defaultsNamed("0.8")!)) {
-    const later: Record<string, object> = defaultsNamed("0.9")!;
+    const later = defaultsNamed("0.9")!;
     assert.deepEqual({ ...later[section], ...fields }, later[section]);
   }
   assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);

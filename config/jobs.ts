@@ -12,6 +12,12 @@ export const jobs = z.strictObject({
       "earlier job had; see docs/reference/context.md.",
     relation: "Use the same value on all nodes.",
   }),
+  progressResetsPostponements: field(z.boolean().default(false), {
+    description:
+      "A job's `maxPostponements` counts only the postponements since its work last made " +
+      "progress; see docs/reference/retries.md.",
+    relation: "Use the same value on all nodes.",
+  }),
   strictSignalKeys: field(z.boolean().default(false), {
     description:
       "A wait with a key takes only signals with that key. With false, such a wait also takes " +

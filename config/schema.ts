@@ -189,6 +189,10 @@ const handlers = z.strictObject({
     }).prefault(NO_TIMEOUT),
     { description: "The timeout of the folder's handlers that don't set one.", unit: "duration" },
   ),
+  stepsRestartTimeout: field(z.boolean().default(false), {
+    description:
+      "Each stored step restarts `handlers.timeout`, so that it ends only attempts that hang.",
+  }),
 }).prefault({}).transform(({ timeout, ...rest }) => ({
   ...rest,
   timeoutMs: timeout === NO_TIMEOUT ? null : timeout,

@@ -51,6 +51,7 @@ import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
 import { type JobNews, LOG_STREAM } from "../actors/job/state.ts";
 import { AttemptCooldowns } from "./attempt_cooldowns_driver.ts";
+import { AttemptProgress } from "./attempt_progress_driver.ts";
 import {
   AttemptWriter,
   type AttemptWriterOptions,
@@ -190,6 +191,8 @@ interface Attempt {
   failures: StepFailures | undefined;
   neighbours: StepNeighbours | undefined;
   cooldowns: AttemptCooldowns | undefined;
+  /** Undefined: it is its job's first, so there are no postponements to reset. */
+  readonly progress: AttemptProgress | undefined;
   /** Of the large values in its job's history. */
   largeChars: number;
   /** A worker runs it, and its job has a large input. */
@@ -199,9 +202,12 @@ interface Attempt {
 }
 
 /** The addressee of an attempt's messages. */
-type Sender = Pick<Attempt, "id" | "key"> & Partial<Pick<Attempt, "news" | "holdsRoom">> & {
-  readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
-};
+type Sender =
+  & Pick<Attempt, "id" | "key">
+  & Partial<Pick<Attempt, "news" | "holdsRoom" | "progress">>
+  & {
+    readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
+  };
 
 /** One per node. */
 export class Attempts implements AttemptReports {
@@ -271,6 +277,7 @@ export class Attempts implements AttemptReports {
       failures: undefined,
       neighbours: undefined,
       cooldowns: undefined,
+      progress: hasHistory ? new AttemptProgress(order.checkpoint) : undefined,
       largeChars: 0,
       isPaced: execution.supervisor !== undefined && (inputChars > 0 || !!order.hadLargeInput),
       holdsRoom: false,
@@ -342,6 +349,7 @@ export class Attempts implements AttemptReports {
           encodeStep({ name, result, turn, effects, atMs, times, beside }),
         ),
     );
+    attempt.progress?.stepStored(effects);
   }
 
   async wait(key: AttemptKey, asked: WaitRequest): Promise<WaitAnswer> {
@@ -355,7 +363,9 @@ export class Attempts implements AttemptReports {
   }
 
   async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
-    await this.#writerOf(this.#opened(key)).checkpoint(value, marks);
+    const attempt = this.#opened(key);
+    await this.#writerOf(attempt).checkpoint(value, marks);
+    attempt.progress?.checkpointStored(value);
   }
 
   ended(key: AttemptKey, reported: AttemptOutcome): void {
@@ -632,6 +642,7 @@ export class Attempts implements AttemptReports {
     };
     if (log !== undefined) message.log = log;
     if (sender.news !== undefined) message.news = sender.news;
+    if (sender.progress?.isMade) message.hasProgressed = true;
     if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
     this.signal(id, message, (settled) => {
       if (settled.kind !== "handled" && settled.kind !== "missing") {

@@ -174,7 +174,7 @@ export class Dispatcher implements WakeAdmission {
     switch (effect.kind) {
       case "changed": {
         if (this.#changes.length === 0) this.#changedAtMs = this.#options.clock.wallMs();
-        const { before, after, runMs, skippedVersions } = effect;
+        const { before, after, runMs, skippedVersions, hasPassed } = effect;
         const atMs = this.#changedAtMs;
         return void this.#changes.push({
           id,
@@ -184,6 +184,7 @@ export class Dispatcher implements WakeAdmission {
           before,
           after,
           runMs,
+          ...(hasPassed && { hasPassed }),
         });
       }
       case "run":

@@ -22,6 +22,8 @@ export interface HandlerInfo {
   readonly kind: "builtin" | "module";
   readonly isolation: "inline" | "worker";
   readonly timeoutMs: number | null;
+  /** That is the node's default timeout, which each result of a step begins anew. */
+  readonly stepsRestartTimeout?: true;
   /** It is strict unless its code says otherwise. */
   readonly isStrictByDefault?: true;
   /** From the signal to an attempt's end, whatever its code does, ms; absent: the default. */

@@ -22,11 +22,16 @@ function isUsualPortFree(): boolean {
   }
 }
 
-const hasAddress = Deno.env.has("ORRERY_HTTP") || Deno.args.some((arg) => /^--http(=|$)/.test(arg));
+function isSet(flag: string): boolean {
+  return Deno.env.has(`ORRERY_${flag.toUpperCase()}`) ||
+    Deno.args.some((arg) => arg.split("=")[0] === `--${flag}`);
+}
+
 const node = await runDevNode([
   fileURLToPath(new URL(".", import.meta.url)),
   ...Deno.args,
-  ...hasAddress || isUsualPortFree() ? [] : ["--http", `${USUAL.hostname}:0`],
+  ...isSet("defaults") ? [] : ["--defaults", "0.9"],
+  ...isSet("http") || isUsualPortFree() ? [] : ["--http", `${USUAL.hostname}:0`],
 ]);
 await node.ready;
 const client = createClient({ url: node.url });

@@ -22,7 +22,7 @@ import { type InlineRun, InlineRunner } from "../handler/inline_runner.ts";
 import { logLateCall } from "./handler_log.ts";
 import { Loader } from "./loader.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
-import { maxAttemptsOf } from "../actors/job/retry_policy.ts";
+import { maxAttemptsOf, rulesInForce } from "../actors/job/retry_policy.ts";
 import type { HandlerRetry } from "../handler/define.ts";
 import type { PlacedOrder } from "./pool/events.ts";
 import type { Pool } from "./pool/pool.ts";
@@ -256,7 +256,8 @@ class NodeExecutor implements Executor {
       : trusted.get(name);
     const handler = placement.get(name);
     const info = modules.get(name)?.info;
-    const { timeoutMs = null, graceMs, retry = replaceable?.retry } = info ?? {};
+    const { timeoutMs = null, graceMs, retry: declared = replaceable?.retry } = info ?? {};
+    const retry = info ? rulesInForce(order, declared) : declared;
     const used = defaultsInUse(order, info, this.#options.handlerDefaults);
     if (used !== undefined) this.#defaultsInUse.set(order.key, used);
     if (inline || handler) {
@@ -277,6 +278,7 @@ class NodeExecutor implements Executor {
         retry: inline.retry,
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,
+        stepsRestartTimeout: order.timeoutMs === null && info?.stepsRestartTimeout,
       });
     } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });

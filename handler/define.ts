@@ -574,7 +574,7 @@ export interface HandlerContext extends Submit {
     when: DurationLike | Date,
     options?: {
       readonly pause?: "queue" | "key" | undefined;
-      /** The delay to use if `when` is missing or invalid, which otherwise fails the job. */
+      /** The delay to use if `when` isn't in the future, or is missing or invalid, which otherwise fails the job. */
       readonly fallback?: DurationLike | undefined;
     },
   ): never;

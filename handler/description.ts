@@ -40,6 +40,8 @@ export interface RawDescription {
 export interface Description {
   readonly name: string;
   readonly timeoutMs: number | null;
+  /** That is the default of its node or worker. */
+  readonly hasDefaultTimeout?: true;
   /** Null: the default. */
   readonly graceMs: number | null;
   readonly permissions: HandlerPermissions;
@@ -120,6 +122,7 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
     description: {
       name: name as string,
       timeoutMs: timeout === undefined ? defaultTimeoutMs : parseDuration(timeout) ?? null,
+      ...(timeout === undefined && defaultTimeoutMs !== null && { hasDefaultTimeout: true }),
       graceMs: parseDuration(grace) ?? null,
       permissions: (permissions ?? {}) as HandlerPermissions,
       isolation: isolation === "inline" ? "inline" : "worker",

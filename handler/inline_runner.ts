@@ -30,6 +30,7 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
+  hasResult,
   idempotencyKeyOf,
   jobFactsOf,
 } from "../actors/job/attempt/attempt.ts";
@@ -54,6 +55,8 @@ export type InlineRun = (
 export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unwind"> {
   readonly run: InlineRun;
   readonly timeoutMs: number | null;
+  /** Each result of a step begins that timeout anew. */
+  readonly stepsRestartTimeout?: boolean | undefined;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
@@ -139,9 +142,7 @@ export class InlineRunner {
       postponed: null,
     };
     this.#attempts.set(order.key.token, attempt);
-    if (timeoutMs !== null) {
-      attempt.timer = this.#clock.after(timeoutMs, () => this.#stop(attempt, "timeout"));
-    }
+    this.#startTimeout(attempt);
     const call = () => around(() => this.#stopwatch.start((lap) => this.#call(attempt, code, lap)));
     const spans = this.#spans;
     // Also for one that is not traced, because the runner may have been made within another trace.
@@ -162,6 +163,12 @@ export class InlineRunner {
       this.#end(attempt, interrupted("the node is stopping"));
       controller?.abort(new DOMException("the node is stopping", "AbortError"));
     }
+  }
+
+  #startTimeout(attempt: InlineAttempt): void {
+    if (attempt.timeoutMs === null || attempt.reason !== null) return;
+    attempt.timer?.cancel();
+    attempt.timer = this.#clock.after(attempt.timeoutMs, () => this.#stop(attempt, "timeout"));
   }
 
   /** Never rejects. */
@@ -191,7 +198,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, strict, unwind, retry, sha256 }: InlineCode,
+    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -205,6 +212,7 @@ export class InlineRunner {
       attempt: number,
       maxAttempts: attempt.order.maxAttempts,
       timeoutMs: attempt.timeoutMs,
+      stepsRestartTimeout,
       graceMs: attempt.graceMs,
       fence,
       scheduledForMs,
@@ -243,7 +251,11 @@ export class InlineRunner {
         progress: (percent) => live() && reports.progress(key, percent),
         news: (news) => live() && reports.news(key, news),
         log: (line) => live() && this.#log(attempt, line),
-        step: (...step) => durable(() => reports.step(key, ...step)),
+        step: (...step) =>
+          durable(() => {
+            if (stepsRestartTimeout && hasResult(step[3])) this.#startTimeout(attempt);
+            return reports.step(key, ...step);
+          }),
         checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
         submit: (call) => durable(() => reports.submit(key, call)),
         postpone: (outcome) => attempt.postponed = outcome,

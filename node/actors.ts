@@ -25,6 +25,7 @@ import {
 } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
+import { Passages } from "../services/pauses/passages_driver.ts";
 
 export interface ActorsOptions extends
   Omit<FeatureNode, "partsOf" | "isForWorkers">,
@@ -44,6 +45,7 @@ export interface ActorsOptions extends
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
   readonly keyRules: KeyRules;
+  readonly progressResetsPostponements: boolean;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
   /** Absent: `PERMIT_GATES_MAX`. */
@@ -123,6 +125,9 @@ export function hostActors(options: ActorsOptions): NodeActors {
     boot: claimant.boot,
     remoteWorkers: workers,
   });
+  const resetsPostponements = options.progressResetsPostponements;
+  const passages = new Passages({ clock, nodes, resetsPostponements });
+  events.subscribe(passages);
   const jobs = jobBehaviour({
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
@@ -134,6 +139,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     failsOnMismatch: options.failsOnMismatch,
     runsAtMostOnce: options.runsAtMostOnce,
     maxPostponementsOf: options.maxPostponementsOf,
+    progress: passages,
   });
   const keyed = withInheritedKeys(jobs, keyRules);
   host.register({

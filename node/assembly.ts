@@ -147,6 +147,7 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     maxPostponementsOf: ({ name, queue }): number | undefined =>
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
+    progressResetsPostponements: config.jobs.progressResetsPostponements,
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       submittedTakePlace: config.inherit.ordered,

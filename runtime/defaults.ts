@@ -16,10 +16,10 @@ const TABLES = {
     jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
   },
   "0.9": {
-    handlers: { strict: true, timeout: "10m" },
-    inherit: { concurrencyKey: true, retry: true },
+    handlers: { strict: true, timeout: "10m", stepsRestartTimeout: true },
+    inherit: { concurrencyKey: true, ordered: false, retry: true },
     schedules: { pauseUndeclared: "removed" },
-    jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
+    jobs: { freshIdempotencyKeys: true, progressResetsPostponements: true, strictSignalKeys: true },
   },
 } as const;
 
@@ -35,14 +35,28 @@ export const DEFAULTS_RULE = `must be the text ${
 /** The `timeout` of a handler that declines the default one. */
 export const NO_TIMEOUT = "none";
 
+/** A worker with `stepsRestartTimeout` has this word in its `sdk`, because nodes before 0.9.0 would refuse a field. */
+export const STEPS_RESTART_MARK = "timeout/steps";
+
 /** What handlers get that don't have these options themselves. */
 export interface HandlerDefaults {
   readonly strict: boolean;
   readonly timeoutMs: number | null;
+  /** Each stored result of a step begins that timeout anew. */
+  readonly stepsRestartTimeout: boolean;
 }
 
+/** Its sections, with their fields. */
+type Table = Readonly<Record<string, object>> & {
+  readonly handlers: {
+    readonly strict: boolean;
+    readonly timeout: string;
+    readonly stepsRestartTimeout?: boolean;
+  };
+};
+
 /** Returns undefined if there is no table of this name. */
-export function defaultsNamed(name: unknown): typeof TABLES[DefaultsName] | undefined {
+export function defaultsNamed(name: unknown): Table | undefined {
   const known = DEFAULTS_NAMES.find((one) => one === name);
   return known && TABLES[known];
 }

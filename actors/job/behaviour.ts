@@ -38,7 +38,7 @@ import type { ExecutorPlace, JobEffect, JobMessage, JobReply, StartMessage } fro
 import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
-import type { DeclaredMaxPostponements } from "./postponements.ts";
+import type { DeclaredMaxPostponements, ProgressTerms } from "./postponements.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
 import { copyHistory, rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
@@ -81,6 +81,7 @@ export interface JobOptions {
   readonly runsAtMostOnce: RunsAtMostOnce;
   /** For jobs that were accepted before their handler declared a limit. */
   readonly maxPostponementsOf: DeclaredMaxPostponements;
+  readonly progress: ProgressTerms;
   readonly isForWorkers: IsForWorkers;
   /** Asks this node for a sandbox for a job that is about to start. */
   readonly claimSandbox: (job: StartingJob) => SandboxAnswer;
@@ -101,6 +102,7 @@ export function jobBehaviour(
     isPaused,
     runsAtMostOnce,
     maxPostponementsOf,
+    progress: progressTerms,
     isForWorkers,
     claimSandbox,
     events,
@@ -116,6 +118,7 @@ export function jobBehaviour(
     claimSandbox,
     beginTrace,
     maxPostponementsOf,
+    progress: progressTerms,
   };
   return {
     kind: JOB_KIND,

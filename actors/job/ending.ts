@@ -48,10 +48,14 @@ import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import {
+  afterProgress,
   cooldownLine,
   type DeclaredMaxPostponements,
+  hasOtherPassed,
+  type ProgressTerms,
   raisedCounts,
   tooManyPostponements,
+  withPassage,
 } from "./postponements.ts";
 import { afterReturns, returnsLine } from "./returns.ts";
 import { orderOf, withoutInput } from "./start.ts";
@@ -95,6 +99,7 @@ type End<Kind extends AttemptOutcome["kind"]> = Extract<AttemptOutcome, { kind: 
 interface EndTerms {
   readonly beginTrace?: BeginTrace | undefined;
   readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
+  readonly progress?: ProgressTerms | undefined;
 }
 
 /** A job whose attempt has just ended. */
@@ -108,6 +113,8 @@ interface Ending extends EndTerms {
   readonly chance: number;
   /** The attempt has ended with a mismatch that holds the job. */
   readonly holds?: boolean;
+  /** The job has had progress, which hasn't reset its postponements. */
+  readonly ignoresProgress?: boolean;
 }
 
 /** `ended`: the attempt `token` ended with `outcome` (job.J7). */
@@ -115,7 +122,7 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
-  { beginTrace, maxPostponementsOf }: EndTerms = {},
+  { beginTrace, maxPostponementsOf, progress }: EndTerms = {},
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
@@ -131,10 +138,23 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const concluded = conclude(
-    { id, job: judged, running, nowMs, runMs, chance, beginTrace, maxPostponementsOf, holds },
-    outcome,
-  );
+  const hasProgress = progress !== undefined &&
+    (job.cooldowns ?? job.postponements) !== undefined &&
+    (message.hasProgressed || hasOtherPassed({ id, job }, outcome, progress));
+  const decided = conclude({
+    id,
+    job: hasProgress ? afterProgress(judged, progress) : judged,
+    running,
+    nowMs,
+    runMs,
+    chance,
+    beginTrace,
+    maxPostponementsOf,
+    holds,
+    ignoresProgress: hasProgress && !progress.resetsPostponements,
+  }, outcome);
+  const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
+  const concluded = hasPassed ? withPassage(decided) : decided; // (job.PP2)
   if (running.worker === undefined && message.log === undefined) return concluded;
   const { state, effects, carries } = concluded;
   const reply = running.worker ? replyToWorker(state) : concluded.reply ?? DONE;
@@ -466,7 +486,7 @@ function postponed(
   const limit = job.spec.maxPostponements ?? ending.maxPostponementsOf?.(job.spec);
   const counts = raisedCounts(job, outcome, limit);
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
-    const error = tooManyPostponements(limit);
+    const error = tooManyPostponements(limit, { ignoresProgress: ending.ignoresProgress === true });
     return failed(
       ending,
       { ...counted(ending, "error", error), ...withRerun(ending, rerun) },

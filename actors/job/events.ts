@@ -26,6 +26,8 @@ export interface JobEvent {
   readonly after: JobState;
   /** The change ends an attempt whose handler ran for this long, as measured beside it. */
   readonly runMs?: number | undefined;
+  /** The job had asked for a cooldown, and has now got through (job.PP2). */
+  readonly hasPassed?: true;
 }
 
 /** Messages for others that are committed with a change. */

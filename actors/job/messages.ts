@@ -68,6 +68,8 @@ type JobOrder =
     readonly log?: readonly string[];
     /** Its last ones. */
     readonly news?: JobNews;
+    /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. Older owners ignore this. */
+    readonly hasProgressed?: true;
     /** As in `JobOptions`; set by the job's own node. */
     readonly failsOnMismatch?: true;
   }
@@ -346,13 +348,14 @@ export type JobEffect =
     readonly key: AttemptKey;
     readonly worker?: AssignedWorker;
   }
-  /** Tell whoever listens what the job was, and what it has become. `runMs`: as in `JobEvent`. */
+  /** Tell whoever listens what the job was, and what it has become. The other fields are as in `JobEvent`. */
   | {
     readonly kind: "changed";
     readonly skippedVersions?: number;
     readonly before: JobState;
     readonly after: JobState;
     readonly runMs?: number | undefined;
+    readonly hasPassed?: true;
   };
 
 /** The effect of a start. */

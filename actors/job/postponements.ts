@@ -2,15 +2,22 @@
  * Postponements: counts how often a handler has postponed its job, for `maxPostponements` and for the warning about a
  * job that keeps renewing a cooldown. A postponement uses no attempt, so nothing else would end such a job, or show it.
  *
- * Invariant: job.PP1. Only the postponements that a handler asks for count, not those of its library or its node.
+ * Intuition: under a tight rate limit good jobs are refused again and again too, so progress begins the counts anew. The
+ * success of just any other job is no progress, or steady traffic would keep a job that is always refused alive for
+ * ever. What tells a rate limit from such a job is that refused jobs get through.
+ *
+ * Invariants: job.PP1. Only the postponements that a handler asks for count, not those of its library or its node.
+ * job.PP2. A job has progress when it stores a step's result or a new checkpoint, and when it asks for a cooldown after
+ * another job of that cooldown has passed: has had a cooldown, and then progress of its own or a success.
  * @module
  */
+import type { ActorId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
 import type { ErrorReport } from "./attempt/error.ts";
-import { AWAITS_UPGRADE, RESTART_AT_MS } from "./attempt/postponement.ts";
+import { AWAITS_UPGRADE, type PauseScope, RESTART_AT_MS } from "./attempt/postponement.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobState } from "./state.ts";
-import type { JobPatch } from "./step.ts";
+import type { JobPatch, JobStep } from "./step.ts";
 
 /** A job that meets a real rate limit is often refused two or three times, so fewer cooldowns get no warning. */
 export const COOLDOWNS_WARNED_FROM = 4;
@@ -19,6 +26,45 @@ export const COOLDOWNS_WARNED_FROM = 4;
 export type DeclaredMaxPostponements = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
 
 type Counts = Pick<JobState, "postponements" | "cooldowns">;
+
+/** What a node knows of the progress of postponed jobs (job.PP2). */
+export interface ProgressTerms {
+  /** The setting `jobs.progressResetsPostponements`. */
+  readonly resetsPostponements: boolean;
+  /** The job that has last passed in this cooldown's queue or key. */
+  lastPassed(spec: JobSpec, scope: PauseScope): Passage | undefined;
+}
+
+export interface Passage {
+  readonly jobId: string;
+  readonly atMs: number;
+}
+
+/** Tells whether the job asks for a cooldown, of which another job has passed since its previous attempt (job.PP2). */
+export function hasOtherPassed(
+  { id, job }: { readonly id: ActorId; readonly job: JobState },
+  outcome: AttemptOutcome,
+  progress: ProgressTerms,
+): boolean {
+  if (outcome.kind !== "interrupted" || outcome.pause === undefined) return false;
+  const passage = progress.lastPassed(job.spec, outcome.pause);
+  const sinceMs = job.attempts.at(-1)?.finishedAtMs ?? Infinity;
+  return passage !== undefined && passage.jobId !== id && passage.atMs >= sinceMs;
+}
+
+/** The job after progress. Cooldowns are counted only for a warning, so no setting keeps their count. */
+export function afterProgress(job: JobState, { resetsPostponements }: ProgressTerms): JobState {
+  const { postponements, cooldowns: _, ...rest } = job;
+  return resetsPostponements || postponements === undefined ? rest : { ...rest, postponements };
+}
+
+/** `step`, whose change says that its job has passed. */
+export function withPassage(step: JobStep): JobStep {
+  const effects = step.effects.map((one) =>
+    one.kind === "changed" ? { ...one, hasPassed: true as const } : one
+  );
+  return { ...step, effects };
+}
 
 /** The counts that a postponement raises (job.PP1). A job without a limit counts only its cooldowns. */
 export function raisedCounts(
@@ -43,12 +89,19 @@ export function resetPostponements({ postponements, cooldowns }: Counts): JobPat
   };
 }
 
-/** The error of a job that has passed its limit. */
-export function tooManyPostponements(limit: number): ErrorReport {
+/** The error of a job that has exceeded its limit. `ignoresProgress`: the job had some, which didn't reset its count. */
+export function tooManyPostponements(
+  limit: number,
+  { ignoresProgress }: { readonly ignoresProgress: boolean },
+): ErrorReport {
+  const remedy = ignoresProgress
+    ? "Its work was making progress: to count only postponements without progress, give the " +
+      "nodes jobs.progressResetsPostponements, and retry the job"
+    : "Remove the cause, and retry the job";
   return {
     name: "TooManyPostponements",
     message: `the handler postponed the job more often than maxPostponements (${limit}) allows. ` +
-      "Remove the cause, and retry the job",
+      remedy,
   };
 }
 

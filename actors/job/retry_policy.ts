@@ -97,6 +97,20 @@ export function budgetOf({ spec, maxAttempts }: JobState, number: number): Budge
   return { maxAttempts, spentBefore: maxAttempts - spec.retry.attempts };
 }
 
+/** Tells whether the job has stored rules from its handler that a handler without `retry` wouldn't give it. */
+export function hasHandlerRules(job: JobState): boolean {
+  const { asked, inherited } = job.spec.retry;
+  return (asked === false || inherited !== undefined) && withHandlerRules(job, {}) !== job;
+}
+
+/** The rules of a handler that declares `declared`. Without any, the defaults replace those of its earlier version. */
+export function rulesInForce(
+  order: Pick<AttemptOrder, "hasHandlerRules">,
+  declared: HandlerRetry | undefined,
+): HandlerRetry | undefined {
+  return declared ?? (order.hasHandlerRules && {});
+}
+
 /** The number of the job's last attempt if a handler with `rules` runs this one, as after {@link withHandlerRules}. */
 export function maxAttemptsOf(
   { key, maxAttempts, spentBefore }: Budget & Pick<AttemptOrder, "key">,

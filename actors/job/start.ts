@@ -23,7 +23,7 @@ import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts"
 import type { ExecutorPlace, RefusedRetries, RunEffect } from "./messages.ts";
 import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
-import { budgetOf } from "./retry_policy.ts";
+import { budgetOf, hasHandlerRules } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
 import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
 import { staleStatusOf } from "./status.ts";
@@ -157,6 +157,7 @@ export function orderOf(
     revision: undefined,
     valueBytesMax: undefined,
   };
+  if (hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;

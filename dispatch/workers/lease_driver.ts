@@ -30,8 +30,10 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
+  hasResult,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
+import { rulesInForce } from "../../actors/job/retry_policy.ts";
 import { withoutInput } from "../../actors/job/start.ts";
 import type { AssignedWorker } from "../../actors/job/state.ts";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -50,7 +52,7 @@ import {
 import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Trial } from "./trials_driver.ts";
 import { defaultsInUse, withDefaultAdvice } from "../../actors/job/attempt/default_advice.ts";
-import { handlerDefaultsOf } from "./worker_defaults.ts";
+import { handlerDefaultsOf, restartsTimeouts } from "./worker_defaults.ts";
 
 /** The size that is assumed for another node's answer, without the attempt's own history. */
 const UNKNOWN_ANSWER_CHARS = ANSWER_CHARS_MAX + 2 * VALUE_BYTES_MAX;
@@ -161,6 +163,8 @@ export class Lease implements Execution {
   #awaitedUntilMs = -Infinity;
   /** When its answer was last known to be on its way (wall clock, ms). Absent: the answer is small. */
   #transfer: { seenAtMs: number } | undefined;
+  /** The latest that it may have reported the result of a step (wall clock, ms). */
+  #lastResultAtMs = 0;
   /** Heartbeats that were missed in a row, at the last look. */
   #missed = 0;
   /** Absent: not yet, or by another node. */
@@ -214,7 +218,10 @@ export class Lease implements Execution {
       notBeforeMs: isTakeover ? nowMs : order.notBeforeMs,
     };
     this.order = hooks?.began(kept) ?? kept;
-    if (isTakeover) return this.#tellReady();
+    if (isTakeover) {
+      this.#lastResultAtMs = nowMs;
+      return this.#tellReady();
+    }
     this.startedAtMs = nowMs;
     this.state = "held";
     const [firstStep] = order.steps;
@@ -331,6 +338,7 @@ export class Lease implements Execution {
       }
       case "step": {
         const [name, result, turn, effects] = report.step;
+        if (hasResult(effects)) this.#noteResult();
         const write = () => reports.step(attempt, name, result, turn, effects, report.times);
         return void this.#write(tryKeyOf(report.step), write).then(answer);
       }
@@ -356,7 +364,8 @@ export class Lease implements Execution {
     const mayHaveBegun = outcome.kind !== "interrupted" || outcome.begun !== false;
     this.#close({ mayRun: !this.hasReportedEnd && mayHaveBegun });
     const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
-    const retry = hasFailed ? this.#handler?.retry : undefined;
+    const handler = hasFailed ? this.#handler : undefined;
+    const retry = handler && rulesInForce(this.order, handler.retry);
     this.#host.reports.ended(this.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);
   }
 
@@ -397,6 +406,23 @@ export class Lease implements Execution {
     return this.order.timeoutMs ?? this.#handler?.timeoutMs;
   }
 
+  /** Only the worker knows which handlers have its default timeout, and it ends the others in time by itself. */
+  get #mayRestartTimeout(): boolean {
+    const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
+    return this.order.timeoutMs === null && worker !== undefined && restartsTimeouts(worker);
+  }
+
+  #noteResult(): void {
+    this.#lastResultAtMs = this.#host.clock.wallMs();
+    if (this.stop?.reason === "timeout" && this.#mayRestartTimeout) this.stop = undefined;
+  }
+
+  #hasTimedOut(): boolean {
+    const latestStartMs = this.#host.clock.wallMs() - (this.#timeoutMs ?? Infinity);
+    if ((this.#transfer?.seenAtMs || this.startedAtMs) > latestStartMs) return false;
+    return this.#lastResultAtMs <= latestStartMs || !this.#mayRestartTimeout;
+  }
+
   #tellReady(attempt?: HandedAttempt): void {
     if (this.#isReady) return;
     this.#isReady = true;
@@ -405,7 +431,8 @@ export class Lease implements Execution {
 
   #handedAttempt({ hasSteps }: { hasSteps: boolean }): HandedAttempt {
     const { order, token, terms: { queue } } = this;
-    return handedAttemptOf(order, { token, queue, handler: this.#handler, hasSteps });
+    const handed = handedAttemptOf(order, { token, queue, handler: this.#handler, hasSteps });
+    return this.#mayRestartTimeout ? { ...handed, mayRestartTimeout: true } : handed;
   }
 
   /** Tells whether the report is later than all of its kind so far, and notes it (worker.L4). */
@@ -528,8 +555,7 @@ export class Lease implements Execution {
   #lookAtStop({ nowMs, deafMs }: { nowMs: number; deafMs: number }): void {
     const { stop } = this;
     if (stop === undefined) {
-      const ranMs = this.#host.clock.wallMs() - (this.#transfer?.seenAtMs || this.startedAtMs);
-      if (ranMs >= (this.#timeoutMs ?? Infinity)) this.stop = { reason: "timeout", sinceMs: nowMs };
+      if (this.#hasTimedOut()) this.stop = { reason: "timeout", sinceMs: nowMs };
       return;
     }
     stop.sinceMs = Math.min(nowMs, stop.sinceMs + deafMs);

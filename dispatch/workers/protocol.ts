@@ -10,7 +10,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import type { WaitAnswer, WaitRequest, WaitSummary } from "../../actors/job/attempt/waits.ts";
-import { maxAttemptsOf } from "../../actors/job/retry_policy.ts";
+import { maxAttemptsOf, rulesInForce } from "../../actors/job/retry_policy.ts";
 import {
   type AttemptKey,
   type AttemptOrder,
@@ -67,6 +67,8 @@ export interface HandedAttempt {
   readonly fence: number;
   readonly scheduledForMs: number;
   readonly timeoutMs: number | undefined;
+  /** That timeout isn't the job's own, and this node lets each result of a step begin it anew. */
+  readonly mayRestartTimeout?: true | undefined;
   readonly checkpoint: string | undefined;
   readonly checkpointFinal: true | undefined;
   readonly checkpointNote: string | undefined;
@@ -105,7 +107,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     queue,
     payload: order.payload,
     attempt: order.key.attempt,
-    maxAttempts: maxAttemptsOf(order, handler?.retry),
+    maxAttempts: maxAttemptsOf(order, handler && rulesInForce(order, handler.retry)),
     idempotencyKey: idempotencyKeyOf(order),
     fence: order.fence,
     scheduledForMs: order.scheduledForMs,

@@ -1,24 +1,34 @@
 /**
- * WorkerDefaults: what a node knows of a worker's `defaults`. It only explains them: the worker applies them itself.
+ * WorkerDefaults: what a node knows of a worker's `defaults`. The worker applies them itself.
  * @module
  */
-import { defaultsNamed, type HandlerDefaults } from "../../runtime/defaults.ts";
+import { defaultsNamed, type HandlerDefaults, STEPS_RESTART_MARK } from "../../runtime/defaults.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import type { WorkerInfo } from "./protocol.ts";
 
 type Worker = Pick<WorkerInfo, "sdk">;
 
 /** The `sdk` of a worker that has no `defaults`, and no other library on top with rules of its own. */
-const PLAIN_SDK = /^orrery-(js|python|go)\/\S+$/;
+const PLAIN_SDK = new RegExp(`^orrery-(js|python|go)/\\S+( ${STEPS_RESTART_MARK})?$`);
 
 /** A worker names its `defaults` in its `sdk`, because nodes before 0.8.0 refuse unknown fields. */
 function nameIn({ sdk }: Worker): string | null {
   return /^\S+ defaults\/([\d.]+)/.exec(sdk ?? "")?.[1] ?? null;
 }
 
+/** Tells whether the worker lets the result of a step restart its default timeout. */
+export function restartsTimeouts({ sdk }: Worker): boolean {
+  return sdk?.split(" ").includes(STEPS_RESTART_MARK) ?? false;
+}
+
 export function handlerDefaultsOf(worker: Worker): HandlerDefaults | undefined {
   const given = defaultsNamed(nameIn(worker))?.handlers;
-  return given && { strict: given.strict, timeoutMs: parseDuration(given.timeout) ?? null };
+  return given &&
+    {
+      strict: given.strict,
+      timeoutMs: parseDuration(given.timeout) ?? null,
+      stepsRestartTimeout: restartsTimeouts(worker),
+    };
 }
 
 /** Says how the worker's `defaults` differ from the node's, as the rest of a sentence that begins with the worker. */

@@ -53,7 +53,7 @@ print(`The model is "${models().chat.modelId}".`);
 const node = await runDevNode([
   Deno.args[0] ?? pathOf("."),
   "--defaults",
-  "0.8",
+  "0.9",
   "--http",
   "127.0.0.1:0",
 ]);

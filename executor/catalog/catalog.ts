@@ -231,6 +231,8 @@ function handlerOf(
       kind: "module",
       isolation: description.isolation,
       timeoutMs: description.timeoutMs,
+      ...(rules.defaults?.stepsRestartTimeout && description.hasDefaultTimeout &&
+        { stepsRestartTimeout: true }),
       file,
       ...(rules.defaults?.strict && { isStrictByDefault: true }),
       ...(graceMs === null ? {} : { graceMs }),

@@ -35,7 +35,7 @@ export interface HostedAttempt {
   offeredAtMs: number;
   /** If it has not begun by then, it is sent back. */
   readonly beginByMs: number;
-  /** When it was seen to have started; null before. */
+  /** When it was seen to have started, or a step has restarted its timeout; null before. */
   startedAtMs: number | null;
   stopping: { readonly reason: StopReason; readonly sinceMs: number } | null;
   /** What it was reported as a suspect of; once is enough. */

@@ -26,7 +26,7 @@ import type {
   SandboxEvent,
   WireOrder,
 } from "../pool/protocol.ts";
-import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { type AttemptOutcome, hasResult } from "../../actors/job/attempt/attempt.ts";
 import { SandboxGroup } from "./sandbox_group.ts";
 import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { type HostedAttempt, SandboxRecord, unpackMsOf } from "./sandbox_record.ts";
@@ -424,6 +424,9 @@ export class HostScheduler {
     }
     const attempt = sandbox?.attempts.get(slot);
     if (!attempt || attempt.place?.sequence !== sequence) return;
+    if (report.kind === "step" && attempt.order.stepsRestartTimeout && hasResult(report.effects)) {
+      attempt.startedAtMs = this.#nowMs;
+    }
     if (report.kind !== "ended") return this.#report(attempt, report);
     const { stopping, order: { timeoutMs } } = attempt;
     this.end(attempt, endOf(report.outcome, { reason: stopping?.reason, timeoutMs }));

@@ -37,6 +37,23 @@ Deno.test("HostScheduler signals an overdue attempt, and its sandbox goes on tak
   assert.equal(world.sandboxes.size, 2, "nobody had to be replaced");
 });
 
+Deno.test("HostScheduler restarts a timeout with the result of a step, if the order says so", () => {
+  for (const restarts of [true, false]) {
+    const world = hostWorld();
+    world.order(1, { timeoutMs: 100, ...(restarts && { stepsRestartTimeout: true }) });
+    world.claim(1);
+    const { sandbox, slot, sequence } = world.place(1);
+    const isAbortedAfter = (ms: number) => {
+      world.pass(ms, { turning: [sandbox] });
+      return world.posted.some(({ kind }) => kind === "abort");
+    };
+    assert.equal(isAbortedAfter(70), false);
+    const report = { kind: "step", request: 1, name: "one", result: "1" } as const;
+    world.step({ kind: "sandbox-said", sandbox: sandbox.id, events: [[slot, sequence, report]] });
+    assert.deepEqual([isAbortedAfter(70), isAbortedAfter(70)], [!restarts, true]);
+  }
+});
+
 Deno.test("HostScheduler ends an attempt that reports after the signal as the stop requires", () => {
   for (const [reason, kind] of [["cancelled", "cancelled"], ["drain", "interrupted"]] as const) {
     const world = hostWorld();

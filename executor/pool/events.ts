@@ -114,6 +114,8 @@ export function wireOrderOf(
     profile: profile.id,
     payload: order.payload,
     timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
+    ...(order.timeoutMs === null && handler.info.stepsRestartTimeout &&
+      { stepsRestartTimeout: true }),
     ...(handler.info.isStrictByDefault && { isStrictByDefault: true }),
     graceMs: handler.info.graceMs ?? GRACE_MS,
     scheduledForMs: order.scheduledForMs,

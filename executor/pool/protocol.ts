@@ -64,6 +64,7 @@ export interface WireOrder {
   readonly profile: string;
   readonly payload: string;
   readonly timeoutMs: number | null;
+  readonly stepsRestartTimeout?: true;
   readonly isStrictByDefault?: true;
   /** From its signal until its end, whatever it does. */
   readonly graceMs: number;

@@ -54,6 +54,7 @@ export const workAnswerSchema = z.object({
     fence: z.int(),
     scheduledForMs: z.number(),
     timeoutMs: z.int().optional(),
+    mayRestartTimeout: z.literal(true).optional(),
     checkpoint: jsonText.optional(),
     checkpointFinal: z.literal(true).optional(),
     checkpointNote: jsonText.optional(),

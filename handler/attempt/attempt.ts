@@ -25,6 +25,7 @@ import {
 import {
   type AttemptNews,
   type AttemptOutcome,
+  hasResult,
   STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
@@ -84,7 +85,8 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly hasOrderRevision: boolean;
   readonly #hasStartsRevision: boolean;
   readonly after: StepHost["after"];
-  readonly #begunAtMs: number;
+  /** When its timeout began, or began anew. */
+  #timedFromMs: number;
   readonly #facts: AttemptFacts;
   readonly #parts: ContextParts;
   readonly #write: (...parts: readonly unknown[]) => void;
@@ -118,7 +120,7 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#hasStartsRevision = (facts.revision ?? 1) >= STARTS_REVISION;
     this.hasOrderRevision = (facts.revision ?? 1) >= ORDER_REVISION;
     this.after = parts.after ?? afterRealTime;
-    this.#begunAtMs = this.#nowMs();
+    this.#timedFromMs = this.#nowMs();
     this.steps = new Steps(facts.steps, {
       signal,
       spans,
@@ -131,7 +133,10 @@ export class Attempt implements StepHost, CheckpointHost {
       log: this.log,
       lost: this.#write,
       fail: (error) => this.endWith(failureOf(error)),
-      keep: sink.step,
+      keep: (...step) => {
+        if (facts.stepsRestartTimeout && hasResult(step[3])) this.#timedFromMs = this.#nowMs();
+        return sink.step(...step);
+      },
       submit: sink.submit,
       waits: facts.waits,
     });
@@ -156,7 +161,7 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly timeLeftMs = (): number => this.#timeoutAtMs - this.#nowMs();
 
   get #timeoutAtMs(): number {
-    return this.#begunAtMs + (this.#facts.timeoutMs ?? Infinity);
+    return this.#timedFromMs + (this.#facts.timeoutMs ?? Infinity);
   }
 
   get neighbours(): Neighbours | undefined {
@@ -192,6 +197,16 @@ export class Attempt implements StepHost, CheckpointHost {
   warnOfUnit(path: string, value: unknown): void {
     const [warning] = unitWarnings(path, value, TIMEOUT_UNIT);
     if (warning !== undefined && this.#isFirst(path)) this.log(warning);
+  }
+
+  /** Logs once that a step can never get the time of its own timeout. */
+  checkStepTimeout(name: string, ms: number): void {
+    const attemptMs = this.#facts.timeoutMs ?? Infinity;
+    if (ms <= attemptMs || !this.#isFirst("the timeout of a step")) return;
+    this.#write(
+      `the step ${JSON.stringify(name)} has a timeout of ${ms} ms, but its attempt's timeout of ` +
+        `${attemptMs} ms ends it sooner. Give the handler or the job a longer \`timeout\``,
+    );
   }
 
   #isFirst(topic: string): boolean {
@@ -399,7 +414,7 @@ export class Attempt implements StepHost, CheckpointHost {
   /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
   isShort(delayMs: number): boolean {
     if (this.behavesAs("0.4") || this.#facts.waits?.isTrial) return false;
-    const endsAfterMs = this.#nowMs() + delayMs - this.#begunAtMs;
+    const endsAfterMs = this.#nowMs() + delayMs - this.#timedFromMs;
     return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
   }
 

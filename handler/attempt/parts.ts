@@ -28,6 +28,8 @@ export interface AttemptFacts {
   readonly maxAttempts?: number | undefined;
   /** Null or absent: it has none. */
   readonly timeoutMs?: number | null;
+  /** Each result of a step begins that timeout anew. */
+  readonly stepsRestartTimeout?: boolean | undefined;
   /** Absent: the default. */
   readonly graceMs?: number | undefined;
   readonly fence: number;

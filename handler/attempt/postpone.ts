@@ -43,7 +43,8 @@ export function createPostpone(
   };
   return (when, options) => {
     const nowMs = now();
-    const chosen = momentOf(when, nowMs) === undefined ? options?.fallback : when;
+    const isFuture = (momentOf(when, nowMs) ?? nowMs) > nowMs;
+    const chosen = isFuture ? when : options?.fallback ?? when;
     const askedMs = momentOf(chosen, nowMs);
     if (askedMs === undefined) {
       throw refuse(

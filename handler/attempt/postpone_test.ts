@@ -73,9 +73,11 @@ Deno.test("ctx.postpone() fails the attempt for an invalid time, including a tim
   }
 });
 
-Deno.test("ctx.postpone() uses its fallback only for a missing or invalid time", () => {
+Deno.test("ctx.postpone() uses its fallback for a time that is missing, invalid or not in the future", () => {
   const invalid = [null, "", "soon", "-1", "5, 5", "999999999", "Fri, 31 Dec 9999 23:59:59 GMT"];
-  for (const when of [...invalid, "5"]) {
+  for (
+    const when of [...invalid, "0", "Sun, 06 Nov 1994 08:49:37 GMT", "2001-01-01T00:00:00Z", "5"]
+  ) {
     const [beforeMs, ms] = [Date.now(), when === "5" ? 5_000 : 3_600_000];
     const atMs = momentOf(when, "1h");
     assert.ok(atMs >= beforeMs + ms && atMs <= Date.now() + ms, String(when));

@@ -58,6 +58,8 @@ export interface StepHost
   behavesAs(version: CompatVersion): boolean;
   /** Tells whether a backoff is so short that the attempt waits for it in place. */
   isShort(delayMs: number): boolean;
+  /** Says so if the attempt would time out before this step does. */
+  checkStepTimeout(name: string, ms: number): void;
   /** The step's result is stored. */
   stepCompleted(scope: StepScope): Promise<unknown> | undefined;
   /** Tells whether the attempt was told to stop, or is bound to fail or to be postponed. */

@@ -492,6 +492,7 @@ export class Steps {
     signal().throwIfAborted(); // (handler.C2)
     this.writer.assertRoom();
     const { retry, undo, timeoutMs, listeners, item } = call;
+    if (timeoutMs !== undefined) host.checkStepTimeout(scope.name, timeoutMs);
     const running = this.#running ??= this.#newRunning();
     const ended = running.add(scope, {
       listeners,

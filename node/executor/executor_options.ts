@@ -22,7 +22,11 @@ export function executorOptionsOf(
     handlersDirOptional: dir === undefined,
     permissionsCap: handlers.permissionsCap,
     inlineAllowed: handlers.inline,
-    handlerDefaults: { strict: handlers.strict, timeoutMs: handlers.timeoutMs },
+    handlerDefaults: {
+      strict: handlers.strict,
+      timeoutMs: handlers.timeoutMs,
+      stepsRestartTimeout: handlers.stepsRestartTimeout,
+    },
     sandboxes,
     dedicatedSandboxes: executors.dedicatedWorkers,
     heapMiB: executors.heapMiB,

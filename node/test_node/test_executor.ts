@@ -39,8 +39,11 @@ import {
   withDefaultAdvice,
 } from "../../actors/job/attempt/default_advice.ts";
 
-interface TestHandler
-  extends Pick<Description, "timeoutMs" | "graceMs" | "retry" | "queue" | "options" | "schedule"> {
+interface TestHandler extends
+  Pick<
+    Description,
+    "timeoutMs" | "hasDefaultTimeout" | "graceMs" | "retry" | "queue" | "options" | "schedule"
+  > {
   readonly run: InlineRun;
   /** Absent for built-in handlers, which no worker runs. */
   readonly middleware?: readonly Middleware[];
@@ -263,6 +266,8 @@ export class TestExecutor implements Executor {
       unwind: handler.unwind,
       retry: handler.rules,
       timeoutMs,
+      stepsRestartTimeout: this.#defaults.stepsRestartTimeout && order.timeoutMs === null &&
+        handler.hasDefaultTimeout,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

@@ -25,6 +25,9 @@ type attempt struct {
 	isStrict  bool
 	isTrial   bool // see [TrialReplay]
 
+	hasDefaultTimeout bool             // its timeout is that of the worker
+	restarting        *restartingTimer // nil unless the results of steps restart its timeout
+
 	// Guarded by the worker's mutex.
 	outbox
 	hasSlot bool
@@ -71,6 +74,7 @@ type attempt struct {
 	order            sync.RWMutex
 	haltOnce         sync.Once
 	timeoutOnce      sync.Once
+	longStepOnce     sync.Once
 	returnsStepError atomic.Bool                     // the handler has returned the error of a step
 	isOutOfTries     atomic.Bool                     // the handler has returned the last error of a step with Retry
 	delivered        atomic.Int64                    // one more than the highest position whose result the handler has got
@@ -83,7 +87,7 @@ type attempt struct {
 func (a *attempt) run(ctx context.Context, handler Handler) {
 	if a.TimeoutMs > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, time.Duration(a.TimeoutMs)*time.Millisecond, ErrTimeout)
+		ctx, cancel = a.withTimeout(ctx, handler)
 		defer cancel()
 	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)

@@ -14,7 +14,7 @@ const NoTimeout = -time.Millisecond
 // defaultsTables has the options that [WorkerOptions].Defaults stands for. A released entry never changes.
 var defaultsTables = map[string]WorkerOptions{
 	"0.8": {Strict: true, Timeout: 10 * time.Minute},
-	"0.9": {Strict: true, Timeout: 10 * time.Minute},
+	"0.9": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
 }
 
 // withDefaults fills in the options that Defaults stands for, where they aren't set.
@@ -26,20 +26,28 @@ func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	if o.Strict && o.NotStrict {
 		return o, errors.New("orrery: the worker has both Strict and NotStrict; set only one")
 	}
+	if o.StepsRestartTimeout && o.NoStepsRestartTimeout {
+		return o, errors.New("orrery: the worker has both StepsRestartTimeout and NoStepsRestartTimeout; set only one")
+	}
 	if o.Timeout < 0 && o.Timeout != NoTimeout {
 		return o, fmt.Errorf("orrery: the worker's Timeout must be above zero or NoTimeout, but is %v", o.Timeout)
 	}
 	o.Strict = o.Strict || table.Strict && !o.NotStrict
 	o.Timeout = cmp.Or(o.Timeout, table.Timeout)
+	o.StepsRestartTimeout = o.StepsRestartTimeout || table.StepsRestartTimeout && !o.NoStepsRestartTimeout
 	return o, nil
 }
 
-// sdk names the worker's Defaults too, because nodes before 0.8.0 would refuse a field for them.
+// sdk names the worker's Defaults and StepsRestartTimeout too, because older nodes would refuse fields for them.
 func (o WorkerOptions) sdk() string {
-	if o.Defaults == "" {
-		return "orrery-go/" + Version
+	sdk := "orrery-go/" + Version
+	if o.Defaults != "" {
+		sdk += " defaults/" + o.Defaults
 	}
-	return "orrery-go/" + Version + " defaults/" + o.Defaults
+	if o.StepsRestartTimeout {
+		sdk += " timeout/steps"
+	}
+	return sdk
 }
 
 // declaredWith returns the handler's declaration for a worker that has this Timeout.

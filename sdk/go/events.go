@@ -83,6 +83,9 @@ func (w *Worker) tellFailure(a *attempt, err error, state State) {
 	if stack := stackOf(err); stack != "" {
 		fields = append(fields, "stack", stack)
 	}
+	if err == ErrTimeout && a.hasDefaultTimeout {
+		fields = append(fields, "advice", a.timeoutAdvice())
+	}
 	ctx := a.contextAfterEnd()
 	w.log.Log(ctx, level, message, fields...)
 	if listener != nil {

@@ -69,7 +69,7 @@ func (a *attempt) patienceFor(m *mismatch, since time.Time) time.Time {
 	if !a.isTrial {
 		limit = processSteps.patience(stray{a.Name, m.change}, since, time.Now())
 	}
-	if deadline, ok := a.ctx.Deadline(); ok {
+	if deadline, ok := a.deadline(); ok {
 		limit = earlier(limit, since.Add(deadline.Sub(since)/2))
 	}
 	return limit

@@ -50,16 +50,16 @@ func PostponeKey(d time.Duration) error {
 var headerSeconds = regexp.MustCompile(`^\d{1,9}(\.\d+)?$`)
 
 // ParseRetryAfter reads the value of a Retry-After header, for [Postpone] or [RetryAfter]. That is a number of
-// seconds, which may have decimals, or an HTTP date. It returns 0 for a past date, and fallback for a value that is
-// empty, invalid, or more than ten years ahead.
+// seconds, which may have decimals, or an HTTP date. It returns fallback for a value that is empty, invalid, not in
+// the future, or more than ten years ahead.
 func ParseRetryAfter(header string, fallback time.Duration) time.Duration {
 	text, wait := strings.TrimSpace(header), fallback
 	if seconds, err := strconv.ParseFloat(text, 64); err == nil && headerSeconds.MatchString(text) {
 		wait = time.Duration(math.Round(seconds*1000)) * time.Millisecond
 	} else if date, err := http.ParseTime(text); err == nil {
-		wait = max(0, time.Until(date))
+		wait = time.Until(date)
 	}
-	if wait > waitDelayMax {
+	if wait <= 0 || wait > waitDelayMax {
 		return fallback
 	}
 	return wait

@@ -9,8 +9,8 @@ import (
 func TestParseRetryAfter(t *testing.T) {
 	const fallback = time.Minute
 	for header, want := range map[string]time.Duration{
-		"0": 0, " 7 ": 7 * time.Second, "30.0": 30 * time.Second, "1.1": 1100 * time.Millisecond,
-		"Sun, 06 Nov 1994 08:49:37 GMT": 0, "Sun Nov  6 08:49:37 1994": 0,
+		"0": fallback, " 7 ": 7 * time.Second, "30.0": 30 * time.Second, "1.1": 1100 * time.Millisecond,
+		"Sun, 06 Nov 1994 08:49:37 GMT": fallback, "Sun Nov  6 08:49:37 1994": fallback,
 		"": fallback, "-1": fallback, "1e3": fallback, "NaN": fallback, "soon": fallback,
 	} {
 		if got := ParseRetryAfter(header, fallback); got != want {

@@ -67,6 +67,7 @@ type assignment struct {
 	Fence           int64             `json:"fence"`
 	ScheduledForMs  int64             `json:"scheduledForMs"`
 	TimeoutMs       int64             `json:"timeoutMs"`
+	MayRestart      bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
 	Checkpoint      string            `json:"checkpoint"`
 	CheckpointFinal bool              `json:"checkpointFinal"`
 	CheckpointNote  string            `json:"checkpointNote"`

@@ -40,7 +40,7 @@ func (a *attempt) finishSteps() {
 // finishingLimit ends the wait before the job's timeout, which would replace the handler's error.
 func (a *attempt) finishingLimit(now time.Time, isPatient bool) time.Time {
 	patience := finishingMax
-	if deadline, ok := a.ctx.Deadline(); ok && deadline.After(now) {
+	if deadline, ok := a.deadline(); ok && deadline.After(now) {
 		patience = deadline.Sub(now) / 10 * 9
 	}
 	if !isPatient {

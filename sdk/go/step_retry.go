@@ -78,7 +78,7 @@ func (a *attempt) failTry(step *runningStep, err error) reportBody {
 
 // hasTimeFor tells whether a backoff is short, and ends within the first half of the attempt's timeout.
 func (a *attempt) hasTimeFor(backoff time.Duration) bool {
-	deadline, ok := a.ctx.Deadline()
+	deadline, ok := a.deadline()
 	return backoff <= longBackoff && (!ok || millis(time.Until(deadline)-backoff) >= a.TimeoutMs/2)
 }
 

@@ -16,6 +16,7 @@ var ErrStepTimeout = errors.New("orrery: the step timed out")
 
 // callInTime calls the step's function. It waits for one that is late, so that tries never overlap.
 func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, error) {
+	a.checkStepTimeout(step)
 	deadline := time.Now().Add(step.timeout)
 	if step.timeout > 0 {
 		var cancel context.CancelFunc

@@ -37,7 +37,12 @@ type WorkerOptions struct {
 	NotStrict   bool          // declines the Strict of Defaults
 	Timeout     time.Duration // for its handlers without their own, or [NoTimeout]
 
-	// Defaults, with the value "0.8", sets the Strict and Timeout that this release recommends, unless you set
+	// StepsRestartTimeout lets each stored step restart that Timeout, so that it ends only the attempts that hang.
+	// The context of such an attempt has no deadline: it is cancelled with the cause [ErrTimeout].
+	StepsRestartTimeout   bool
+	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
+
+	// Defaults, with the value "0.9", sets the options that this release recommends, unless you set
 	// them. Give the nodes the same.
 	Defaults string
 
@@ -67,6 +72,7 @@ type Worker struct {
 	listeners  listeners
 	lease      time.Duration
 	strict     bool
+	timeout    time.Duration // the default of its handlers
 	compat     compat
 	log        *slog.Logger
 
@@ -146,6 +152,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		strict:        options.Strict,
+		timeout:       options.Timeout,
 		compat:        compat,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),

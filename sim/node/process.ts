@@ -179,6 +179,7 @@ export class SimProcess {
       pauses: new NamedPauses(),
       runsAtMostOnce: () => false,
       maxPostponementsOf: () => undefined,
+      progressResetsPostponements: true,
       keyRules: {
         inherits: () => false,
         submittedTakePlace: true,

@@ -9,7 +9,7 @@ import { Workspace } from "../support/workspace.ts";
 
 Deno.test("the manual's workflow runs in a worker, and is changed while a job waits", async () => {
   await using workspace = await Workspace.create();
-  const { node: { url } } = await workspace.serve({ args: ["--defaults", "0.8"] });
+  const { node: { url } } = await workspace.serve({ args: ["--defaults", "0.9"] });
   const client = createClient({ url });
   const writing = new ManualExamples("workflows.md", url);
   const changing = new ManualExamples("changing-workflows.md", url);

@@ -26,7 +26,7 @@ def requests(ctx, _): return sorted(posted)
 
 Deno.test("the examples of the Python guides work", needs("python"), async () => {
   await using workspace = await Workspace.create();
-  const { url } = await workspace.start({ args: ["--defaults", "0.8"] });
+  const { url } = await workspace.start({ args: ["--defaults", "0.9"] });
   const basics = new ManualExamples("python.md");
   const tasks = new ManualExamples("python-tasks.md");
   const workflows = new ManualExamples("python-workflows.md");
@@ -38,7 +38,7 @@ Deno.test("the examples of the Python guides work", needs("python"), async () =>
   await Deno.writeTextFile(workspace.path("mails.py"), MAIL_PROVIDER + recipe);
 
   const options = { cwd: workspace.dir, env: { ORRERY_URL: url, PYTHONPATH: `${PYTHON}/src` } };
-  const args = ["-m", "orrery", "billing", "shop.tasks", "orders", "mails", "--defaults", "0.8"];
+  const args = ["-m", "orrery", "billing", "shop.tasks", "orders", "mails", "--defaults", "0.9"];
   await using _worker = new Deno.Command("python3", { ...options, args }).spawn();
   const python = (code: string) => run(["python3", "-c", code], options);
   assert.equal(await python(basics.block("from billing")), "billed c-17\n");
@@ -53,6 +53,51 @@ print(*orrery.Client().submit(requests, None).result())`);
     /user_id must be int, not str/,
   );
 });
+
+/** Runs the recipe for a 429 on the test node, against a provider that accepts four mails a minute. */
+const RATE_LIMITED = `
+import asyncio, collections, orrery
+from types import SimpleNamespace
+from orrery.testing import TestNode
+URL, sent, periods = "", [], collections.Counter()
+async def post(url, content):
+    period = node.now.timestamp() // 60
+    is_refused = content == "blocked" or periods[period] == 4
+    if not is_refused:
+        periods[period] += 1
+        sent.append(content)
+    await asyncio.sleep(0)
+    status = 429 if is_refused else 200
+    return SimpleNamespace(status_code=status, headers={"retry-after": "0"}, raise_for_status=list)
+http = SimpleNamespace(post=post)
+RECIPE
+users = [str(at) for at in range(250)]
+for payloads in ([[one] for one in users], [users[:150]]):
+    with TestNode(defaults="0.9", raise_failures=False) as node:
+        sent.clear()
+        periods.clear()
+        jobs = [node.client.submit(newsletter, payload) for payload in payloads]
+        blocked = node.client.submit(newsletter, ["blocked"])
+        node.advance("3h")
+        ends = {(job.get().state, *job.logs()) for job in jobs}
+        print(len(sent), len(set(sent)), ends, blocked.get().error["name"])
+`;
+
+Deno.test(
+  "Python's recipe for a 429 ends only the job that is always refused",
+  needs("python"),
+  async () => {
+    const code = RATE_LIMITED.replace(
+      "RECIPE",
+      new ManualExamples("retries.md").block("def newsletter"),
+    );
+    const printed = await run(["python3", "-c", code], { env: { PYTHONPATH: `${PYTHON}/src` } });
+    assert.deepEqual(printed.split("\n").slice(0, 2), [
+      "250 250 {('completed',)} TooManyPostponements",
+      "150 150 {('completed',)} TooManyPostponements",
+    ]);
+  },
+);
 
 Deno.test("the minimal worker of docs/worker-protocol.md works", needs("node"), async () => {
   await using workspace = await Workspace.create();

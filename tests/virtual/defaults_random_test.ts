@@ -1,17 +1,18 @@
 /**
- * Seeded programs have the same histories with `defaults: "0.8"` as with its options spelled out.
+ * Seeded programs have the same histories with each table of `defaults` as with its options spelled out.
  *
- * The options are written here by hand, on each handler, queue and job, so this also keeps the table frozen.
+ * The options are written here by hand, on each handler, queue and job where they can be, so this also keeps the tables frozen.
  * `pauseUndeclared` needs a deploy, and is left to new_project_test.ts.
  */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { HandlerContext, JobDefinition } from "../../mod.ts";
+import { DEFAULTS_NAMES, type DefaultsName } from "../../runtime/defaults.ts";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import { createTestNode } from "../../testing.ts";
 import { LONG } from "../support/test_length.ts";
 
-const OPTIONS = [
+const OF_0_8 = [
   "strict",
   "timeout",
   "perKey.inherit",
@@ -19,7 +20,14 @@ const OPTIONS = [
   "freshIdempotencyKeys",
   "strictSignalKeys",
 ] as const;
-type Option = typeof OPTIONS[number];
+const OF_0_9 = [
+  ...OF_0_8,
+  "stepsRestartTimeout",
+  "progressResetsPostponements",
+  "inherit.ordered",
+] as const;
+type Option = typeof OF_0_9[number];
+const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = { "0.8": OF_0_8, "0.9": OF_0_9 };
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 
 const unsetOr = <const Value>(...values: Value[]) =>
@@ -31,7 +39,20 @@ const retries = unsetOr<{ attempts: number; jitter: 0; inherit?: boolean }>(
   { attempts: 3, jitter: 0, inherit: false },
 );
 const actions = fc.record({
-  kind: fc.constantFrom("step", "loop", "sleep", "call", "each", "submit", "wait", "hang", "throw"),
+  kind: fc.constantFrom(
+    "step",
+    "loop",
+    "sleep",
+    "call",
+    "each",
+    "submit",
+    "wait",
+    "hang",
+    "throw",
+    "slow",
+    "refused",
+    "ordered",
+  ),
   queue: fc.constantFrom(...QUEUES),
   retry: retries,
   fails: fc.boolean(),
@@ -50,9 +71,10 @@ type Program = typeof programs extends fc.Arbitrary<infer Value> ? Value : never
 /** Leaves out what is undefined. */
 const given = (value: object) => JSON.parse(JSON.stringify(value));
 
-async function historyOf(program: Program, spelled: readonly Option[] | "switch") {
+async function historyOf(program: Program, spelled: readonly Option[] | DefaultsName) {
+  const isNamed = typeof spelled === "string";
   const spell = <Value>(option: Option, value: Value) =>
-    spelled !== "switch" && spelled.includes(option) ? value : undefined;
+    !isNamed && spelled.includes(option) ? value : undefined;
   const retryOf = (retry: object | undefined) =>
     retry && { inherit: spell("retry.inherit", true), ...retry };
   const attempts: string[] = [];
@@ -69,6 +91,19 @@ async function historyOf(program: Program, spelled: readonly Option[] | "switch"
     if (kind === "submit") await ctx.submit("child", fails, options);
     if (kind === "wait") await ctx.waitFor("go", { name, key: "k", timeout: "5m" });
     if (kind === "hang") await new Promise((end) => ctx.signal.addEventListener("abort", end));
+    for (const key of kind === "slow" ? [1, 2] : []) {
+      const hang = () =>
+        ctx.step(`${name} hangs`, () => new Promise(() => {}), { key, timeout: "6m" });
+      await ctx.step(name, () => hang().catch(() => null), { key });
+    }
+    for (const key of kind === "refused" ? [1, 2, 3] : []) {
+      let isNew = false;
+      await ctx.step(name, () => isNew = true, { key });
+      if (isNew) ctx.postpone("1m");
+    }
+    for (const delay of kind === "ordered" ? ["30m", "1m"] : []) {
+      await ctx.submit("child", false, { queue: "ordered", delay });
+    }
     if (kind === "throw") throw fails ? new RangeError("for good") : new Error("for now");
   }
   const handler = (name: string, run: JobDefinition["run"]): JobDefinition => ({
@@ -76,9 +111,8 @@ async function historyOf(program: Program, spelled: readonly Option[] | "switch"
       name,
       retry: { attempts: 2, base: "1m", jitter: 0, notOn: ["RangeError"] },
       strict: program.strict ?? spell("strict", true),
-      timeout: program.timeout === "none" && spelled !== "switch"
-        ? undefined
-        : program.timeout ?? spell("timeout", "10m"),
+      timeout: program.timeout,
+      maxPostponements: 2,
     }),
     run(ctx, payload) {
       const minute = node.now.toISOString().slice(0, 16);
@@ -89,7 +123,7 @@ async function historyOf(program: Program, spelled: readonly Option[] | "switch"
   });
   const inherit = spell("perKey.inherit", true);
   const node = createTestNode({
-    ...(spelled === "switch" && { defaults: "0.8" }),
+    ...(isNamed && { defaults: spelled }),
     handlers: [
       handler("child", (_ctx, fails) => fails && Promise.reject(new RangeError("for good"))),
       handler("main", async (ctx) => {
@@ -97,12 +131,19 @@ async function historyOf(program: Program, spelled: readonly Option[] | "switch"
       }),
     ],
     config: {
+      handlers: {
+        timeout: spell("timeout", "10m"),
+        stepsRestartTimeout: spell("stepsRestartTimeout", true),
+      },
+      inherit: { ordered: spell("inherit.ordered", false) },
       jobs: {
+        progressResetsPostponements: spell("progressResetsPostponements", true),
         freshIdempotencyKeys: spell("freshIdempotencyKeys", true),
         strictSignalKeys: spell("strictSignalKeys", true),
       },
       queues: {
         ...(inherit && Object.fromEntries(QUEUES.map((name) => [name, { perKey: { inherit } }]))),
+        ordered: { perKey: { ordered: true, inherit } },
         configured: { perKey: { concurrency: 5, inherit: program.inherit ?? inherit } },
       },
     },
@@ -132,16 +173,22 @@ async function historyOf(program: Program, spelled: readonly Option[] | "switch"
 /** A short run stops once each option has mattered. */
 const PROGRAMS = fc.sample(programs, 300);
 
-Deno.test("defaults give the same histories as their options spelled out", async () => {
-  const unnoticed = new Set(OPTIONS);
-  for (const program of PROGRAMS) {
-    const history = await historyOf(program, "switch");
-    assert.deepEqual({ program, history }, { program, history: await historyOf(program, OPTIONS) });
-    for (const option of unnoticed) {
-      const without = await historyOf(program, OPTIONS.filter((one) => one !== option));
-      if (!isDeepStrictEqual(history, without)) unnoticed.delete(option);
+for (const name of DEFAULTS_NAMES) {
+  Deno.test(`the defaults ${name} give the same histories as their options spelled out`, async () => {
+    const options = TABLES[name];
+    const unnoticed = new Set(options);
+    for (const program of PROGRAMS) {
+      const history = await historyOf(program, name);
+      assert.deepEqual({ program, history }, {
+        program,
+        history: await historyOf(program, options),
+      });
+      for (const option of unnoticed) {
+        const without = await historyOf(program, options.filter((one) => one !== option));
+        if (!isDeepStrictEqual(history, without)) unnoticed.delete(option);
+      }
+      if (!LONG && unnoticed.size === 0) break;
     }
-    if (!LONG && unnoticed.size === 0) break;
-  }
-  assert.deepEqual([...unnoticed], [], "no program would notice the loss of these options");
-});
+    assert.deepEqual([...unnoticed], [], "no program would notice the loss of these options");
+  });
+}

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import type { HandlerContext } from "../../mod.ts";
+import type { TestNodeOptions } from "../../testing.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
 import { type Run, start } from "../support/workflow_node.ts";
 
@@ -83,7 +84,18 @@ async function runOf({ page, part }: Example): Promise<Run> {
 }
 
 /** The steps whose functions were called, with their keys. The first call of `failing` throws. */
-async function callsOf(run: Run, { payload, signals = {} }: Example, failing?: string) {
+async function callsOf(run: Run, example: Example, failing?: string) {
+  return (await play(run, example, { failing, options: { strict: true } })).calls;
+}
+
+async function play(
+  run: Run,
+  { payload, signals = {} }: Example,
+  { failing, options }: {
+    readonly failing?: string | undefined;
+    readonly options: TestNodeOptions;
+  },
+) {
   const calls: string[] = [];
   const main = (ctx: HandlerContext) => {
     const step: HandlerContext["step"] = (name, fn, options) =>
@@ -96,7 +108,11 @@ async function callsOf(run: Run, { payload, signals = {} }: Example, failing?: s
         for (let turn = 0; turn < 20; turn++) await setImmediate();
         return await fn();
       }, options as never) as never;
-    return run(Object.create(ctx, { step: { value: step } }), payload as never);
+    // Only Orrery's own lines reach the job's log.
+    return run(
+      Object.create(ctx, { step: { value: step }, log: { value() {} } }),
+      payload as never,
+    );
   };
   const children = {
     pack() {},
@@ -105,12 +121,12 @@ async function callsOf(run: Run, { payload, signals = {} }: Example, failing?: s
     "cancel-booking"() {},
     visit: () => ["/a"],
   };
-  const { job, node } = await start({ main, ...children }, { strict: true });
+  const { job, node, log } = await start({ main, ...children }, options);
   for (const [name, body] of Object.entries(signals)) await job.signal(name, body);
   await node.pass("15d");
   const { state, waitingFor } = await job.get();
   assert.ok(state === "completed" || waitingFor?.[0]?.name === "payment", state);
-  return calls.sort();
+  return { calls: calls.sort(), warnings: [...job.warnings ?? [], await log()].filter(Boolean) };
 }
 
 for (const example of EXAMPLES) {
@@ -123,6 +139,15 @@ for (const example of EXAMPLES) {
     }
   });
 }
+
+Deno.test("the manual's workflows give no warning, with and without defaults", async () => {
+  for (const example of EXAMPLES) {
+    for (const options of [{}, { defaults: "0.9" }] as const) {
+      const { warnings } = await play(await runOf(example), example, { options });
+      assert.deepEqual(warnings, [], `${example.page}, ${example.part}`);
+    }
+  }
+});
 
 Deno.test("every JavaScript example of the manual with a step is among those that are made to fail", () => {
   const blocks = EXAMPLES.map(({ page, part }) => new ManualExamples(page).block(part));

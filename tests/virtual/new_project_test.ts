@@ -77,6 +77,43 @@ const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
     assert.equal(keys.size, isOn ? 2 : 1);
   },
 
+  async stepsRestartTimeout(isOn) {
+    const handlers: JobDefinition[] = [{
+      name: "order",
+      retry: { attempts: 1 },
+      async run(ctx) {
+        const sixMinutes = (key: number) =>
+          ctx.step("hang", () => new Promise(() => {}), { key, timeout: "6m" }).catch(() => null);
+        for (const key of [1, 2]) await ctx.step("work", () => sixMinutes(key), { key });
+      },
+    }];
+    const { client } = createTestNode({
+      handlers,
+      config: isOn ? CONFIG : { handlers: { timeout: "10m" } },
+    });
+    const { state } = await (await client.submit("order", null)).ended();
+    assert.equal(state, isOn ? "completed" : "failed");
+  },
+
+  async progressResetsPostponements(isOn) {
+    const { client } = setup(isOn, async (ctx) => {
+      const sent = Number(ctx.lastCheckpoint);
+      await ctx.checkpoint(sent + 1);
+      if (sent < 3) ctx.postpone("1m");
+    });
+    const { state } = await (await client.submit("order", null, { maxPostponements: 1 })).ended();
+    assert.equal(state, isOn ? "completed" : "failed");
+  },
+
+  async "inherit.ordered"(isOn) {
+    const node = setup(isOn, (ctx) => ctx.submit("tenant", null, { delay: "14d" }));
+    await node.client.queues.put("default", { perKey: { ordered: true, inherit: true } });
+    await (await node.client.submit("order", null, { concurrencyKey: "acme" })).result();
+    const next = await node.client.submit("tenant", null, { concurrencyKey: "acme" });
+    await node.pass("1m");
+    assert.equal((await next.get()).state === "completed", isOn);
+  },
+
   async strictSignalKeys(isOn) {
     const node = setup(isOn, (ctx) => ctx.waitFor("approval", { key: "mail-2" }));
     const job = await node.client.submit("order", null);

@@ -38,6 +38,11 @@ export type KeptStep = readonly [
   times?: StepTimes | undefined,
 ];
 
+/** Tells whether a step with these effects has a result, and not an error. */
+export function hasResult(effects: Pick<StepEffects, "error"> | undefined): boolean {
+  return effects?.error === undefined;
+}
+
 /** A step whose idempotency key follows from this one, and not from its attempt's. */
 export interface StepKey extends StepUse {
   readonly idempotencyKey: string;
@@ -109,6 +114,8 @@ export interface AttemptOrder {
   readonly maxAttempts?: number | undefined;
   /** The attempts before its last manual retry. Absent: its handler's rules won't replace the present ones. */
   readonly spentBefore?: number | undefined;
+  /** The job has stored retry rules of its handler, which a deploy may have removed. */
+  readonly hasHandlerRules?: true;
   /** Grows with every attempt of the job: for targets that refuse late writers. */
   readonly fence: number;
   /** The value of the last checkpoint, JSON text. */

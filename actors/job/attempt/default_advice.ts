@@ -8,6 +8,7 @@ import type { AttemptOrder, AttemptOutcome } from "./attempt.ts";
 
 const TIMEOUT = ". That is the default `timeout` here (docs/new-project.md): " +
   'give the handler a longer one, or "none"';
+const RESTART = ". With `stepsRestartTimeout`, each stored step would restart it";
 const STRICT = ". Handlers are `strict` by default here (docs/new-project.md), " +
   "unless they turn that option off";
 
@@ -15,6 +16,7 @@ const STRICT = ". Handlers are `strict` by default here (docs/new-project.md), "
 export interface DefaultsInUse {
   readonly strict: boolean;
   readonly timeout: boolean;
+  readonly stepsRestartTimeout: boolean;
 }
 
 /** Returns undefined if the attempt uses none. */
@@ -24,9 +26,16 @@ export function defaultsInUse(
   defaults: HandlerDefaults | undefined,
 ): DefaultsInUse | undefined {
   if (handler === undefined || defaults === undefined) return undefined;
-  const { strict, timeoutMs } = defaults;
+  const { strict, timeoutMs, stepsRestartTimeout } = defaults;
   const timeout = timeoutMs !== null && order.timeoutMs === null && handler.timeoutMs === timeoutMs;
-  return strict || timeout ? { strict, timeout } : undefined;
+  return strict || timeout ? { strict, timeout, stepsRestartTimeout } : undefined;
+}
+
+/** Follows the message of a timeout that is the default one. */
+export function defaultTimeoutAdvice(
+  { stepsRestartTimeout }: Pick<HandlerDefaults, "stepsRestartTimeout">,
+): string {
+  return stepsRestartTimeout ? TIMEOUT : TIMEOUT + RESTART;
 }
 
 export function withDefaultAdvice(
@@ -36,7 +45,7 @@ export function withDefaultAdvice(
   if (used === undefined || outcome.kind !== "timeout" && outcome.kind !== "error") return outcome;
   const { error } = outcome;
   const advice = outcome.kind === "timeout"
-    ? used.timeout && TIMEOUT
+    ? used.timeout && defaultTimeoutAdvice(used)
     : used.strict && isMismatch(error) && STRICT;
   return advice ? { ...outcome, error: { ...error, message: error.message + advice } } : outcome;
 }

@@ -20,6 +20,10 @@ DATABASES = {
     }
 }
 
-ORRERY = {"URL": os.environ.get("ORRERY_URL", "http://127.0.0.1:8080"), "CONCURRENCY": 4}
+ORRERY = {
+    "URL": os.environ.get("ORRERY_URL", "http://127.0.0.1:8080"),
+    "CONCURRENCY": 4,
+    "DEFAULTS": "0.9",
+}
 
 TASKS: dict[str, Any] = {"default": {"BACKEND": "orrery.django.backend.OrreryBackend"}}

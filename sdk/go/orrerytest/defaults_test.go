@@ -30,3 +30,15 @@ func TestTheDefaultTimeoutIsNamed(t *testing.T) {
 	equal(t, errors.Is(err, orrery.ErrTimeout), true)
 	equal(t, strings.Contains(err.Error(), "default Timeout"), true)
 }
+
+func TestTheLogNamesAStepWhoseTimeoutExceedsItsAttempts(t *testing.T) {
+	for timeout, lines := range map[time.Duration]int{30 * time.Minute: 1, 10 * time.Minute: 0} {
+		long := orrery.JobType[int, int]{Name: "long"}.Handle(func(ctx context.Context, _ int) (int, error) {
+			step, options := func(context.Context) (int, error) { return 0, nil }, &orrery.StepOptions[int]{Timeout: timeout}
+			orrery.StepWith(ctx, "one", step, options)
+			return orrery.StepWith(ctx, "two", step, options)
+		})
+		logs := Run(t, long, 1, &Options{Defaults: "0.9"}).Logs
+		equal(t, strings.Count(strings.Join(logs, "\n"), "ends it sooner"), lines)
+	}
+}

@@ -48,6 +48,8 @@ def test_retry_after(after: Any, ms: int | None) -> None:
         (" 1.1", 1_100),
         ("Sun Nov  6 08:49:37 1994", 0),
         ("Fri, 31 Dec 9999 23:59:59 GMT", 3_653 * 86_400_000),
+        ("2001-01-01T00:00:00Z", 0),
+        ("9999-01-01T00:00:00.5+02:00", 3_653 * 86_400_000),
         ("soon", None),
         ("", None),
     ],
@@ -56,7 +58,9 @@ def test_retry_after_as_a_header(header: str, ms: int | None) -> None:
     assert failure_report(orrery.JobError("busy", retry_after=header)).get("retryAfterMs") == ms
 
 
-@pytest.mark.parametrize("header", ["90", "90.0", "Tue, 01 Jan 2030 00:01:30 GMT", "90s"])
+@pytest.mark.parametrize(
+    "header", ["90", "90.0", "Tue, 01 Jan 2030 00:01:30 GMT", "2030-01-01T00:01:30Z", "90s"]
+)
 def test_postpone_takes_a_header(header: str) -> None:
     start = datetime(2030, 1, 1, tzinfo=timezone.utc)
 
@@ -75,7 +79,8 @@ def test_postpone_takes_a_header(header: str) -> None:
     [
         *((one, 30) for one in (None, "", "soon", "-1", "5, 5", "999999999")),
         ("Fri, 31 Dec 9999 23:59:59 GMT", 30),
-        ("Thu, 01 Jan 1970 00:00:00 GMT", 1),
+        ("Thu, 01 Jan 1970 00:00:00 GMT", 30),
+        ("0", 30),
         ("5", 5),
     ],
 )

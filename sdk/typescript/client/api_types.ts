@@ -4782,6 +4782,8 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
+                /** @constant */
+                readonly mayRestartTimeout?: true;
                 /** @description JSON text. */
                 readonly checkpoint?: string;
                 /** @constant */
@@ -5432,6 +5434,8 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
+                /** @constant */
+                readonly mayRestartTimeout?: true;
                 /** @description JSON text. */
                 readonly checkpoint?: string;
                 /** @constant */

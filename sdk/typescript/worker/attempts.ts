@@ -130,6 +130,7 @@ export class Attempts {
         events.left(call);
       },
       timeoutMs,
+      stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,

@@ -7,6 +7,7 @@
  * that are known to be stored; `released` tells of no end. No listener's error reaches the worker.
  * @module
  */
+import { defaultTimeoutAdvice } from "../../../actors/job/attempt/default_advice.ts";
 import {
   type ErrorReport,
   REPLAY_MISMATCH,
@@ -58,7 +59,7 @@ export class Events {
   /** `end` is what was reported of the call. */
   ended(call: HandlerCall, end: End, verdict: Verdict): void {
     const { attempt, begun, ending } = call;
-    const report = verdict.error ?? failureIn(end, attempt);
+    const report = verdict.error ?? failureIn(end, attempt, this.#settings);
     if (begun === undefined) return;
     if (end.kind === "interrupted") {
       this.#settings.log(
@@ -189,10 +190,18 @@ function jobOf({ jobId, name }: Attempt): string {
   return `job ${jobId} (${name})`;
 }
 
-function failureIn(end: End, { timeoutMs }: Attempt): ErrorReport | undefined {
+function failureIn(
+  end: End,
+  { name, timeoutMs }: Attempt,
+  settings: Settings,
+): ErrorReport | undefined {
   if (end.kind === "failed") return end.error;
   if (end.kind !== "timeout") return undefined;
-  return { name: "TimeoutError", message: `the attempt exceeded its timeout of ${timeoutMs} ms` };
+  const description = settings.handlers.get(name)?.description;
+  const isDefault = description?.hasDefaultTimeout && description.timeoutMs === timeoutMs;
+  const advice = isDefault ? defaultTimeoutAdvice(settings) : "";
+  const message = `the attempt exceeded its timeout of ${timeoutMs} ms${advice}`;
+  return { name: "TimeoutError", message };
 }
 
 /** For a node of 0.3.0, whose verdict doesn't tell. */

@@ -37,10 +37,12 @@ export interface WorkerOptions {
   readonly onRefused?: ((error: Error) => unknown) | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
-  /** Uses the `strict` and `timeout` that this release recommends, unless you set them. Give the nodes the same. */
+  /** Uses the options that this release recommends, unless you set them. Give the nodes the same. */
   readonly defaults?: DefaultsName | undefined;
   /** The timeout of its handlers that don't set one, or `"none"`. */
   readonly timeout?: DurationLike | undefined;
+  /** Each stored step restarts that timeout, so that it ends only the attempts that hang. */
+  readonly stepsRestartTimeout?: boolean | undefined;
   /** Makes its handlers strict, except those that say `strict: false`. */
   readonly strict?: boolean | undefined;
   /** Gets the failures of jobs with their stacks, and the worker's own warnings. Default: `console`. */

@@ -64,6 +64,7 @@ export interface Attempt {
   readonly fence: number;
   readonly scheduledForMs: number;
   readonly timeoutMs?: number;
+  readonly mayRestartTimeout?: true;
   readonly checkpoint?: string;
   readonly checkpointFinal?: true;
   readonly checkpointNote?: string;

@@ -17,6 +17,7 @@ import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
 import { behavesAs } from "../../../runtime/compat_driver.ts";
+import { STEPS_RESTART_MARK } from "../../../runtime/defaults.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
@@ -420,8 +421,9 @@ export class Session {
 
 /** The session's declaration. */
 function introductionOf(
-  { handlers, fallback, queues, leaseMs, concurrency, name, defaults, library }: Settings,
+  settings: Settings,
 ): { readonly id: string; readonly [field: string]: unknown } {
+  const { handlers, fallback, queues, leaseMs, concurrency, name, defaults, library } = settings;
   return {
     id: `${randomBytes(8).toString("hex")}_in_${processMark()}`,
     handlers: Array.from(handlers.values(), declarationOf),
@@ -432,8 +434,12 @@ function introductionOf(
     name,
     host: hostIfAllowed(),
     pid: process.pid,
-    sdk: `orrery-js/${VERSION}${defaults ? ` defaults/${defaults}` : ""} ${library ?? ""}`
-      .trimEnd(),
+    sdk: [
+      `orrery-js/${VERSION}`,
+      defaults && `defaults/${defaults}`,
+      settings.stepsRestartTimeout && STEPS_RESTART_MARK,
+      library,
+    ].filter(Boolean).join(" ").trimEnd(),
   };
 }
 

@@ -42,6 +42,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "onRefused",
   "defaults",
   "timeout",
+  "stepsRestartTimeout",
 ];
 
 /** A checked handler. */
@@ -67,6 +68,7 @@ export interface Settings {
   readonly onRefused: (error: Error) => unknown;
   readonly defaults: WorkerOptions["defaults"];
   readonly strict: boolean;
+  readonly stepsRestartTimeout: boolean;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -94,6 +96,8 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { strict = table?.strict ?? false, timeout = table?.timeout ?? NO_TIMEOUT } = options;
   check(isTimeout(timeout), '`timeout` must be a duration above zero, such as "10m", or "none"');
   check(typeof strict === "boolean", "`strict` must be true or false");
+  const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
+  check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
   const { library, onReconnect = () => {} } = options;
   check(typeof onReconnect === "function", "`onReconnect` must be a function");
   check(
@@ -159,6 +163,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     onRefused,
     defaults,
     strict,
+    stepsRestartTimeout,
     middleware,
     log,
     warn,

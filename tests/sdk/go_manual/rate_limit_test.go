@@ -3,8 +3,10 @@ package manual
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +37,36 @@ func TestRateLimitRepeatsOnlyTheRefusedMail(t *testing.T) {
 	complete(t, submit(""))
 	if got, want := effects.restart(""), map[string]int{"a": 1, "b": 2, "c": 1}; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// Each attempt gets one mail through, and then a 429. The job is postponed more often than its limit allows.
+func TestRateLimitSparesAJobThatMakesProgress(t *testing.T) {
+	job := orrery.JobType[[]string, any]{Name: "progress", Queue: "progress", Defaults: &orrery.SubmitOptions{MaxPostponements: 1}}
+	handler := job.Handle(func(ctx context.Context, users []string) (any, error) {
+		hasSent := false
+		for _, user := range users {
+			run := func(ctx context.Context) (any, error) {
+				if hasSent || user == "blocked" {
+					effects.restart(user)
+				}
+				hasSent = true
+				return nil, send(ctx, user)
+			}
+			if _, err := orrery.StepWith(ctx, "send", run, &orrery.StepOptions[any]{Key: user}); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	})
+	worker := must(orrery.NewWorker(client, orrery.WorkerOptions{Logger: slog.New(slog.DiscardHandler), Handlers: []orrery.Handler{handler}}))
+	check(worker.Start(t.Context()))
+	defer worker.Stop(t.Context())
+	effects.restart("")
+	complete(t, must(job.Submit(t.Context(), client, []string{"a", "b", "c"}, nil)))
+	_, err := must(job.Submit(t.Context(), client, []string{"blocked"}, nil)).Result(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "maxPostponements (1)") {
+		t.Errorf("the job that is always refused has ended with %v", err)
 	}
 }
 

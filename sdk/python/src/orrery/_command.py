@@ -47,7 +47,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": "append",
         "help": "such as shop.jobs.Audit; can be repeated",
     },
-    "defaults": {"metavar": "NAME", "help": "0.8: uses the options recommended for new projects"},
+    "defaults": {"metavar": "NAME", "help": "0.9: uses the options recommended for new projects"},
     "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
     "name": {"help": "the application's name in the list of workers"},

@@ -85,6 +85,7 @@ class Attempt:
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
+        """Its timeout counts from then. With `steps_restart_timeout`, each step moves it on."""
         self.handler = handler
         self.hooks = hooks if handler._hooks is None else hooks.plus(handler._hooks)
         self.data = data
@@ -122,6 +123,8 @@ class Attempt:
         """It is suspended with this end as soon as its running steps have ended."""
         self.is_over = False
         """Its handler has returned, raised or postponed the job. No outer step begins any more."""
+        self.has_handler_ended = False
+        """It has returned or raised. A postponement in a step doesn't end it."""
         self.is_postponed = False
         """It is leaving for that."""
         self.revision: int = data.get("revision", 1)
@@ -317,7 +320,7 @@ class Attempt:
             self.checkpoints.warn_of_submission()
 
     def returned(self, result: object) -> None:
-        self.result = result
+        self.result, self.has_handler_ended = result, True
         try:
             data = self.handler._write_result(result)
             report = {"kind": "completed", "result": to_text(data, "the result")}
@@ -342,6 +345,7 @@ class Attempt:
             self._waits.finish(lambda: self._end_after_calls(report))
 
     def raised(self, error: BaseException) -> None:
+        self.has_handler_ended = True
         if self.stop_report is not None and isinstance(error, Exception):
             message = "Job %s (%s) raised an error after it was told to stop"
             logger.warning(message, self.data["jobId"], self.handler.name, exc_info=error)
@@ -635,8 +639,18 @@ class Attempt:
         if self._ended:
             verdict.set_result({"verdict": "stale"})
         else:
+            self.note_report(fields)
             self._session.report(Report(self.token, fields, verdict))
         return verdict
+
+    def note_report(self, fields: Mapping[str, Any]) -> None:
+        """The result of a step may restart the default timeout. The caller holds the lock."""
+        is_result = fields["kind"] == "step" and "error" not in fields
+        may_restart = "mayRestartTimeout" in self.data and "timeoutMs" in self.data
+        is_default = "timeout" not in self.handler.declaration
+        if is_result and may_restart and is_default and self.stop_report is None:
+            self.began_at = time.monotonic()
+            self._session.set_deadline(self, self.began_at + self.seconds_left)
 
     def check(self, verdict: Verdict) -> Verdict:
         if verdict["verdict"] == "stale":

@@ -12,14 +12,16 @@ NO_TIMEOUT = "none"
 
 @dataclass(frozen=True)
 class Defaults:
-    """A worker uses the first two. The others are a node's, which the test node stands in for."""
+    """A worker uses the first three. The others are a node's, which the test node stands in for."""
 
     strict: bool = False
     timeout: Duration = NO_TIMEOUT
+    steps_restart_timeout: bool = False
     inherit_concurrency_key: bool = False
     inherit_retry: bool = False
     fresh_idempotency_keys: bool = False
     strict_signal_keys: bool = False
+    progress_resets_postponements: bool = False
 
     def with_timeout(self, declaration: Mapping[str, Any]) -> dict[str, Any]:
         """Returns a handler's declaration with the timeout that applies to it, if any does."""
@@ -43,12 +45,24 @@ TABLES = {
     "0.9": Defaults(
         strict=True,
         timeout="10m",
+        steps_restart_timeout=True,
         inherit_concurrency_key=True,
         inherit_retry=True,
         fresh_idempotency_keys=True,
         strict_signal_keys=True,
+        progress_resets_postponements=True,
     ),
 }
+
+
+def default_timeout_advice(steps_restart_it: bool) -> str:
+    """Follows the message of a timeout that is the default one."""
+    advice = (
+        ". That is the default `timeout` here (docs/new-project.md):"
+        ' give the handler a longer one, or "none"'
+    )
+    restart = ". With `steps_restart_timeout`, each stored step would restart it"
+    return advice if steps_restart_it else advice + restart
 
 
 def defaults_of(name: str | None, **explicit: Any) -> Defaults:

@@ -10,6 +10,7 @@ from .._protocol.metadata import current_metadata
 from .._protocol.outbox import Verdict
 from .attempt import Attempt
 from .context.base import context_of
+from .defaults import default_timeout_advice
 
 logger = logging.getLogger("orrery")
 
@@ -88,6 +89,9 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
             ended, message = "stopped", "and the job is held until its code fits its history"
         if kind == "timeout" and not attempt.has_revision_3 and _lists_overruns(attempt):
             message += " (retry rules know AttemptTimeoutError only on nodes of 0.5.0 or later)"
+        if kind == "timeout" and "hasDefaultTimeout" in attempt.data:
+            advice = default_timeout_advice("mayRestartTimeout" in attempt.data)
+            message += f". It has timed out{advice}"
         if state == "failed":
             tell(hooks._before_failure_log, error)
         facts = (ctx.job_id, ctx.name, ctx.attempt)

@@ -9,7 +9,7 @@ from .wait_calls import DELAY_MS_MAX
 
 
 def postponed_time(when: Duration | datetime, fallback: Duration | None) -> dict[str, int]:
-    """The report's `delayMs` or `untilMs`. `fallback` replaces an invalid or too distant time."""
+    """The report's `delayMs` or `untilMs`. `fallback` replaces an invalid, past or distant time."""
     if fallback is None:
         return _read(when)
     try:
@@ -17,7 +17,7 @@ def postponed_time(when: Duration | datetime, fallback: Duration | None) -> dict
     except UnsendableError:
         return _read(fallback)
     delay_ms = due["delayMs"] if "delayMs" in due else due["untilMs"] - time.time() * 1000
-    return due if delay_ms <= DELAY_MS_MAX else _read(fallback)
+    return due if 0 < delay_ms <= DELAY_MS_MAX else _read(fallback)
 
 
 def _read(when: Duration | datetime) -> dict[str, int]:

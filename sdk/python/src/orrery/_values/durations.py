@@ -1,5 +1,6 @@
 """Durations and times. Bare numbers are refused: Python means seconds, the API milliseconds."""
 
+import contextlib
 import re
 from datetime import datetime, timedelta, timezone
 from email.utils import parsedate_to_datetime
@@ -46,10 +47,13 @@ def _parts(text: str) -> list[tuple[str, str]]:
 
 
 def parse_retry_after(header: str) -> timedelta | datetime | None:
-    """Reads the seconds, perhaps with decimals, or the HTTP date of a `Retry-After` header."""
+    """Reads a `Retry-After` header: seconds, an HTTP date, or an ISO 8601 time with its zone."""
     text = header.strip()
     if re.fullmatch(r"\d{1,9}(\.\d+)?", text):
         return timedelta(seconds=float(text))
+    with contextlib.suppress(ValueError):
+        if (time := parse_time(text)).utcoffset() is not None:
+            return time
     try:
         date = parsedate_to_datetime(text)
     except (ValueError, OverflowError):

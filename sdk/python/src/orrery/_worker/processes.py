@@ -289,6 +289,7 @@ class Processes:
         if number is not None:
             verdict = pending_verdict()
             verdict.add_done_callback(functools.partial(_pass_verdict, process, number))
+        attempt.note_report(fields)
         self._session.report(Report(attempt.token, fields, verdict))
 
     def _announce(self, process: _Process, attempt: Attempt, verdict: Verdict) -> bool:

@@ -72,6 +72,11 @@ class Session:
         self._timer_changed = threading.Condition(self.lock)
         self._forgotten = threading.Condition(self.lock)
         self._handlers = handlers
+        self._default_timeouts = {
+            one["name"]: one.get("timeout")
+            for one in worker["handlers"]
+            if "timeout" not in handlers[one["name"]].declaration
+        }
         self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
         self._is_paused = is_paused
@@ -380,6 +385,8 @@ class Session:
             for data in received[:room]:
                 handler = self._handlers[data["name"]]
                 self._queue_warnings.note(handler, data)
+                if self._default_timeouts.get(handler.name) == f"{data.get('timeoutMs')}ms":
+                    data["hasDefaultTimeout"] = True
                 attempt = Attempt(self, handler, data, self._hooks, self.strict)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
                 if not may_start:

@@ -70,10 +70,11 @@ class Worker:
         start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
             again, up to the worker's start.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
-        defaults: `"0.8"` sets the `strict` and `timeout` that this release recommends, unless you
-            set them. Give the nodes the same.
+        defaults: `"0.9"` sets the options that this release recommends, unless you set them.
+            Give the nodes the same.
         strict: the default of the handlers' `strict`.
         timeout: the default of the handlers' `timeout`, or `"none"`.
+        steps_restart_timeout: each stored step restarts that default timeout.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
@@ -100,6 +101,7 @@ class Worker:
         defaults: str | None = None,
         strict: bool | None = None,
         timeout: Duration | None = None,
+        steps_restart_timeout: bool | None = None,
         timezone: str | None = None,
         queues: Sequence[str] | None = None,
         name: str | None = None,
@@ -124,7 +126,9 @@ class Worker:
         if start_method not in (None, "fork", "spawn"):
             raise ValueError(f'start_method must be "fork" or "spawn", not {start_method!r}')
         self._start_method = start_method
-        options = defaults_of(defaults, strict=strict, timeout=timeout)
+        options = defaults_of(
+            defaults, strict=strict, timeout=timeout, steps_restart_timeout=steps_restart_timeout
+        )
         self._strict = options.strict
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
@@ -145,8 +149,10 @@ class Worker:
             "leaseMs": lease_ms,
             "name": name,
             "host": socket.gethostname()[:200],
-            # Nodes before 0.8.0 would refuse a field for the defaults.
-            "sdk": SDK_NAME if defaults is None else f"{SDK_NAME} defaults/{defaults}",
+            # Older nodes would refuse fields for these options.
+            "sdk": SDK_NAME
+            + ("" if defaults is None else f" defaults/{defaults}")
+            + (" timeout/steps" if options.steps_restart_timeout else ""),
         }
         self._description = {key: value for key, value in description.items() if value is not None}
         if url is None:

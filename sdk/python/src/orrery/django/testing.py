@@ -33,10 +33,12 @@ class TestNode(testing.TestNode):
         strict: bool | None = None,
         defaults: str | None = None,
         timeout: Duration | None = None,
+        steps_restart_timeout: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
         fresh_idempotency_keys: bool | None = None,
         strict_signal_keys: bool | None = None,
+        progress_resets_postponements: bool | None = None,
     ) -> None:
         super().__init__(
             eager,
@@ -47,10 +49,12 @@ class TestNode(testing.TestNode):
             strict=setting("STRICT") if strict is None else strict,
             defaults=setting("DEFAULTS") if defaults is None else defaults,
             timeout=timeout,
+            steps_restart_timeout=steps_restart_timeout,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,
             fresh_idempotency_keys=fresh_idempotency_keys,
             strict_signal_keys=strict_signal_keys,
+            progress_resets_postponements=progress_resets_postponements,
         )
 
     def _prepare(self, handler: Handler[Any, Any]) -> None:

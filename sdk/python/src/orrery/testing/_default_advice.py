@@ -3,22 +3,20 @@
 from typing import Any
 
 from .._errors import ReplayMismatchError
+from .._handler.defaults import Defaults, default_timeout_advice
 from .._handler.definition import Handler
 from ._stored_job import StoredJob
 
-_TIMEOUT = (
-    ". That is the default `timeout` here (docs/new-project.md):"
-    ' give the handler a longer one, or "none"'
-)
 _STRICT = (
     ". Handlers are `strict` by default here (docs/new-project.md),"
     " unless they turn that option off"
 )
 
 
-def timeout_advice(job: StoredJob, handler: Handler[Any, Any]) -> str:
+def timeout_advice(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults) -> str:
     """For an attempt that has timed out."""
-    return "" if job.request.get("timeout") or handler.declaration.get("timeout") else _TIMEOUT
+    has_own = job.request.get("timeout") or handler.declaration.get("timeout")
+    return "" if has_own else default_timeout_advice(defaults.steps_restart_timeout)
 
 
 def strict_advice(error: BaseException | None, is_strict_by_default: bool) -> str:

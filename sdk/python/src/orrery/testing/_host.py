@@ -54,6 +54,8 @@ class Host:
         self._retry = retry_policy(retry_rules(job, handler, jobs.defaults))
         declared = handler.declaration.get("maxPostponements", math.inf)
         self._max_postponements = job.request.get("maxPostponements", declared)
+        self._first_checkpoint = job.history.checkpoint.get("checkpoint", "null")
+        self._has_stored_step = False
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
         data = attempt_data(job, handler, jobs.defaults)
@@ -129,6 +131,7 @@ class Host:
                 if history.size >= _HISTORY_MAX:
                     raise Refusal(422, _TOO_MANY)
                 history.store_step(report)
+                self._has_stored_step |= "error" not in report
             case "cursor":
                 history.cursors[report["name"], report["turn"]] = report
             case "undo":
@@ -185,6 +188,7 @@ class Host:
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job
         kind, now_ms = end["kind"], job.agenda.now_ms
+        has_progress = self._note_progress(end)
         if "rerun" in end:
             job.history.rerun(end["rerun"])
         if kind == "completed":
@@ -199,7 +203,7 @@ class Host:
             error = self.attempt.error
             self._fail(with_advice(end, error, strict_advice(error, jobs.is_strict_by_default)))
         elif kind == "timeout":
-            advice = timeout_advice(job, self._handler)
+            advice = timeout_advice(job, self._handler, jobs.defaults)
             self._fail(with_advice({"error": OVERRUN} | end, self.attempt.error, advice))
         elif kind == "continued":
             self._create_submitted(end.get("submitted", []))
@@ -215,17 +219,43 @@ class Host:
             earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
             until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
             if until_ms != 0 or "pause" in end:  # Otherwise the library only needs a replay.
-                self._count_postponement()
+                self._count_postponement(has_progress)
             job.schedule(max(earliest_ms, until_ms))
         else:
             job.schedule(now_ms)
 
-    def _count_postponement(self) -> None:
-        self.job.postponements += 1
-        if self.job.postponements > self._max_postponements:
+    def _note_progress(self, end: dict[str, Any]) -> bool:
+        """Tells whether the job has had progress, its own or that of its cooldown."""
+        job, passages, counts = self.job, self._jobs.passages, self.job.postponements
+        key = job.request.get("concurrencyKey")
+        checkpoint = job.history.checkpoint.get("checkpoint", "null")
+        is_own = self._has_stored_step or checkpoint != self._first_checkpoint
+        if counts.has_cooldown and (is_own or end["kind"] in ("completed", "continued")):
+            passages.note(job.queue, key)
+        place = job.queue, (key if end.get("pause") == "key" else None)
+        has_progress = is_own or (self._pauses_others(end) and passages.has_new(place, counts))
+        counts.passages_seen = passages.count
+        counts.has_cooldown = self._pauses_others(end) or (counts.has_cooldown and not is_own)
+        if has_progress and self._jobs.defaults.progress_resets_postponements:
+            counts.count = 0
+        return has_progress
+
+    def _pauses_others(self, end: dict[str, Any]) -> bool:
+        return "pause" in end and (end["pause"] == "queue" or "concurrencyKey" in self.job.request)
+
+    def _count_postponement(self, has_progress: bool) -> None:
+        counts = self.job.postponements
+        counts.count += 1
+        if counts.count > self._max_postponements:
+            remedy = (
+                "Its work was making progress: to count only postponements without progress, set"
+                " progress_resets_postponements"
+                if has_progress and counts.count > 1
+                else "Remove the cause, and retry the job"
+            )
             why = (
                 "the handler postponed the job more often than maxPostponements "
-                f"({self._max_postponements}) allows. Remove the cause, and retry the job"
+                f"({self._max_postponements}) allows. {remedy}"
             )
             raise Refusal(422, why, name="TooManyPostponements")
 

@@ -20,6 +20,7 @@ from .._protocol.options import with_defaults
 from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
 from ._agenda import Agenda
 from ._history import History, OpenWait
+from ._postponements import Passages, Postponements
 from ._requests import not_modelled
 from ._signals import Signal
 from ._stored_job import StoredJob
@@ -38,6 +39,7 @@ class Jobs:
         self.replay_warnings = WorkerWarnings()
         self.defaults = Defaults()
         self.is_strict_by_default = False
+        self.passages = Passages()
         self.by_id: dict[str, StoredJob] = {}
         self.by_key: dict[tuple[str, str], StoredJob] = {}
         self.unfinished: dict[StoredJob, None] = {}
@@ -175,7 +177,7 @@ class Jobs:
         if from_start:
             job.run, job.history, job.result, job.status = job.run + 1, History(), "null", "null"
         job.payload, job.spent_before = payload or job.payload, job.counted
-        job.postponements = 0
+        job.postponements = Postponements()
         job.finished_ms = job.error = job.progress = None
         job.is_cancelling, job.expires_ms = False, math.inf
         self._finished.remove(job)
@@ -191,7 +193,8 @@ class Jobs:
         job.history = History(signals + earlier.mailbox)
         job.run, job.payload = job.run + 1, payload
         job.request.pop("traceContext", None)
-        job.counted = job.spent_before = job.postponements = 0
+        job.counted = job.spent_before = 0
+        job.postponements = Postponements()
         job.error = job.progress = None
         job.signal_keys = dict(list(job.signal_keys.items())[-1_000:])
         self._cancel_children(earlier)

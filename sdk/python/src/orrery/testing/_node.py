@@ -49,10 +49,12 @@ class TestNode:
         strict: as for a worker.
         defaults: as for a node and its workers. The other arguments win over it.
         timeout: as for a worker.
+        steps_restart_timeout: as for a worker.
         inherit_concurrency_key: as a node's `inherit.concurrencyKey`.
         inherit_retry: as a node's `inherit.retry`.
         fresh_idempotency_keys: as a node's `jobs.freshIdempotencyKeys`.
         strict_signal_keys: as a node's `jobs.strictSignalKeys`.
+        progress_resets_postponements: as a node's `jobs.progressResetsPostponements`.
     """
 
     __test__ = False
@@ -68,10 +70,12 @@ class TestNode:
         strict: bool | None = None,
         defaults: str | None = None,
         timeout: Duration | None = None,
+        steps_restart_timeout: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
         fresh_idempotency_keys: bool | None = None,
         strict_signal_keys: bool | None = None,
+        progress_resets_postponements: bool | None = None,
     ) -> None:
         read_compat()
         self._jobs = Jobs(None if now is None else _ms_of(now))
@@ -80,10 +84,12 @@ class TestNode:
             defaults,
             strict=strict,
             timeout=timeout,
+            steps_restart_timeout=steps_restart_timeout,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,
             fresh_idempotency_keys=fresh_idempotency_keys,
             strict_signal_keys=strict_signal_keys,
+            progress_resets_postponements=progress_resets_postponements,
         )
         self._jobs.is_strict_by_default = strict is None and self._jobs.defaults.strict
         strict = self._jobs.defaults.strict

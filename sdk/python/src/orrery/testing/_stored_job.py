@@ -14,6 +14,7 @@ from .._handler.attempt import Attempt
 from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait
+from ._postponements import Postponements
 
 _COOLDOWN_MS_MAX = 86_400_000
 
@@ -43,7 +44,7 @@ class StoredJob:
     """Its attempts that have ended and count."""
     spent_before: int = 0
     """Those before the last retry by hand."""
-    postponements: int = 0
+    postponements: Postponements = field(default_factory=Postponements)
     attempt: Attempt | None = None
     """The one that is running."""
     is_cancelling: bool = False

@@ -194,7 +194,7 @@ class BaseContext:
         """Ends the attempt without using it up, and runs the job later.
 
         `when` may also be the text of a `Retry-After` header: seconds, or an HTTP date. If it is
-        missing or invalid, the delay is `fallback`.
+        missing, invalid or not in the future, the delay is `fallback`.
 
         With `pause`, no job of its queue, or of its concurrency key there, starts until then
         either, for a day at most: for a provider's rate limit.

@@ -45,7 +45,7 @@ class RunningSteps:
         after([self._ends[step] for step in steps], lambda _: then())
 
     def note_stored(self, step: Step) -> None:
-        if self._attempt.is_over and step in self._ends:
+        if self._attempt.has_handler_ended and step in self._ends:
             self._attempt.explain(
                 f'the step "{step.name}" was stored after its handler had ended. If the handler\'s'
                 " clean-up has disturbed it, its result may be wrong: let all steps end before you"

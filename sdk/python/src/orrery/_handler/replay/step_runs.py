@@ -44,6 +44,7 @@ class StepRuns:
         """The steps that the attempt's end would cut off now, and those that it has cancelled."""
         self.timed: list[Step] = []
         """The running steps that have a timeout."""
+        self._has_warned_of_timeout = False
         self._attempt = attempt
         self._patience = patience
 
@@ -111,6 +112,18 @@ class StepRuns:
                 step.is_overrun = step.is_interrupted = False
                 self.timed.append(step)
                 attempt.on_timed_steps(self.timed)
+                self._check_timeout(step)
+
+    def _check_timeout(self, step: Step) -> None:
+        """Logs once that a step can never get the time of its own timeout."""
+        seconds = self._attempt.data.get("timeoutMs", math.inf) / 1000
+        if step.timeout_seconds > seconds and not self._has_warned_of_timeout:
+            self._has_warned_of_timeout = True
+            self._attempt.explain(
+                f'the step "{step.name}" has a timeout of {step.timeout_seconds:g} s, but its'
+                f" attempt's timeout of {seconds:g} s ends it sooner. Give the handler or the job a"
+                " longer `timeout`"
+            )
 
     def _end(self, step: Step, is_cut_off: bool) -> None:
         attempt = self._attempt

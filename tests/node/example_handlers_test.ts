@@ -1,0 +1,33 @@
+/** The handlers of `examples/handlers` work, and give no warning, with and without `defaults`. */
+import assert from "node:assert/strict";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { ROOT } from "../support/node_process.ts";
+import { Workspace } from "../support/workspace.ts";
+
+/** `watch-page` is left out, because it needs the internet. */
+const JOBS = [
+  ["hello", { to: "world" }],
+  ["import-rows", { rows: 1_000 }],
+  ["fulfil-order", { customer: "c-1", cents: 4_200 }],
+] as const;
+/** What those handlers log themselves. */
+const OWN_LINE = /^\S+ (starting|charged \S+)$/;
+
+for (const defaults of [[], ["--defaults", "0.9"]]) {
+  Deno.test(`the example handlers give no warning, with the flags [${defaults}]`, async () => {
+    await using workspace = await Workspace.create();
+    const args = ["--handlers", `${ROOT}examples/handlers`, ...defaults];
+    const node = await workspace.start({ args });
+    const client = createClient({ url: node.url });
+    for (const [name, payload] of JOBS) {
+      const job = await client.submit(name, payload);
+      await job.result();
+      assert.equal(job.warnings, undefined);
+    }
+    for (const { id } of (await client.jobs()).jobs) {
+      for (const { text } of (await client.job(id).logs()).lines) assert.match(text, OWN_LINE);
+    }
+    const aboutJobs = node.lines.filter(({ event }) => /^(job|handler|worker)/.test(String(event)));
+    assert.deepEqual(aboutJobs.filter(({ level }) => level === "warn" || level === "error"), []);
+  });
+}
