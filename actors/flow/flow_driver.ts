@@ -35,7 +35,7 @@ import type {
 } from "./messages.ts";
 import { type ParentOutcome, parentsText, withinBound } from "./parents.ts";
 import type { RecentEnds } from "./recent_ends.ts";
-import { idTaken, type JobEnd } from "./state.ts";
+import { idTaken, JOB_ENDS, type JobEnd } from "./state.ts";
 import type { UpfrontDriver } from "./upfront/upfront_driver.ts";
 
 /** Flows whose jobs are read at once. */
@@ -321,11 +321,6 @@ interface JobRemains {
 
 const NOTHING = { result: null, error: null } as const;
 const GONE: JobRemains = { end: "f", absent: "gone", ...NOTHING };
-const ENDS: Partial<Record<JobState["state"], JobEnd>> = {
-  completed: "c",
-  failed: "f",
-  cancelled: "x",
-};
 
 /** A job that is missing, belongs to others (flow.D5) or is unreadable will never complete for the flow. */
 function leftBy(
@@ -338,7 +333,7 @@ function leftBy(
 }
 
 function remainsOf(job: JobState): JobRemains {
-  const end = ENDS[job.state] ?? null;
+  const end = JOB_ENDS[job.state] ?? null;
   return { end, error: job.error, result: end === "c" ? job.result : null };
 }
 

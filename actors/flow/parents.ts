@@ -21,6 +21,16 @@ export interface ParentOutcome {
   readonly isOmitted?: true;
 }
 
+const ENDS = { completed: "c", failed: "f", cancelled: "x", skipped: "s" } as const;
+
+/** A member of `ctx.parents`. */
+interface CopiedOutcome {
+  readonly state: keyof typeof ENDS;
+  readonly result?: unknown;
+  readonly error?: ParentOutcome["error"];
+  readonly omitted?: true;
+}
+
 /** Bytes of all results and errors for one child: the largest result, and some small ones. */
 export const PARENTS_BYTES_MAX = VALUE_BYTES_MAX + 64 * 1024;
 
@@ -46,6 +56,18 @@ export function parentsText(outcomes: readonly ParentOutcome[]): string {
     return `${JSON.stringify(one.key)}:{"state":"${NODE_STATES[one.end]}"${detail}}`;
   });
   return `{${entries.join(",")}}`;
+}
+
+/** Reverses {@link parentsText}. */
+export function outcomesIn(parents: string): readonly ParentOutcome[] {
+  const members = Object.entries(parseAsWritten(parents) as Record<string, CopiedOutcome>);
+  return members.map(([key, { state, result, error = null, omitted }]) => ({
+    key,
+    end: ENDS[state],
+    result: result === undefined ? null : JSON.stringify(result),
+    error,
+    ...(omitted && { isOmitted: true }),
+  }));
 }
 
 /** `text` from `parentsText`, without the result of the parent `key`; numbers keep every digit. */

@@ -12,6 +12,7 @@
  * @module
  */
 import type { ErrorReport } from "../job/attempt/error.ts";
+import type { JobStateName } from "../job/state.ts";
 import type { Graph } from "./graph.ts";
 import type { EdgePolicy, FlowSpec } from "./spec.ts";
 
@@ -21,6 +22,12 @@ export type NodeStatus = "w" | "v" | "o" | "r" | NodeEnd;
 export type NodeEnd = JobEnd | "s" | "n";
 /** How a job of a flow ended. */
 export type JobEnd = "c" | "f" | "x";
+
+export const JOB_ENDS: Partial<Record<JobStateName, JobEnd>> = {
+  completed: "c",
+  failed: "f",
+  cancelled: "x",
+};
 
 /** `running`: jobs are open or wait; `cancelling`: open jobs are being stopped; the others: the flow has ended. */
 export type FlowStateName = typeof FLOW_STATES[number];

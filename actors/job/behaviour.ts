@@ -40,6 +40,7 @@ import { takeTurn } from "../order/turns.ts";
 import { isOwn } from "./ownership.ts";
 import type { DeclaredMaxPostponements, ProgressTerms } from "./postponements.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
+import { awaitFlow, follow, parentsEnded, withRerunOrder } from "./rerun_order.ts";
 import { copyHistory, rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
@@ -132,7 +133,8 @@ export function jobBehaviour(
         : message;
       const received = receive(job, told, context, terms);
       if (received.state === job) return received;
-      const timed = withParking(received, { before: job, message }, context);
+      const change = { before: job, message };
+      const timed = withParking(withRerunOrder(received, change, context), change, context);
       const warned = withSignalWarningLogged(timed, job);
       const changed = withAftermath(withChangedBy(warned, message), job, context);
       const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
@@ -333,6 +335,12 @@ function receive(
       return joinFlow(job, message, context);
     case "release":
       return release(job, message, context);
+    case "await-flow":
+      return awaitFlow(job, message, context);
+    case "follow":
+      return follow(job, message, context);
+    case "parents-ended":
+      return parentsEnded(job, message, context);
     case "amend":
       return amend(job, message.amendment, context);
     case "key-free":

@@ -2,7 +2,7 @@
  * Blockers: what a job waits for, apart from its time and from room to run.
  *
  *     blocker      it waits for                             set and lifted in
- *     parents      its parents in an upfront flow           upfront.ts
+ *     parents      its parents in a flow                    upfront.ts, rerun_order.ts
  *     turn         the earlier jobs of its ordered key      ../order/turns.ts
  *     unique-key   the previous job with its unique key     commands/shared_key.ts
  *     waits        a sleep, signal or child of its handler  waits/
@@ -17,18 +17,19 @@ import { NEVER_MS } from "./waits/state.ts";
 export type Blocker = "parents" | "turn" | "unique-key" | "waits";
 
 type Waiter = Partial<
-  Pick<JobState, "state" | "runAtMs" | "upfront" | "turn" | "waiting" | "waits">
+  Pick<JobState, "state" | "runAtMs" | "upfront" | "afterParentsMs" | "turn" | "waiting" | "waits">
 >;
 
 const NONE: readonly Blocker[] = [];
 
 /** In the order of the table. The first one is what users are told. */
 export function blockersOf(
-  { state, runAtMs, upfront, turn, waiting, waits }: Waiter,
+  { state, runAtMs, upfront, afterParentsMs, turn, waiting, waits }: Waiter,
 ): readonly Blocker[] {
   let blockers = NONE;
   const isUntimed = state === "scheduled" && runAtMs === NEVER_MS;
-  if (upfront?.isParked && isUntimed && !waits?.suspended) blockers = ["parents"];
+  const isParked = upfront?.isParked || afterParentsMs !== undefined;
+  if (isParked && isUntimed && !waits?.suspended) blockers = ["parents"];
   if (turn?.isHeld) blockers = [...blockers, "turn"];
   if (waiting === "key") blockers = [...blockers, "unique-key"];
   if (waits?.suspended) blockers = [...blockers, "waits"];

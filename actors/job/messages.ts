@@ -49,6 +49,9 @@ export interface StartMessage {
  */
 export type RefusedRetries = "risky" | "all" | "last" | "none";
 
+/** What a retried job waits for first: its parents in its ordinary flow, or these upfront flows (rerun_order.ts). */
+export type AwaitedParents = "parents" | readonly string[];
+
 /** A message without its sender. */
 type JobOrder =
   | StartMessage
@@ -187,6 +190,7 @@ type JobOrder =
     readonly ifVersion?: number;
     /** It starts at this time instead of now. */
     readonly atMs?: number;
+    readonly awaits?: AwaitedParents;
   }
   /** A user runs it again from a step. The rest is what stays of the job as it was in `ifVersion`. */
   | Signed & HistoryPage & {
@@ -197,6 +201,7 @@ type JobOrder =
     readonly parents?: string | undefined;
     /** It starts at this time instead of now. */
     readonly atMs?: number | undefined;
+    readonly awaits?: AwaitedParents | undefined;
   }
   /** Goes ahead of a `rerun` whose history is too large for one commit. */
   | HistoryPage & { readonly kind: "copy-history" }
@@ -225,6 +230,17 @@ type JobOrder =
     readonly flow: string;
     readonly isEarly?: true | undefined;
     readonly tellsKey?: true;
+  }
+  /** A parent in that upfront flow runs again. */
+  | { readonly kind: "await-flow"; readonly flow: string }
+  /** A job of its ordinary flow waits for its next end. `finishedAtMs` is what the sender has read. */
+  | { readonly kind: "follow"; readonly follower: ActorId; readonly finishedAtMs: number | null }
+  /** Its parents in its ordinary flow have run again. `isNeedless`: it compensates one that has now completed. */
+  | {
+    readonly kind: "parents-ended";
+    readonly ifAfterParentsMs: number;
+    readonly parents?: string;
+    readonly isNeedless?: true;
   }
   | Signed & { readonly kind: "amend"; readonly amendment: JobAmendment }
   /** Its ordered key calls the place with this ticket. `callsAgain`: it will do so again if the job takes its turn. */

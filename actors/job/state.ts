@@ -2,7 +2,7 @@
  * JobState: everything about one job, as its actor holds it.
  * @module
  */
-import type { InstanceId } from "../../runtime/ids.ts";
+import type { ActorId, InstanceId } from "../../runtime/ids.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
@@ -112,6 +112,10 @@ export interface JobState {
     readonly watchedToMs?: number;
   };
   readonly upfront?: UpfrontState;
+  /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
+  readonly afterParentsMs?: number | undefined;
+  /** The jobs that wait so for this one's next end. */
+  readonly followers?: readonly ActorId[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
   /** The line for its log that says that its children escape its key; empty: it is logged. */

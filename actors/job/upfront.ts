@@ -21,6 +21,8 @@ import { resume } from "./waits/waiting.ts";
 /** Flows of one job: they are in its head. */
 const FLOWS_OF_JOB_MAX = 1_000;
 
+export const RUNS_WITHOUT_PARENTS = "the job runs without waiting for its parents in its flow";
+
 /** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */
 export function joinFlow(
   job: JobState,
@@ -79,8 +81,8 @@ export function withParking(
   const { nowMs } = context;
   const wasParked = isBlockedBy(before, "parents");
   if (wasParked && asksToRunNow(message, nowMs)) {
-    const warning = "the job runs without waiting for its parents in its flow";
-    return { ...unparked(step, nowMs, context), reply: { kind: "done", warning } };
+    const reply = { kind: "done", warning: RUNS_WITHOUT_PARENTS } as const;
+    return { ...unparked(step, nowMs, context), reply };
   }
   const { isParked: _, delayMs, ...upfront } = job.upfront;
   if (wasParked && job.runAtMs !== NEVER_MS) {
@@ -100,7 +102,7 @@ export function withParking(
   );
 }
 
-function asksToRunNow(message: JobMessage, nowMs: number): boolean {
+export function asksToRunNow(message: JobMessage, nowMs: number): boolean {
   if (message.kind !== "update") return message.kind === "run-now";
   return (message.changes.runAtMs ?? Infinity) <= (message.askedAtMs ?? nowMs);
 }

@@ -10,7 +10,7 @@
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
+import type { AwaitedParents, JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
@@ -48,6 +48,7 @@ import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
 import { flowOfId } from "./in_flow/outlook.ts";
 import { readNewParents } from "./in_flow/parent_results.ts";
 import { resumeFlows, retryInFlow } from "./in_flow/resume.ts";
@@ -235,20 +236,28 @@ class Jobs implements JobService {
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;
     const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
-    const outcome = await this.#retry(id, terms);
+    const outcome = await this.#retry(id, terms, orderOf(job));
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
   }
 
-  async #retry(id: string, terms: RetryOptions): Promise<CommandOutcome> {
+  async #retry(id: string, terms: RetryOptions, order: FlowOrder | undefined): Promise<CommandOutcome> {
     const { allowedHandlers: _, ...own } = terms;
-    const retryAlone = () => this.#retryAlone(id, own);
+    const retryAlone = () => this.#retryInOrder(id, own, order);
     if (flowOfId(id) === undefined) return await retryAlone();
     return await retryInFlow({ ...this.#deps, read: () => this.get(id), retryAlone }, id, terms);
   }
 
+  #retryInOrder(id: string, terms: RetryOptions, order: FlowOrder | undefined) {
+    return retryInOrder(this.#deps, { id, order }, (wait) => this.#retryAlone(id, terms, wait));
+  }
+
   /** Whatever the job's flow makes of it. */
-  async #retryAlone(id: string, options: RetryOptions): Promise<CommandOutcome> {
+  async #retryAlone(
+    id: string,
+    options: RetryOptions,
+    wait: { readonly awaits?: AwaitedParents },
+  ): Promise<CommandOutcome> {
     const { resumesFlow: _, ...terms } = options;
     const asked = askedBy(terms);
     const refusal = await refusalOfUndoneChild(this.#system, id, asked);
@@ -257,12 +266,12 @@ class Jobs implements JobService {
     const renewed = await readNewParents(this.#system, id, options);
     if (fromStep !== undefined) {
       const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
-      return await rerunJob(deps, id, { ...asked, ...renewed, fromStep, atMs });
+      return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs });
     }
     await this.#reserveChange(id, terms);
     const cleared = await retakeUniqueKey(this.#deps, id, terms);
     if ("kind" in cleared) return cleared;
-    return await this.#ask(id, { kind: "retry", ...terms, ...renewed, ...cleared });
+    return await this.#ask(id, { kind: "retry", ...terms, ...renewed, ...wait, ...cleared });
   }
 
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
@@ -314,16 +323,17 @@ class Jobs implements JobService {
   }
 
   bulk(request: BulkRequest): Promise<BulkResult> {
-    const { system, clock } = this.#deps;
+    const { system, clock, versions } = this.#deps;
     if (request.descendants) return purgeWithDescendants({ system, clock }, request);
     return applyToAll({
       system,
       clock,
+      versions,
       act: (jobs, warn) => this.#commandEach(jobs, request, warn),
     }, request);
   }
 
-  /** Returns only why commands were not done: the other outcomes hold their jobs. */
+  /** `jobs` are sorted by their waves. Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
     jobs: readonly ChosenJob[],
     { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
@@ -334,7 +344,7 @@ class Jobs implements JobService {
       ...(keepsTime && { keepsTime }),
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
     });
-    const unmet = await mapConcurrently(jobs, async ({ id, version, resumption }) => {
+    const act = async ({ id, version, resumption, order }: ChosenJob) => {
       if (resumption !== undefined && resumption.retry !== "first") return undefined;
       const terms = {
         ...askedBy(request),
@@ -349,12 +359,17 @@ class Jobs implements JobService {
       const asked = command === "run"
         ? this.#ask(id, { kind: "hurry", ...terms })
         : command === "retry"
-        ? this.#retryAlone(id, terms)
+        ? this.#retryInOrder(id, terms, order)
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
       if (outcome.kind === "done") outcome.warnings?.forEach(warn);
       return "record" in outcome ? undefined : outcome;
-    }, fromStep && RERUNS_IN_FLIGHT_MAX);
+    };
+    const unmet: (Unmet | undefined)[] = [];
+    for (const wave of new Set(jobs.map(({ wave }) => wave))) {
+      const some = jobs.filter((job) => job.wave === wave);
+      unmet.push(...await mapConcurrently(some, act, fromStep && RERUNS_IN_FLIGHT_MAX));
+    }
     const inFlows = jobs.flatMap(({ id, resumption }, at) =>
       resumption && !unmet[at] ? { id, ...resumption, time: timeOf(id) } : []
     );

@@ -60,7 +60,7 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   const { nowMs, queues } = context;
   const [blocker] = blockersOf(job);
   if (blocker === "parents") {
-    const flow = job.upfront!.flows.find(({ waits }) => waits)?.id;
+    const flow = job.spec.flowId ?? job.upfront!.flows.find(({ waits }) => waits)?.id;
     return { reason: "flow-parents", detail: `it waits for its parents in the flow ${flow}` };
   }
   if (blocker === "turn") {

@@ -32,9 +32,11 @@ export class RetryWarnings {
     private readonly terms: RetryOptions,
   ) {}
 
-  /** `job` is as it was before the retry. Rejects with `Fault`. */
-  async of(id: ActorId, job: JobState): Promise<string[]> {
-    const { warnings } = await readParentResults(this.system, job, this.terms);
+  /** `job` is as it was before the retry. With `followsParent`, it gets its parents' new results. Rejects with `Fault`. */
+  async of(id: ActorId, job: JobState, { followsParent = false } = {}): Promise<string[]> {
+    const { warnings = [] } = followsParent
+      ? {}
+      : await readParentResults(this.system, job, this.terms);
     return [...await this.#asParent(id, job), ...await this.#asItem(id, job), ...warnings];
   }
 

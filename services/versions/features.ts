@@ -18,7 +18,7 @@ import { INTRODUCED } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
-import { JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
@@ -291,6 +291,11 @@ const TABLE = {
     stored: {
       [UNIQUE_KEY_KIND]: (snapshot) => decodeUniqueKey(snapshot).holder?.stage !== undefined,
     },
+  },
+  "rerun-in-order": {
+    since: "0.9.0",
+    title: "a job of a flow that waits while its parents run again",
+    stored: { [JOB_KIND]: (snapshot) => decodeJob(snapshot).afterParentsMs !== undefined },
   },
   "resume-flow": { since: "0.7.0", title: "a retry with resumeFlow" },
   "if-delayed": { since: "0.7.0", title: "unique.ifDelayed" },

@@ -1,8 +1,8 @@
 /**
  * News: what a job tells its upfront flows. It may be deleted at its end, so they can't read it as other flows do.
  *
- * Invariant: upfront.N1. Every end, retry and purge of a job, and every change of when it is deleted, reaches each of
- * its flows at least once, in any order.
+ * Invariant: upfront.N1. Every end, retry and purge of a job, every change of when it is deleted, and every new wait for a
+ * flow, reaches each of its flows at least once, in any order.
  * @module
  */
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -45,8 +45,14 @@ export function newsForFlows(
   const isKnown = after.purged
     ? keptToMs !== undefined && keptToMs <= atMs // It only gives up its id (upfront.F2).
     : before.finishedAtMs === after.finishedAtMs && keptToMs === report.end?.keptToMs;
-  if (isKnown) return undefined;
+  if (isKnown && !waitsAgain(before, after)) return undefined;
   return { entries: [draftOfFlowNews({ report, to: upfront.flows }, atMs)] };
+}
+
+function waitsAgain(before: JobState, after: JobState): boolean {
+  const [old, flows] = [before.upfront?.flows ?? [], after.upfront?.flows ?? []];
+  return old !== flows &&
+    old.some(({ id, waits }, at) => !waits && flows[at]?.id === id && flows[at].waits);
 }
 
 export function draftOfFlowNews(content: FlowNews, nowMs: number): Omit<Draft, "shard"> {

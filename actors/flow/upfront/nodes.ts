@@ -3,7 +3,7 @@
  *
  *     waiting ──its dependencies are met──▶ releasing ──▶ open ──▶ completed, failed, cancelled
  *
- * A retry takes an ended node back to `open`, or to `waiting` if its job was never released.
+ * A retry takes an ended node back to `open`, or to `waiting` if its job was never released or waits again.
  * @module
  */
 import { NEVER_MS } from "../../job/waits/state.ts";

@@ -8,7 +8,7 @@
  * Invariant: job.C2. `decodeHead(encodeHead(job), job) = job` for every state that the reducer can reach.
  * @module
  */
-import type { InstanceId } from "../../../runtime/ids.ts";
+import { actorId, type InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
 import type { BegunStep } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
@@ -50,7 +50,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts) · F its upfront flows.
- * Annotations: e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
+ * Annotations: P the time of a job that waits for the rerun of its parents · F its followers ·
+ * e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
@@ -94,6 +95,8 @@ export function encodeHead(job: JobState): string {
     a: details.some(Boolean) ? details : undefined,
     w: workers.some(Boolean) ? workers : undefined,
     j: job.lastJoin,
+    P: job.afterParentsMs,
+    F: job.followers,
     k: job.checkpointNote,
     l: job.suspicion?.level,
     t: job.suspicion?.trialMs,
@@ -179,6 +182,8 @@ export function decodeHead(
       ? null
       : createdAtMs + annotations.number("g", 0);
   }
+  if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
+  if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);

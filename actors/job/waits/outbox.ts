@@ -42,6 +42,8 @@ export interface ChildNews {
   readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
   /** To cancel or retry one of these children, a large job may have to be read. */
   readonly readsLarge?: true | undefined;
+  /** Jobs of an ordinary flow whose parents there may have run again (job.O1). */
+  readonly check?: readonly ActorId[] | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }
@@ -118,7 +120,8 @@ export function withChildNews(
 
 /** The retries of many parents may be spread over a period, and their children wait as long. 0: they start at once. */
 export function childRetryTimeOf(parent: JobState | undefined): number {
-  return parent?.state === "scheduled" && !isBlockedBy(parent, "waits") ? parent.runAtMs : 0;
+  return parent?.state === "scheduled" && !isBlockedBy(parent, "waits") &&
+ !isBlockedBy(parent, "parents") ? parent.runAtMs : 0;
 }
 
 function hasLargeChild(waits: JobWaits | undefined): boolean {

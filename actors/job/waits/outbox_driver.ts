@@ -9,6 +9,7 @@
 import type { MessageOutcome } from "../../../runtime/actor/envelope.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { checkParents } from "../../flow/rerun_driver.ts";
 import type { OutboxItem, OutboxRoute } from "../../outbox/outbox.ts";
 import type { OutboxSystem } from "../../outbox/outbox_driver.ts";
 import type { FanOutQuotas } from "../quota/quota_counter.ts";
@@ -36,7 +37,7 @@ import { readUndo } from "./undo_driver.ts";
 /** What one job is told. */
 type Item =
   | { readonly kind: "ended"; readonly end: ChildEnd; readonly atMs: number }
-  | { readonly kind: "fill" | "cancel" }
+  | { readonly kind: "fill" | "cancel" | "check" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -68,6 +69,9 @@ export class ChildNewsDriver {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
+    }
+    if (items.some(({ kind }) => kind === "check")) {
+      await checkParents(this.#options.system, id, (to, message) => this.#send(to, message));
     }
     const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
     const endedAtMs = items.flatMap((item) => item.kind === "ended" ? item.atMs : []);
@@ -213,7 +217,7 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], retry, drop, readsLarge }: ChildNews,
+  { ended, fill, cancel = [], retry, drop, check = [], readsLarge }: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
   const size = readsLarge && { isLarge: true };
@@ -222,6 +226,8 @@ function itemsOf(
     const { children, ...terms } = retry;
     for (const to of children) items.push({ to, item: { kind: "retry", ...terms }, ...size });
   }
+  // A check reads results of any size.
+  for (const to of check) items.push({ to, item: { kind: "check" }, isLarge: true });
   if (ended) items.push({ to: ended.parent, item: { kind: "ended", end: ended.end, atMs } });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (drop) {

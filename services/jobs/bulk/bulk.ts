@@ -16,7 +16,10 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
+import { canKeepOrder, type FlowOrder, type InOrderDeps, orderOf } from "../in_flow/in_order.ts";
+import { Lineage } from "../in_flow/lineage.ts";
 import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
+import { FLOW_WARNINGS } from "../in_flow/warnings.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
 import { Removal } from "../removal/removal.ts";
@@ -79,9 +82,12 @@ export interface BulkResult extends SideEffects, Readonly<Partial<Record<Needles
 
 export interface ChosenJob extends Pick<Snapshot, "id" | "version"> {
   readonly resumption: Resumption | undefined;
+  readonly order: FlowOrder | undefined;
+  /** It is retried after the jobs of lower waves, which its parents are among. */
+  readonly wave: number;
 }
 
-export interface BulkDeps {
+export interface BulkDeps extends Pick<InOrderDeps, "versions"> {
   readonly system: Pick<
     ActorSystem,
     "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal" | "ref" | "sweep"
@@ -115,9 +121,7 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
         limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
         ...(passes.position !== undefined && { cursor: passes.position }),
       }, clock);
-      await call.take(page.snapshots, page.snapshots.map(({ id }) => id), {
-        isLastPage: page.cursor === null,
-      });
+      await call.takePage(page.snapshots, { isLastPage: page.cursor === null });
       if (!passes.advance(page.cursor)) return call.resultUpTo(null);
       cursor = passes.cursor;
       const isEnough = call.used >= request.limit || pages === PAGES_MAX ||
@@ -149,6 +153,10 @@ class BulkCall {
   #flowJobs = 0;
   readonly #needless: Partial<Record<Needless, number>> = {};
   readonly #first: string[] = [];
+  /** The jobs that were taken ahead of their pages. */
+  readonly #ahead = new Set<ActorId>();
+  /** When the request's first batch began. */
+  readonly #sinceMs: number;
   readonly #refusals: Refusals;
   readonly #warnings = new Set<string>();
   readonly #warnOfRerun = (text: string) => {
@@ -168,6 +176,8 @@ class BulkCall {
   ) {
     const removes = request.command === "cancel" || request.command === "purge";
     this.#removal = removes ? new Removal(deps, request, passes) : undefined;
+    // `asOf` is the millisecond after that one.
+    this.#sinceMs = request.asOfMs === undefined ? deps.clock.wallMs() : request.asOfMs - 1;
     this.#refusals = new Refusals(request.fromStep !== undefined);
     this.#retryWarnings = new RetryWarnings(deps.system, request);
     this.#dryRun = request.dryRun
@@ -175,11 +185,27 @@ class BulkCall {
       : undefined;
   }
 
+  /** The same as {@link take}, for a page of a filter. */
+  async takePage(found: readonly Snapshot[], { isLastPage = true }): Promise<void> {
+    const { command, dryRun } = this.request;
+    const lineage = this.#newLineage();
+    const looksAhead = command === "retry" && !dryRun && !isLastPage;
+    const all = looksAhead ? await lineage.withLaterAncestors(found) : found;
+    const page = all.filter(({ id }) => !this.#ahead.has(id));
+    await this.take(page, page.map(({ id }) => id), { isLastPage, lineage });
+    for (const { id } of all.slice(found.length)) this.#ahead.add(id);
+  }
+
+  #newLineage(): Lineage {
+    const { system, clock } = this.deps;
+    return new Lineage(system, this.request, { sinceMs: this.#sinceMs, nowMs: clock.wallMs() });
+  }
+
   /** Acts on a page. It is counted only if this resolves. */
   async take(
     page: Iterable<Snapshot> | AsyncIterable<Snapshot>,
     pageIds: readonly string[],
-    { isLastPage = true } = {},
+    { isLastPage = true, lineage = this.#newLineage() } = {},
   ): Promise<void> {
     if (this.#removal) return await this.#remove(this.#removal, page, { isLastPage });
     const flows = this.request.command === "retry"
@@ -193,6 +219,7 @@ class BulkCall {
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const warnings = new Map<ActorId, readonly string[]>();
     const versions = new Map<ActorId, number>();
+    const orders = new Map<ActorId, FlowOrder | undefined>();
     /** The sizes of the jobs to act on. */
     const sizes = new Map<ActorId, number>();
     /** Their times of creation. */
@@ -211,16 +238,28 @@ class BulkCall {
       else outcomes.set(id, await this.#refusalOf(id, job, outlook));
       if (!outcomes.has(id) || outcomes.get(id) !== undefined) continue;
       if (this.request.command === "retry") {
-        warnings.set(id, await this.#retryWarnings.of(id, job!));
+        // A flow that retries a job keeps the order by itself.
+        const followsParent = await lineage.followsParent(id, job!) &&
+          (outlook?.resumption?.retry ?? "first") === "first";
+        orders.set(id, orderOf(job) ?? (followsParent ? "follows" : undefined));
+        const isUnordered = followsParent && !canKeepOrder(this.deps);
+        warnings.set(id, [
+          ...await this.#retryWarnings.of(id, job!, { followsParent }),
+          ...isUnordered ? [`the flow ${FLOW_WARNINGS.unordered}`] : [],
+        ]);
       }
       if (this.#dryRun) continue;
       sizes.set(id, snapshot.head.length + snapshot.body.length);
     }
-    for (const ids of groupsOf([...sizes.keys()], (id) => sizes.get(id)!)) {
+    const waves = lineage.depthsOf([...sizes.keys()]);
+    const inOrder = [...sizes.keys()].sort((one, other) => waves.get(one)! - waves.get(other)!);
+    for (const ids of groupsOf(inOrder, (id) => sizes.get(id)!)) {
       const jobs = ids.map((id) => ({
         id,
         version: versions.get(id)!,
         resumption: outlooks.get(id)?.resumption,
+        order: orders.get(id),
+        wave: waves.get(id)!,
       }));
       const results = await this.deps.act(jobs, this.#warnOfRerun)
         .catch((error) => ids.map(() => unknownAfter(error)));

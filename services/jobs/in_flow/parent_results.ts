@@ -6,7 +6,7 @@
  * @module
  */
 import { flowJobId } from "../../../actors/flow/ids.ts";
-import { type ParentOutcome, parentsText, withinBound } from "../../../actors/flow/parents.ts";
+import { outcomesIn, parentsText, withinBound } from "../../../actors/flow/parents.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { parseAsWritten } from "../../../runtime/json/numbers.ts";
@@ -16,16 +16,6 @@ import type { RetryOptions } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import { flowOfId } from "./outlook.ts";
 import { FLOW_WARNINGS } from "./warnings.ts";
-
-const ENDS = { completed: "c", failed: "f", cancelled: "x", skipped: "s" } as const;
-
-/** A member of `ctx.parents`. */
-interface CopiedOutcome {
-  readonly state: keyof typeof ENDS;
-  readonly result?: unknown;
-  readonly error?: ParentOutcome["error"];
-  readonly omitted?: true;
-}
 
 export interface ParentResults {
   /** The job's `parents` from now on. Absent: they stay. */
@@ -83,15 +73,4 @@ export async function readNewParents(
   const job = ownJob(stored, terms.onBehalfOf ?? {});
   const parents = job && (await readParentResults(system, job, terms)).parents;
   return parents === undefined ? {} : { parents };
-}
-
-function outcomesIn(parents: string): readonly ParentOutcome[] {
-  const members = Object.entries(parseAsWritten(parents) as Record<string, CopiedOutcome>);
-  return members.map(([key, { state, result, error = null, omitted }]) => ({
-    key,
-    end: ENDS[state],
-    result: result === undefined ? null : JSON.stringify(result),
-    error,
-    ...(omitted && { isOmitted: true }),
-  }));
 }

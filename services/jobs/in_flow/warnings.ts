@@ -21,6 +21,11 @@ export const FLOW_WARNINGS = {
     "were made with the old one",
   unfinishedParent:
     "has no new result for this job from a parent that was rerun, because that parent has not completed again",
+  unordered:
+    "can't make a retried job wait for a parent that runs again until all nodes have version 0.9.0: " +
+    "retry each job when its parents have completed",
+  notHeld:
+    "may start dependents of this job before it has completed again, because they didn't answer",
 } as const;
 
 /** Those about flows, for a key that may not read. No text of `warnings` gets through (auth.WR1). */

@@ -4,8 +4,7 @@
  * It reads each record once, so it serves one page. Methods reject with `Fault`.
  * @module
  */
-import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
-import { flowActorId } from "../../../actors/flow/ids.ts";
+import { readFlow } from "../../../actors/flow/rerun_driver.ts";
 import type { EdgePolicy } from "../../../actors/flow/spec.ts";
 import type { FlowState } from "../../../actors/flow/state.ts";
 import { reportOf } from "../../../actors/flow/upfront/news.ts";
@@ -23,10 +22,10 @@ import { mustPark } from "../../../actors/job/upfront.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { ifReadable } from "../../../runtime/unreadable.ts";
 import { isChosen } from "../bulk/choice.ts";
 import { PAYLOAD_CHARS_MAX } from "../bulk/dry_run.ts";
 import { mapConcurrently } from "../concurrently.ts";
+import { type FlowPlace, placesOf } from "../in_flow/upfront_order.ts";
 import type { BulkRequest } from "../requests.ts";
 import { readNextOfUniqueKey, readPlacesBehind } from "./followers.ts";
 
@@ -43,13 +42,6 @@ export interface KnownJob {
   readonly isVisible: boolean;
   /** The request means it, whether or not it takes the command. */
   readonly isSelected: boolean;
-}
-
-/** A job's node in one of its upfront flows. */
-export interface FlowPlace {
-  readonly flowId: string;
-  readonly flow: FlowState;
-  readonly node: number;
 }
 
 export interface Dependency {
@@ -115,15 +107,8 @@ export class Surroundings {
     return this.#jobs.get(id)!;
   }
 
-  async placesOf({ id, job }: KnownJob): Promise<FlowPlace[]> {
-    const places: FlowPlace[] = [];
-    for (const { id: flowId, node } of job.upfront?.flows ?? []) {
-      const flow = await this.#flow(flowId);
-      // The job may belong to an earlier flow with this id.
-      if (flow?.spec.jobIds?.[node] !== id || flow.taken?.includes(node)) continue;
-      places.push({ flowId, flow, node });
-    }
-    return places;
+  placesOf(known: KnownJob): Promise<FlowPlace[]> {
+    return placesOf(known, (id) => this.#flow(id));
   }
 
   /** The dependencies on `parent` that still hold a job back. */
@@ -205,13 +190,8 @@ export class Surroundings {
   }
 
   #flow(id: string): Promise<FlowState | undefined> {
-    if (!this.#flows.has(id)) this.#flows.set(id, this.#readFlow(id));
+    if (!this.#flows.has(id)) this.#flows.set(id, readFlow(this.system, id));
     return this.#flows.get(id)!;
-  }
-
-  async #readFlow(id: string): Promise<FlowState | undefined> {
-    const stored = await this.system.read(flowActorId(id));
-    return stored?.kind === FLOW_KIND ? ifReadable(() => decodeFlow(stored)) : undefined;
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import { waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
-import type { JobMessage } from "../../../actors/job/messages.ts";
+import type { AwaitedParents, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import { type JobState, LOG_STREAM } from "../../../actors/job/state.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
@@ -63,10 +63,11 @@ export interface RerunDeps extends UniqueRetryDeps {
 export async function rerunJob(
   deps: RerunDeps,
   id: string,
-  { fromStep: wish, atMs, parents, ...asked }: RequestedBy & {
+  { fromStep: wish, atMs, parents, awaits, ...asked }: RequestedBy & {
     readonly fromStep: RerunWish;
     readonly atMs: number | undefined;
     readonly parents?: string;
+    readonly awaits?: AwaitedParents;
   },
 ): Promise<CommandOutcome> {
   const { system, clock } = deps;
@@ -88,6 +89,7 @@ export async function rerunJob(
       ifVersion,
       atMs,
       parents,
+      awaits,
       asked,
     });
     if (outcome.kind === "done") {
@@ -107,6 +109,7 @@ async function apply(
     ifVersion: number;
     atMs: number | undefined;
     parents: string | undefined;
+    awaits: AwaitedParents | undefined;
     asked: RequestedBy;
   },
 ): Promise<CommandOutcome> {

@@ -1,0 +1,124 @@
+/**
+ * RerunOrder: the job's side of running the jobs of a flow again in the order of their dependencies.
+ *
+ * Intuition: an upfront flow goes on following its jobs, so such a job only waits for its flow again (upfront.ts). An
+ * ordinary flow may have ended, or be deleted. So its job waits without a due time, and has the outbox check its
+ * parents: first when it begins to wait, and then whenever the parent ends that the last check has made it follow.
+ *
+ * Invariant: job.O1. While a job waits so, a check of it is in the outbox, or it is a follower of one of its parents.
+ * Not here: the check (actors/flow/rerun_driver.ts), and which jobs wait (services/jobs/in_flow/).
+ * @module
+ */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { isBlockedBy } from "./blockers.ts";
+import { cancel } from "./commands/commands.ts";
+import { withBody } from "./commands/respec.ts";
+import type { JobMessage } from "./messages.ts";
+import { isWaiting } from "./start.ts";
+import { type JobState, LOG_STREAM } from "./state.ts";
+import { type JobStep, refused, transitionTo, unchanged, withInserts, withState } from "./step.ts";
+import { asksToRunNow, RUNS_WITHOUT_PARENTS } from "./upfront.ts";
+import { draftOfChildNews } from "./waits/outbox.ts";
+import { NEVER_MS } from "./waits/state.ts";
+
+const NEEDLESS = "this compensation is not run again, because the job before it has now completed";
+
+type Message<Kind> = Extract<JobMessage, { kind: Kind }>;
+
+/** `follow`: the follower is checked when this job next ends. Refused if it has ended or begun again since it was read. */
+export function follow(job: JobState, { follower, finishedAtMs }: Message<"follow">, { nowMs }: ReducerContext): JobStep {
+  if (job.finishedAtMs !== finishedAtMs) return refused(job, "it has changed since it was read");
+  const { followers = [] } = job;
+  if (followers.includes(follower)) return unchanged(job);
+  return transitionTo(job, { followers: [...followers, follower] }, { nowMs });
+}
+
+/** `parents-ended`: ends the wait, unless the check was for an earlier one. */
+export function parentsEnded(
+  job: JobState,
+  { ifAfterParentsMs, parents, isNeedless }: Message<"parents-ended">,
+  context: ReducerContext,
+): JobStep {
+  if (job.afterParentsMs !== ifAfterParentsMs) return unchanged(job);
+  const { nowMs } = context;
+  if (isNeedless) {
+    const lines = { stream: LOG_STREAM, texts: [`${new Date(nowMs).toISOString()} ${NEEDLESS}`] };
+    return { ...cancel(job, context), carries: { lines } };
+  }
+  const spec = parents === undefined ? job.spec : { ...job.spec, parents };
+  const runAtMs = Math.max(nowMs, ifAfterParentsMs);
+  const state = runAtMs > nowMs ? "scheduled" : "pending";
+  return withBody(
+    transitionTo({ ...job, spec }, { state, runAtMs, afterParentsMs: undefined }, { nowMs }),
+  );
+}
+
+/** `await-flow`: a job that its upfront flow has released, and that isn't running, waits for that flow again. */
+export function awaitFlow(
+  job: JobState,
+  { flow }: Message<"await-flow">,
+  { nowMs }: ReducerContext,
+): JobStep {
+  const isReleased = job.upfront?.flows.some(({ id, waits }) => id === flow && !waits);
+  if (!isReleased || job.upfront?.isEarly || !mayWait(job)) return unchanged(job);
+  return transitionTo(job, { upfront: waitingIn(job, [flow]) }, { nowMs });
+}
+
+/** `step`, in which `before` has got `message`, with the wait that this begins or ends, and the checks (job.O1). */
+export function withRerunOrder(
+  step: JobStep,
+  change: { readonly before: JobState; readonly message: JobMessage },
+  context: ReducerContext,
+): JobStep {
+  const timed = withWait(step, change, context);
+  const { followers, ...job } = timed.state;
+  const ends = job.finishedAtMs !== null && change.before.finishedAtMs === null;
+  return ends && followers ? withCheck(withState(timed, job), followers, context) : timed;
+}
+
+function withWait(
+  step: JobStep,
+  { before, message }: { readonly before: JobState; readonly message: JobMessage },
+  context: ReducerContext,
+): JobStep {
+  const job = step.state;
+  const awaits = "awaits" in message && mayWait(job) ? message.awaits : undefined;
+  if (awaits === "parents") return waiting(step, context);
+  if (awaits !== undefined) return withState(step, { ...job, upfront: waitingIn(job, awaits) });
+  const { afterParentsMs, ...free } = job;
+  if (afterParentsMs === undefined) return step;
+  if (!isWaiting(job.state)) return withState(step, { ...free, runAtMs: afterParentsMs });
+  if (asksToRunNow(message, context.nowMs)) {
+    return { ...withState(step, free), reply: { kind: "done", warning: RUNS_WITHOUT_PARENTS } };
+  }
+  return job.runAtMs === before.runAtMs ? step : waiting(step, context);
+}
+
+/** A job that keeps the turn of its ordered key may be what its parent waits for. */
+function mayWait(job: JobState): boolean {
+  const keepsTurn = job.startedAtMs !== null && job.turn?.isHeld === false;
+  return isWaiting(job.state) && !isBlockedBy(job, "waits") && !keepsTurn;
+}
+
+function waiting(step: JobStep, context: ReducerContext): JobStep {
+  const job = step.state;
+  const parked = { state: "scheduled", runAtMs: NEVER_MS, afterParentsMs: job.runAtMs } as const;
+  return withCheck(withState(step, { ...job, ...parked }), [context.id], context);
+}
+
+function waitingIn({ upfront }: JobState, flowIds: readonly string[]) {
+  const { isEarly: _, flows, ...rest } = upfront ?? { flows: [] };
+  const awaited = flows.map((one) => flowIds.includes(one.id) ? { ...one, waits: true } : one);
+  return { ...rest, flows: awaited, isParked: true } as const;
+}
+
+function withCheck(
+  step: JobStep,
+  check: readonly ActorId[],
+  { id, nowMs, nextVersion: version }: ReducerContext,
+): JobStep {
+  const entry = draftOfChildNews({ from: id, nowMs, version }, { check });
+  // The same change may have news for the job's children.
+  return withInserts(step, [{ ...entry, id: actorId(`${entry.id}-c`) }]);
+}

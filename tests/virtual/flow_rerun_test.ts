@@ -1,0 +1,177 @@
+/** Jobs of a flow that are run again together wait for each other, and get the new results. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { FEATURES } from "../../services/versions/features.ts";
+import { rerunNode } from "../support/rerun_node.ts";
+
+type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
+
+/** Dependents come first, both by their places and by their names. */
+const CHAIN: Record<string, Edge[]> = { a: ["b"], b: ["source"], source: [] };
+
+/** `source` takes a minute, and returns its version. Each other job adds its key to what its parents have returned. */
+function pipeline(config: Record<string, unknown> = {}) {
+  const terms = { version: "old", fails: [] as string[] };
+  const ran: string[] = [];
+  const parentsOf = async (ctx: HandlerContext, upfront: boolean) =>
+    upfront ? await node.client.flows.parents("f", ctx.jobId) : Object.values(ctx.parents);
+  const node = rerunNode({ config }, ({ after }) => ({
+    work: (ctx, { key, upfront }: { key: string; upfront: boolean }) =>
+      ctx.step("work", async (): Promise<string> => {
+        ran.push(key);
+        if (key === "source") await after(60_000);
+        if (terms.fails.includes(key)) throw Object.assign(new Error("down"), { retryable: false });
+        if (key === "source") return terms.version;
+        const parents = await parentsOf(ctx, upfront);
+        return `${parents.map(({ result, state }) => result ?? state)} ${key}`;
+      }),
+    report: () => void ran.push("callback"),
+  }));
+  const jobsOf = (graph: typeof CHAIN, upfront: boolean, options: Record<string, object> = {}) =>
+    Object.entries(graph).map(([key, dependsOn]) => ({
+      ...{ key, dependsOn, ...(upfront && { jobId: key }) },
+      job: { name: "work", payload: { key, upfront }, ...options["*"], ...options[key] },
+    }));
+  return {
+    ...{ ...node, terms, ran, jobsOf },
+    /** Afterwards `source` is mended. */
+    async run(flow: { jobs: ReturnType<typeof jobsOf>; upfront?: boolean; callback?: object }) {
+      await node.client.flows.submit({ id: "f", ...flow } as never);
+      await node.pass("2m");
+      Object.assign(terms, { version: "new", fails: [] });
+      ran.length = 0;
+    },
+    async told(line: string) {
+      const { code, out, err } = await node.orrery(line);
+      assert.equal(code, 0, err);
+      return out + err;
+    },
+    get: (id: string) => node.client.job(id).get(),
+  };
+}
+
+for (const upfront of [false, true]) {
+  const kind = upfront ? "an upfront flow" : "a flow";
+  const idOf = (key: string) => upfront ? key : `f/${key}`;
+
+  for (const option of ["--from-start", "--from-step work"]) {
+    Deno.test(`${kind} that is run again with ${option} keeps its order`, async () => {
+      const { run, jobsOf, told, pass, get, ran } = pipeline();
+      await run({ upfront, jobs: jobsOf(CHAIN, upfront) });
+      for (const mode of ["--dry-run", "--yes"]) {
+        assert.doesNotMatch(await told(`retry-all --flow f ${option} ${mode}`), /warning/i);
+      }
+      await pass("30s");
+      assert.deepEqual([ran, (await get(idOf("a"))).waiting?.reason], [["source"], "flow-parents"]);
+      await pass("1m");
+      assert.deepEqual([ran, (await get(idOf("a"))).result], [["source", "b", "a"], "new b a"]);
+    });
+  }
+
+  Deno.test(`${kind} keeps its order across batches, in an ordered queue too`, async () => {
+    const { run, jobsOf, client, pass, get, ran } = pipeline({
+      queues: { default: { perKey: { ordered: true } } },
+    });
+    await run({ upfront, jobs: jobsOf(CHAIN, upfront, { "*": { concurrencyKey: "k" } }) });
+    const filter = { flowId: "f", state: "completed", fromStart: true, limit: 1 } as const;
+    let done = 0;
+    for await ({ done } of client.matching(filter).progress("retry")) await pass("2m");
+    assert.deepEqual([done, ran], [3, ["source", "b", "a"]]);
+    assert.equal((await get(idOf("a"))).result, "new b a");
+  });
+
+  Deno.test(`the jobs of ${kind} go on waiting for a parent that fails in its rerun`, async () => {
+    const { run, jobsOf, told, pass, get, ran, terms } = pipeline();
+    const graph = { ...CHAIN, note: [{ key: "source", onFailure: "ignore" } as const] };
+    await run({ upfront, jobs: jobsOf(graph, upfront) });
+    terms.fails = ["source"];
+    await told("retry-all --flow f --from-start --yes");
+    await pass("1h");
+    assert.deepEqual([ran, (await get(idOf("note"))).result], [["source", "note"], "failed note"]);
+    terms.fails = [];
+    await told(`retry ${idOf("source")}`);
+    await pass("2m");
+    assert.equal((await get(idOf("a"))).result, "new b a");
+  });
+
+  Deno.test(`a job of ${kind} that waits for a rerun can be cancelled, or run with a warning`, async () => {
+    const { run, jobsOf, told, pass, get, ran } = pipeline();
+    await run({ upfront, jobs: jobsOf({ ...CHAIN, c: ["source"] }, upfront) });
+    await told("retry-all --flow f --from-start --yes");
+    await told(`cancel ${idOf("c")}`);
+    assert.match(await told(`run ${idOf("a")}`), /without waiting for its parents/);
+    await pass("2m");
+    assert.deepEqual([ran.toSorted(), (await get(idOf("c"))).state], [
+      ["a", "b", "source"],
+      "cancelled",
+    ]);
+  });
+}
+
+Deno.test("the past runs of a schedule each keep their order", async () => {
+  const { client, jobsOf, told, pass, terms } = pipeline();
+  await client.schedules.create({ id: "etl", every: "1h", flow: { jobs: jobsOf(CHAIN, false) } });
+  await pass("150m");
+  terms.version = "new";
+  await told("retry-all --schedule etl --from-start --yes");
+  await pass("2m");
+  const { jobs } = await client.jobs({ scheduleId: "etl" });
+  const results = jobs.filter(({ id }) => id.endsWith("/a")).map(({ result }) => result);
+  assert.deepEqual([results.length > 1, new Set(results)], [true, new Set(["new b a"])]);
+});
+
+Deno.test("a selected callback comes last, and a compensation doesn't run once its parent has completed", async () => {
+  const { run, jobsOf, told, pass, get, ran, terms } = pipeline();
+  terms.fails = ["source"];
+  const jobs = jobsOf({ refund: [{ key: "source", onFailure: "compensate" }], source: [] }, false);
+  await run({ jobs, callback: { name: "report" } });
+  await told("retry-all --flow f --from-start --yes");
+  await pass("2m");
+  assert.deepEqual([ran, (await get("f/refund")).state], [["source", "callback"], "cancelled"]);
+});
+
+Deno.test("a failed flow is resumed with the new result of a parent that is run again with it", async () => {
+  const { run, jobsOf, told, pass, get, terms, client } = pipeline();
+  terms.fails = ["b"];
+  await run({ jobs: jobsOf(CHAIN, false) });
+  await told("retry-all --flow f --from-start --resume-flow --yes");
+  await pass("2m");
+  assert.deepEqual([(await client.flows.get("f")).state, (await get("f/a")).result], [
+    "completed",
+    "new b a",
+  ]);
+});
+
+Deno.test("the doctor finds a job that waits for a rerun, which an older version wouldn't release", async () => {
+  const { run, jobsOf, told, pass, world } = pipeline();
+  const isFound = async () => {
+    const [stored] = await world.store.load([actorId("f/a")]);
+    return FEATURES["rerun-in-order"].stored!["job"]!(stored!);
+  };
+  await run({ jobs: jobsOf(CHAIN, false) });
+  await told("retry-all --flow f --from-start --yes");
+  assert.equal(await isFound(), true);
+  await pass("2m");
+  assert.equal(await isFound(), false);
+});
+
+Deno.test("a released job of an upfront flow waits again while its parent is rerun", async () => {
+  for (const [delay, early] of [["90s", "0s"], ["1h", "30m"]] as const) {
+    const { run, jobsOf, told, pass, get, ran } = pipeline();
+    await run({ upfront: true, jobs: jobsOf({ b: ["source"], source: [] }, true, { b: { delay } }) });
+    await told("retry source --from-start");
+    await pass(early);
+    assert.deepEqual(ran.filter((key) => key === "b"), []);
+    await pass("1h");
+    assert.equal((await get("b")).result, "new b");
+  }
+});
+
+Deno.test("a single retry in an upfront flow waits for a parent that runs again", async () => {
+  const { run, jobsOf, told, pass, get } = pipeline();
+  await run({ upfront: true, jobs: jobsOf(CHAIN, true) });
+  for (const id of ["source", "b"]) await told(`retry ${id} --from-start`);
+  await pass("2m");
+  assert.equal((await get("b")).result, "new b");
+});
