@@ -8,6 +8,7 @@ import { utf8Bytes } from "../runtime/json/text.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import { itemsStream, outcomesStream } from "../actors/job/submitting/child_ids.ts";
 import type {
+  ItemOutcome,
   WaitAnswer,
   WaitOutcome,
   WaitReport,
@@ -69,7 +70,8 @@ export class WaitRequests {
       }
       case "outcomes": {
         const lines = await read(outcomesStream(request.batch, request.page), request.after);
-        return { outcomes: lines.map(({ text }) => JSON.parse(text)) };
+        const stored = lines.map(({ text }): ItemOutcome => JSON.parse(text));
+        return { outcomes: stored.map(({ incarnation: _, ...outcome }) => outcome) };
       }
     }
   }

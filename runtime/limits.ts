@@ -13,6 +13,8 @@ import { invariant } from "./fault.ts";
 export const BATCH_WRITES_MAX = 512;
 /** Actors that one transition may insert in its commit. */
 export const ATOMIC_INSERTS_MAX = 100;
+/** Most labels of one actor. */
+export const LABELS_MAX = 40;
 /** Bytes of the texts of one commit, in UTF-8: large payloads make small batches. Upstash takes 10 MB a request. */
 export const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 /** A page of a search ends with the actor that brings its heads and bodies to so many bytes. */

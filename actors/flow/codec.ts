@@ -123,6 +123,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     quiet,
     endedAtMs,
     ...(flow.resumes && { resumes: flow.resumes }),
+    ...(flow.retryTimes && { retryTimes: flow.retryTimes }),
     ...(taken && { taken }),
     ...(by !== undefined && { by }),
     ...(late && { late }),

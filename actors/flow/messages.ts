@@ -3,7 +3,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
-import type { FlowStateName, JobEnd, NodeEnd } from "./state.ts";
+import type { FlowStateName, JobEnd, NodeEnd, RetryTime } from "./state.ts";
 
 /** The messages that a flow actor handles. */
 export type FlowMessage =
@@ -81,12 +81,6 @@ export interface JobToResume {
   readonly retry?: RetryTime;
   /** The results of its parents, if one of them was rerun since the job got them. */
   readonly parents?: string | undefined;
-}
-
-/** When a retried job starts, as in a job's own `retry`; by default at once. */
-export interface RetryTime {
-  readonly atMs?: number;
-  readonly keepsTime?: boolean;
 }
 
 /** A node whose job has ended. */

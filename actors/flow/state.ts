@@ -47,6 +47,8 @@ export interface FlowState {
   readonly run: number;
   /** How often it was resumed while it ran (flow.F6); absent: never. */
   readonly resumes?: number;
+  /** By node, when the jobs start that a resumption has yet to retry; absent: at once. */
+  readonly retryTimes?: Readonly<Record<number, RetryTime>> | undefined;
   /** When it must check its jobs by itself, ms; null once it has ended. */
   readonly wakeAtMs: number | null;
   /** Checks in a row without a change. */
@@ -72,6 +74,12 @@ export interface FlowState {
   readonly outcomeBytes?: number;
   /** Absent: none of its jobs was purged with its descendants. */
   readonly erasure?: Erasure;
+}
+
+/** When a retried job starts, as in a job's own `retry`; by default at once. */
+export interface RetryTime {
+  readonly atMs?: number;
+  readonly keepsTime?: boolean;
 }
 
 /** A `Track` as it is stored. Only upfront/nodes.ts looks inside. */

@@ -134,7 +134,7 @@ export class FlowTransition {
 
   /** Begins another run of all jobs that did not complete. */
   rerun(by: string | undefined): void {
-    const { taken: _, by: __, ...before } = this.#state;
+    const { taken: _, by: __, retryTimes: _times, ...before } = this.#state;
     this.#state = {
       ...before,
       state: "running",
@@ -155,7 +155,13 @@ export class FlowTransition {
     });
     if (failed.length === 0) return;
     const { reopened } = aftermathOf(this.before, failed.map(({ node }) => node));
-    const { taken = [], by: _, ...before } = this.#state;
+    const { taken = [], by: _, retryTimes, ...before } = this.#state;
+    const times = new Map([
+      ...Object.entries(retryTimes ?? {}).filter(([node]) => "vr".includes(before.nodes[+node]!)),
+      ...failed.flatMap(({ node, terms: { retry = {} } }) =>
+        Object.keys(retry).length > 0 ? [[String(node), retry] as const] : []
+      ),
+    ]);
     const stillTaken = taken.filter((node) => !reopened.has(node));
     const { run, resumes = 0, graph } = before;
     this.#state = {
@@ -163,6 +169,7 @@ export class FlowTransition {
       state: "running",
       endedAtMs: null,
       ...(hasEnded(before.state) ? { run: run + 1 } : { resumes: resumes + 1 }),
+      ...(times.size > 0 && { retryTimes: Object.fromEntries(times) }),
       ...(stillTaken.length > 0 && { taken: stillTaken }),
       ...(by !== undefined && { by }),
     };
@@ -310,8 +317,9 @@ export class FlowTransition {
     if (this.#nodes.at(node) !== "w") {
       this.#made++;
       this.#nodes.set(node, "r");
-      const { run } = this.#state;
-      this.#effects.push({ kind: "retry", run, node, jobId, parents, ...this.#by });
+      const { run, retryTimes: { [node]: time } = {} } = this.#state;
+      const terms = { ...(time && { time }), ...this.#by };
+      this.#effects.push({ kind: "retry", run, node, jobId, parents, ...terms });
       return true;
     }
     const { job } = this.#state.spec.nodes[node]!;

@@ -27,7 +27,11 @@ const NEEDLESS = "this compensation is not run again, because the job before it 
 type Message<Kind> = Extract<JobMessage, { kind: Kind }>;
 
 /** `follow`: the follower is checked when this job next ends. Refused if it has ended or begun again since it was read. */
-export function follow(job: JobState, { follower, finishedAtMs }: Message<"follow">, { nowMs }: ReducerContext): JobStep {
+export function follow(
+  job: JobState,
+  { follower, finishedAtMs }: Message<"follow">,
+  { nowMs }: ReducerContext,
+): JobStep {
   if (job.finishedAtMs !== finishedAtMs) return refused(job, "it has changed since it was read");
   const { followers = [] } = job;
   if (followers.includes(follower)) return unchanged(job);

@@ -9,7 +9,15 @@ import { job, jobLine } from "./job_update.ts";
 export const RETRY_COMMAND: RequestCommand = {
   takes: "ID",
   summary: "run a finished or held job again, or rerun a job from one of its steps",
-  options: ["payload", "from-start", "accept-change", "resume-flow", ...RERUN, "dry-run"],
+  options: [
+    "payload",
+    "from-start",
+    "accept-change",
+    "resume-flow",
+    "keep-time",
+    ...RERUN,
+    "dry-run",
+  ],
   meanings: { payload: "replace the payload; JSON, @FILE or -" },
   examples: [
     "retry order-7",
@@ -21,8 +29,11 @@ export const RETRY_COMMAND: RequestCommand = {
   ],
   request: ([id = ""], values, readText) => {
     const { payload, "from-start": fromStart, "accept-change": acceptChange } = values;
-    const resumeFlow = values["resume-flow"];
-    const terms = { ...given({ fromStart, acceptChange, resumeFlow }), ...rerunOf(values) };
+    const { "resume-flow": resumeFlow, "keep-time": keepTime } = values;
+    const terms = {
+      ...given({ fromStart, acceptChange, resumeFlow, keepTime }),
+      ...rerunOf(values),
+    };
     if (values["dry-run"]) {
       if (payload !== undefined) throw new Error("--dry-run and --payload can't be used together");
       // Without an id, a request for many would leave out a job that was rerun before.

@@ -8,6 +8,7 @@
  * places and fixed texts within.
  * @module
  */
+import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { REMOVAL_WARNINGS } from "../../services/jobs/removal/side_effects.ts";
@@ -41,7 +42,9 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "warnings") {
     const warnings = [
       ...namelessFlowWarnings(value as string[]),
-      ...Object.values(REMOVAL_WARNINGS).filter((text) => (value as string[]).includes(text)),
+      ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS].filter((text) =>
+        (value as string[]).includes(text)
+      ),
     ];
     return warnings.length > 0 ? warnings : undefined;
   }

@@ -212,7 +212,11 @@ function creationResult(
 ): Reply<200, FlowAnswer> | Reply<202, FlowAnswer> | Problem {
   switch (outcome.kind) {
     case "accepted":
-      return new Reply(202, shown(outcome.record, warnings), located(outcome.record));
+      return new Reply(
+        202,
+        shown(outcome.record, [...warnings, ...outcome.warnings ?? []]),
+        located(outcome.record),
+      );
     case "replayed": {
       const headers = { ...located(outcome.record), "idempotency-replayed": "true" };
       return new Reply(200, shown(outcome.record, warnings), headers);

@@ -9,7 +9,7 @@ import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
 import { parseCondition } from "../../services/jobs/find/where.ts";
 import { given } from "../schemas/validate.ts";
-import { acceptChange, fromStart, resumeFlow } from "./job_request.ts";
+import { acceptChange, fromStart, keepTime, resumeFlow } from "./job_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import {
   duration,
@@ -48,7 +48,7 @@ const where = z.union(
     })
   );
 
-const filterShape = {
+export const filterShape = {
   state: jobStateName.optional(),
   name: simpleName.optional(),
   queue: simpleName.optional(),
@@ -214,9 +214,7 @@ export const jobRetryActionSchema = z.strictObject({
   stepAfter: instant.optional().meta({
     description: "With `stepBefore`: only jobs that ended that step at or after this time.",
   }),
-  keepTime: z.boolean().optional().meta({
-    description: "Jobs that were cancelled before they were due wait for their time.",
-  }),
+  keepTime,
   spread,
 })
   .superRefine(checkAll).superRefine(checkRerun).superRefine(checkStepPeriod).meta({

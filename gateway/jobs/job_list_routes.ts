@@ -18,7 +18,7 @@ import {
   jobPageResponseSchema,
   matchesResponseSchema,
 } from "./job_responses.ts";
-import { countsQuery, jobFilter, jobListQuery, matchesQuery } from "./job_filter.ts";
+import { countsQuery, filterShape, jobFilter, jobListQuery, matchesQuery } from "./job_filter.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { jobText } from "./job_view.ts";
 import { iso } from "../schemas/moment.ts";
@@ -73,11 +73,23 @@ function countsRoute(): Route {
     responses: {
       200: { description: "The number of jobs by state and queue", schema: countsResponseSchema },
     },
-    handle: ({ query: { queue, waitingFor } }, { jobs, principal }) => {
+    handle: async ({ query: { queue, waitingFor }, raw }, { jobs, principal }) => {
       assertQueueAccess(principal, queue);
-      return counts(jobs, { only: queue, waits: waitingFor === "any" });
+      const waits = waitingFor === "any";
+      const warnings = ignoredFilters(raw.url, waits ? ["queue", "waitingFor"] : ["queue"]);
+      return { ...await counts(jobs, { only: queue, waits }), ...(warnings && { warnings }) };
     },
   });
+}
+
+/** The warning of the counts about filters that they can't apply. */
+function ignoredFilters(url: string, applied: readonly string[]): string[] | undefined {
+  const names = [...new Set(new URL(url).searchParams.keys())]
+    .filter((name) => Object.hasOwn(filterShape, name) && !applied.includes(name));
+  if (names.length === 0) return undefined;
+  return [
+    `these counts ignore ${names.join(", ")}: use GET /jobs/matches, which takes all filters`,
+  ];
 }
 
 function matchesRoute(clock: Clock): Route {

@@ -242,12 +242,18 @@ export const resumeFlow = z.boolean().optional().meta({
     "Lets the flow of a failed job go on from it, also if the job was already retried without this.",
 });
 
+/** The field of a retry that doesn't start a job early. */
+export const keepTime = z.boolean().optional().meta({
+  description: "Jobs that were cancelled before they were due wait for their time.",
+});
+
 /** The body of `POST /job/{id}/retry`, which may do without one. */
 export const retryRequestSchema = z.strictObject({
   payload: jobShape.payload,
   fromStart,
   acceptChange,
   resumeFlow,
+  keepTime,
   ...rerunShape,
 })
   .superRefine(checkRerun).meta({ id: "JobRetryRequest" });

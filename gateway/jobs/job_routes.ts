@@ -107,7 +107,7 @@ export function cancelResult(
   { id, nowMs }: { readonly id: string; readonly nowMs: number },
 ) {
   return outcome.kind === "stopping"
-    ? new Reply(202, jobJson(outcome.record, nowMs))
+    ? new Reply(202, jobJson(outcome.record, nowMs, outcome.warnings))
     : commandResult(outcome, { id, nowMs });
 }
 
@@ -158,7 +158,11 @@ function retryRoute(clock: Clock, valueBytesMax: number): Route {
       const edit = retryOptions(body, valueBytesMax);
       if (edit instanceof Problem) return edit;
       if (edit.fromStep) noteForAudit(raw, { fromStep: edit.fromStep.step });
-      const terms = { ...edit, ...(body.resumeFlow && { resumesFlow: true }) };
+      const terms = {
+        ...edit,
+        ...(body.resumeFlow && { resumesFlow: true }),
+        ...given({ keepsTime: body.keepTime }),
+      };
       const outcome = await jobs.command(id, "retry", terms);
       return commandResult(outcome, { id, nowMs: clock.wallMs() });
     },

@@ -12,6 +12,7 @@ import {
   BATCH_WRITES_MAX,
   FIND_ANY_MAX,
   FIND_LIMIT_MAX,
+  LABELS_MAX,
   LOAD_IDS_MAX,
 } from "../limits.ts";
 import { type Draft, type Indexing, isLarge, type Snapshot } from "../snapshot.ts";
@@ -26,8 +27,6 @@ import type {
   Write,
 } from "./port.ts";
 
-/** Most labels of one actor. */
-const LABELS_MAX = 40;
 /** Longest label, characters. */
 const LABEL_CHARS_MAX = 300;
 

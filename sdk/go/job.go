@@ -228,6 +228,8 @@ type RetryOptions struct {
 
 	// ResumeFlow lets the flow of a failed job go on from it.
 	ResumeFlow bool `json:"resumeFlow,omitempty"`
+	// KeepTime makes a job that was cancelled before it was due wait for its time.
+	KeepTime bool `json:"keepTime,omitempty"`
 }
 
 // RetryWith is a [JobHandle.Retry] with options.

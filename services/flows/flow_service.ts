@@ -33,6 +33,7 @@ import { refusalByHold } from "../jobs/submit/held_queue.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
+import { takenIdWarnings } from "./taken_ids.ts";
 import { readParents } from "./parents.ts";
 import type {
   FlowCreation,
@@ -46,6 +47,9 @@ import type {
 const NAMING_TRIES_MAX = 3;
 /** Flows of one read of a list: with the largest bodies 20 MiB. */
 const LIST_READ_MAX = 10;
+
+/** Jobs of an earlier flow that are looked at before its id is used again. */
+const EARLIER_JOBS_MAX = 100;
 
 /** What the service needs of the node. */
 export interface FlowServiceDeps {
@@ -76,6 +80,7 @@ class Flows implements FlowService {
 
   async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const confirm = this.deps.system.beginReads?.();
+    const warnings = await takenIdWarnings(this.#indexes, plan, this.deps.clock.wallMs());
     const outcome = await createWithinQuota(this.deps.quotas, {
       jobs: jobsOfPlan(plan).map(({ job }) => job),
       create: () => this.#create(plan, naming),
@@ -85,7 +90,7 @@ class Flows implements FlowService {
       },
     });
     if (outcome.kind !== "accepted") await confirm?.(); // (submit.U6)
-    return outcome;
+    return outcome.kind === "accepted" && warnings.length > 0 ? { ...outcome, warnings } : outcome;
   }
 
   async #create(asked: FlowPlan, naming: Naming): Promise<FlowCreation> {
@@ -171,10 +176,14 @@ class Flows implements FlowService {
       kind: JOB_KIND,
       labels: [label.flow(id)],
       order: "newest",
-      limit: 1,
+      limit: EARLIER_JOBS_MAX,
+      indexOnly: true,
     } as const;
     const left = await this.deps.system.find(earlier);
-    if (left.snapshots.length > 0) {
+    // A job that only joined the earlier flow doesn't keep its id taken.
+    const isOwn = ({ index }: Snapshot) =>
+      index.labels.find((one) => one.startsWith(label.flow(""))) === label.flow(id);
+    if (left.snapshots.some(isOwn)) {
       const there = await this.get(id) !== undefined;
       const why = there
         ? "a flow with this id exists"

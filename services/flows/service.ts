@@ -20,7 +20,11 @@ export interface FlowRecord {
 
 /** What became of a submission. */
 export type FlowCreation =
-  | { readonly kind: "accepted" | "replayed"; readonly record: FlowRecord }
+  | {
+    readonly kind: "accepted" | "replayed";
+    readonly record: FlowRecord;
+    readonly warnings?: readonly string[];
+  }
   | { readonly kind: "key-reused" }
   /** Nothing was made, because it may have run already (`mayBeDeleted`). */
   | { readonly kind: "untraceable"; readonly id: string }

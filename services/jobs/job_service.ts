@@ -45,7 +45,7 @@ import { sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
-import { delayOf } from "./bulk/choice.ts";
+import { delayOf, warningsOfTime } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
 import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
@@ -56,6 +56,7 @@ import { JobReader } from "./job_reader.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
+import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
@@ -231,17 +232,26 @@ class Jobs implements JobService {
     command: "cancel" | "revoke" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
-    if (command !== "retry") return await this.#ask(id, { kind: command, ...askedBy(terms) });
+    if (command !== "retry") {
+      const outcome = await this.#ask(id, { kind: command, ...askedBy(terms) });
+      const cancels = command === "cancel" || command === "revoke";
+      return cancels ? await withFreedDependents(this.#system, outcome) : outcome;
+    }
     const job = isJobId(id)
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;
     const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
+    if (job) warnings.push(...warningsOfTime(job, terms, this.#deps.clock.wallMs()));
     const outcome = await this.#retry(id, terms, orderOf(job));
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
   }
 
-  async #retry(id: string, terms: RetryOptions, order: FlowOrder | undefined): Promise<CommandOutcome> {
+  async #retry(
+    id: string,
+    terms: RetryOptions,
+    order: FlowOrder | undefined,
+  ): Promise<CommandOutcome> {
     const { allowedHandlers: _, ...own } = terms;
     const retryAlone = () => this.#retryInOrder(id, own, order);
     if (flowOfId(id) === undefined) return await retryAlone();

@@ -49,7 +49,7 @@ export interface JobWaitReason {
 /** What became of a command on one job. */
 export type CommandOutcome =
   | { readonly kind: "done"; readonly record: JobRecord; readonly warnings?: readonly string[] }
-  | { readonly kind: "stopping"; readonly record: JobRecord }
+  | { readonly kind: "stopping"; readonly record: JobRecord; readonly warnings?: readonly string[] }
   | Unmet;
 
 /** Why a command was not, or not surely, done. */

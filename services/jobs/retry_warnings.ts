@@ -11,17 +11,7 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
 import type { RetryOptions } from "./requests.ts";
-import { readFailedFanOuts } from "./rerun/failed_items.ts";
-import { Journal } from "./rerun/journal.ts";
-import { Obstacle } from "./rerun/obstacle.ts";
-
-/** A fan-out that has taken the failure of an item. */
-interface FanOutWithFailures {
-  readonly name: string;
-  readonly child?: ActorId | undefined;
-  /** The items whose outcomes it still waits for. Absent: it has ended. */
-  readonly active?: readonly number[];
-}
+import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
 
 /** For the jobs of one request. */
 export class RetryWarnings {
@@ -44,7 +34,7 @@ export class RetryWarnings {
     const { fromStart, fromStep } = this.terms;
     if (fromStart || fromStep || job.state !== "failed" && job.state !== "cancelled") return [];
     // Later fan-outs run again with the repair of the first.
-    const [fanOut] = await this.#fanOutsOf(id, job);
+    const [fanOut] = await readFanOutsWithFailures(this.system, id, job);
     // After undos, a retry calls an unfinished fan-out again with all its items.
     if (fanOut === undefined || fanOut.active && job.waits?.undos) return [];
     const name = JSON.stringify(withoutKey(fanOut.name));
@@ -61,7 +51,10 @@ export class RetryWarnings {
     if (!this.#ofParents.has(submittedBy)) {
       const parentId = actorId(submittedBy);
       const parent = ownJob(await this.system.read(parentId), this.terms.onBehalfOf ?? {});
-      this.#ofParents.set(submittedBy, parent ? await this.#fanOutsOf(parentId, parent) : []);
+      this.#ofParents.set(
+        submittedBy,
+        parent ? await readFanOutsWithFailures(this.system, parentId, parent) : [],
+      );
     }
     const fanOut = this.#ofParents.get(submittedBy)!.find(({ child }) => child === base);
     if (fanOut === undefined || fanOut.active?.includes(itemIndexOf(id, base)!)) return [];
@@ -70,25 +63,6 @@ export class RetryWarnings {
       `the parent job keeps the failure of this item of its fan-out ${name}. To give it the new ` +
       `outcome, retry the parent with ${repairOptionsOf(name)}`,
     ];
-  }
-
-  async #fanOutsOf(id: ActorId, job: JobState): Promise<FanOutWithFailures[]> {
-    if (job.waits?.itemPages === undefined) return [];
-    const open = job.waits.open.flatMap(({ name, child, fanOut }) =>
-      fanOut?.failed ? { name, child, active: fanOut.active } : []
-    );
-    const journal = new Journal(this.system, { id, job });
-    try {
-      const ended = await readFailedFanOuts(journal, await journal.outlines());
-      return [
-        ...Array.from(ended.values(), ({ wait: { name, child } }) => ({ name, child })),
-        ...open,
-      ];
-    } catch (error) {
-      // A history that can't be read is for the job's next attempt to report.
-      if (error instanceof Obstacle) return open;
-      throw error;
-    }
   }
 }
 

@@ -128,6 +128,7 @@ export function withVersionGate(
         if (command === "revoke") await requireFeature(deps, "revoke");
         if (terms?.resumesFlow) await requireFeature(deps, "resume-flow");
         if (terms?.acceptChange) await requireFeature(deps, "workflows-3");
+        if (terms?.keepsTime) await requireFeature(deps, "keep-time");
         if (terms?.fromStart) await requireFeature(deps, "from-start");
         return await jobs.command(id, command, terms && await withRerunGated(deps, terms));
       },

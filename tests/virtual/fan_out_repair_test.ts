@@ -201,3 +201,54 @@ Deno.test("an old failure that is delivered again doesn't count in the repair (w
   await Promise.all([node.world.system.create(entry), node.pass("2m")]);
   assert.deepEqual([node.done, await node.stateOf("u")], [["B", "save"], "completed"]);
 });
+
+for (const undo of [undefined, "undo"]) {
+  Deno.test(`a deleted item ${undo ? "that was undone gets new" : "keeps its"} keys, and the repair warns`, async () => {
+    const terms = { isDown: true };
+    const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
+    const { start, orrery, pass, keys } = rerunNode({}, ({ step }) => ({
+      async main(ctx) {
+        const fields: string[] = [];
+        for await (const one of await ctx.callEach("order", [1])) fields.push(...Object.keys(one));
+        return fields;
+      },
+      async order(ctx) {
+        await step(ctx, "charge", undo ? { undo } : {});
+        await step(ctx, "ship", { work: () => terms.isDown && fail() });
+      },
+    }));
+    const job = await start();
+    assert.deepEqual(await job.result(), ["index", "jobId", "state", "error"]);
+    for (const isDown of [true, false]) {
+      terms.isDown = isDown;
+      await orrery("purge-all --state failed --yes");
+      for (const mode of [" --dry-run", ""]) {
+        const { out, err } = await orrery(`retry ${job.id} --from-step order --only-failed${mode}`);
+        assert.match(out + err, /their child jobs are deleted: "order"/);
+      }
+      await pass("1s");
+    }
+    assert.equal(keys.count("charge"), undo ? 3 : 1);
+  });
+}
+
+Deno.test("a repair warns that it revives a child that somebody has cancelled", async () => {
+  const node = uploads((ctx, item) => item === "b" && ctx.sleep("1h"));
+  await node.upload("u", { texts: ["abC"] });
+  await node.client.matching({ name: "embed", state: "scheduled" }).apply("cancel");
+  await node.pass("1s");
+  assert.match((await node.orrery(`retry u ${REPAIR}`)).err, /were cancelled: "embed"/);
+});
+
+Deno.test("a repair says to repair the fan-outs of its items first, and that cures them", async () => {
+  const node = uploads(async (ctx, item) => {
+    if (item !== "n") return;
+    const { failed } = await ctx.callEach("embed", ["X"]);
+    if (failed > 0) throw Object.assign(new Error("inner"), { retryable: false });
+  });
+  await node.upload("u", { texts: ["n"] });
+  assert.match((await node.orrery(`retry u ${REPAIR}`)).err, /failed items of their own: "embed"/);
+  await node.orrery(`retry-all --name embed --state failed ${REPAIR}`);
+  assert.equal((await node.orrery(`retry u ${REPAIR}`)).err, "");
+  assert.equal(await node.stateOf("u"), "completed");
+});

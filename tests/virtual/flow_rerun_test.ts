@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { actorId } from "../../runtime/ids.ts";
+import { applyToAll } from "../../services/jobs/bulk/bulk.ts";
 import { FEATURES } from "../../services/versions/features.ts";
+import { VersionGate } from "../../services/versions/version_gate.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
 type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
@@ -16,16 +18,18 @@ function pipeline(config: Record<string, unknown> = {}) {
   const ran: string[] = [];
   const parentsOf = async (ctx: HandlerContext, upfront: boolean) =>
     upfront ? await node.client.flows.parents("f", ctx.jobId) : Object.values(ctx.parents);
-  const node = rerunNode({ config }, ({ after }) => ({
-    work: (ctx, { key, upfront }: { key: string; upfront: boolean }) =>
-      ctx.step("work", async (): Promise<string> => {
+  const node = rerunNode({ config }, () => ({
+    async work(ctx, { key, upfront }: { key: string; upfront: boolean }) {
+      const result = await ctx.step("work", async (): Promise<string> => {
         ran.push(key);
-        if (key === "source") await after(60_000);
         if (terms.fails.includes(key)) throw Object.assign(new Error("down"), { retryable: false });
         if (key === "source") return terms.version;
         const parents = await parentsOf(ctx, upfront);
         return `${parents.map(({ result, state }) => result ?? state)} ${key}`;
-      }),
+      });
+      if (key === "source") await ctx.sleep("1m");
+      return result;
+    },
     report: () => void ran.push("callback"),
   }));
   const jobsOf = (graph: typeof CHAIN, upfront: boolean, options: Record<string, object> = {}) =>
@@ -111,7 +115,7 @@ for (const upfront of [false, true]) {
 
 Deno.test("the past runs of a schedule each keep their order", async () => {
   const { client, jobsOf, told, pass, terms } = pipeline();
-  await client.schedules.create({ id: "etl", every: "1h", flow: { jobs: jobsOf(CHAIN, false) } });
+  await client.schedules.put("etl", { every: "1h", flow: { jobs: jobsOf(CHAIN, false) } });
   await pass("150m");
   terms.version = "new";
   await told("retry-all --schedule etl --from-start --yes");
@@ -159,7 +163,10 @@ Deno.test("the doctor finds a job that waits for a rerun, which an older version
 Deno.test("a released job of an upfront flow waits again while its parent is rerun", async () => {
   for (const [delay, early] of [["90s", "0s"], ["1h", "30m"]] as const) {
     const { run, jobsOf, told, pass, get, ran } = pipeline();
-    await run({ upfront: true, jobs: jobsOf({ b: ["source"], source: [] }, true, { b: { delay } }) });
+    await run({
+      upfront: true,
+      jobs: jobsOf({ b: ["source"], source: [] }, true, { b: { delay } }),
+    });
     await told("retry source --from-start");
     await pass(early);
     assert.deepEqual(ran.filter((key) => key === "b"), []);
@@ -174,4 +181,18 @@ Deno.test("a single retry in an upfront flow waits for a parent that runs again"
   for (const id of ["source", "b"]) await told(`retry ${id} --from-start`);
   await pass("2m");
   assert.equal((await get("b")).result, "new b");
+});
+
+Deno.test("beside an older node, a retry warns that it can't keep the order", async () => {
+  const { run, jobsOf, pass, world: { system, clock } } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false) });
+  const versions = new VersionGate(() => [{ node: "old", version: "0.8.0" }]);
+  const [{ warnings }] = await Promise.all([
+    applyToAll({ system, clock, versions, act: () => assert.fail() }, {
+      ...{ command: "retry", filter: { flowId: "f" }, limit: 10 },
+      ...{ fromStart: true, dryRun: true },
+    }),
+    pass("1s"),
+  ]);
+  assert.match(String(warnings), /until all nodes have version 0.9.0/);
 });

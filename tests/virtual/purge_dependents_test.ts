@@ -296,3 +296,18 @@ Deno.test("a key neither learns of nor cancels dependents outside of its namespa
   assert.deepEqual([starts, ran], [undefined, ["b"]]);
   assert.match(String(warnings), /starts dependent jobs outside/);
 });
+
+Deno.test("cancelling one job warns if its retention of 0 frees its dependents", async () => {
+  for (const [command, failed] of [["cancel", 0], ["revoke", 0], ["cancel", "1h"]] as const) {
+    const { send, flow, pass, ran } = removalNode();
+    await flow("f", [job("a", [], { ...LATER, retention: { failed } }), job("b", ["a"])]);
+    const [method, path] = command === "cancel" ? ["DELETE", ""] : ["POST", "/revoke"];
+    const { warnings = [] } = await (await send(`http://localhost/job/a${path}`, { method }))
+      .json();
+    await pass("1s");
+    assert.deepEqual(
+      [/retention of 0/.test(warnings.join()), ran],
+      failed ? [false, []] : [true, ["b"]],
+    );
+  }
+});

@@ -202,6 +202,8 @@ export interface ItemOutcome {
   readonly state: "completed" | "failed" | "cancelled";
   readonly result?: string | undefined;
   readonly error?: ErrorReport | undefined;
+  /** What a repair gives the child if it has to create it again (waits.R4). Libraries don't get it. */
+  readonly incarnation?: string;
 }
 
 /** The answer to a {@link WaitRequest}; which fields it has depends on the request. */

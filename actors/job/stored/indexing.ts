@@ -4,6 +4,7 @@
  */
 import { isBlockedBy, waitsForOthers } from "../blockers.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
+import { LABELS_MAX } from "../../../runtime/limits.ts";
 import {
   baseLane,
   type Indexing,
@@ -147,7 +148,7 @@ export function indexingOf(job: JobState): Indexing {
   if (job.purged) return PURGED;
   const { spec } = job;
   const { lane, labels, tally } = commonTextsOf(job);
-  const more = furtherLabelsOf(job);
+  const more = furtherLabelsOf(job, LABELS_MAX - labels.length);
   const exponent = sizeExponentOf(job);
   const waits = isAwaiting(job);
   const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
@@ -320,7 +321,8 @@ export function failureIn({ labels }: Indexing): string | undefined {
   return labels.find((one) => one.startsWith(prefix))?.slice(prefix.length);
 }
 
-function furtherLabelsOf(job: JobState): readonly string[] {
+/** The job's later flows get the `room` that its other labels leave. */
+function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   const { spec, running } = job;
   const labels = spec.tags.map(label.tag);
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
@@ -335,6 +337,9 @@ function furtherLabelsOf(job: JobState): readonly string[] {
     labels.push(label.failure(failure), label.failedAt(failure) + second);
     const worker = job.attempts.at(-1)?.worker;
     if (worker !== undefined) labels.push(label.failedOn(failure) + worker);
+  }
+  for (const { id } of job.upfront?.flows.slice(1, 1 + room - labels.length) ?? []) {
+    labels.push(label.flow(id));
   }
   return labels;
 }

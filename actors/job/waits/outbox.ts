@@ -121,7 +121,9 @@ export function withChildNews(
 /** The retries of many parents may be spread over a period, and their children wait as long. 0: they start at once. */
 export function childRetryTimeOf(parent: JobState | undefined): number {
   return parent?.state === "scheduled" && !isBlockedBy(parent, "waits") &&
- !isBlockedBy(parent, "parents") ? parent.runAtMs : 0;
+      !isBlockedBy(parent, "parents")
+    ? parent.runAtMs
+    : 0;
 }
 
 function hasLargeChild(waits: JobWaits | undefined): boolean {
@@ -158,7 +160,8 @@ export function childrenOf(
 export function endOf(jobId: ActorId, job: JobState): ChildEnd {
   const { state, result, error, cancelledBy } = job;
   if (state === "completed") return { jobId, state, result };
-  if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId) };
+  const keys = keysAfterDeletionOf(job);
+  if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId), ...keys };
   const expiry = expiryOf(job);
   const byParent = expiry === null && cancelledBy === BY_PARENT;
   return {
@@ -166,7 +169,17 @@ export function endOf(jobId: ActorId, job: JobState): ChildEnd {
     state: "cancelled",
     error: expiry ?? cancelledError(jobId),
     ...(byParent && { byParent }),
+    ...keys,
   };
+}
+
+/** A receiver would take a step that was undone for a repetition, so that child needs new keys (waits.R4). */
+export function keysAfterDeletionOf(
+  { spec, waits, finishedAtMs }: JobState,
+): Pick<ChildEnd, "incarnation"> {
+  const isUndone = waits?.undos !== undefined || Boolean(waits?.undoRounds);
+  const incarnation = isUndone ? finishedAtMs?.toString(36) : spec.incarnation;
+  return incarnation === undefined ? {} : { incarnation };
 }
 
 /** A cancelled job that never started may have expired. Otherwise its error is that of an earlier attempt. */

@@ -28,6 +28,7 @@ import {
   childRetryTimeOf,
   endOf,
   expiryOf,
+  keysAfterDeletionOf,
 } from "./outbox.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -108,7 +109,12 @@ export class ChildNewsDriver {
     if (reply?.kind === "refused" && reply.isUndone) {
       const message = `the child job ${id} can't be retried: ${reply.why}`;
       const error = { name: "RetryRefused", message };
-      return await this.#tellParent(parentId, [{ jobId: id, state: "failed", error }]);
+      return await this.#tellParent(parentId, [{
+        jobId: id,
+        state: "failed",
+        error,
+        ...child && keysAfterDeletionOf(child),
+      }]);
     }
     if (reply === undefined || reply.kind === "missing") {
       const error = cancelledError(id, "deleted");

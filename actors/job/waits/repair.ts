@@ -8,6 +8,7 @@
  * Invariants: waits.R1. Each old outcome is taken once, in the commit that copies it or asks for its child to run.
  * waits.R2. A page of old outcomes is deleted in the commit that takes its last line, so repairs add no storage.
  * waits.R3. An old failure that the outbox delivers again is no outcome: it only repeats the retry of its child.
+ * waits.R4. A deleted child is created again with its old idempotency keys, unless it had run undos.
  * Not here: which fan-outs are repaired (services/jobs/rerun/failed_items.ts), and the reads (repair_driver.ts).
  * @module
  */
@@ -80,10 +81,10 @@ function runAgain(
   const template = withoutExpiry(decodeBody(wait.fanOut!.template, wait.sinceMs));
   const runAtMs = Math.max(nowMs, template.runAtMs, childRetryTimeOf(job));
   const children: ActorId[] = [];
-  for (const { index, payload } of again) {
+  for (const { index, payload, ...keys } of again) {
     const id = itemId(wait.child!, index);
     if (payload === undefined) children.push(id);
-    else inserts.push(...draftsOfJob({ ...template, payload, runAtMs }, { id, nowMs }));
+    else inserts.push(...draftsOfJob({ ...template, ...keys, payload, runAtMs }, { id, nowMs }));
   }
   if (children.length === 0) return;
   const readsLarge = wait.hasLargeChild || largeInputChars(job.spec) > 0 || undefined;

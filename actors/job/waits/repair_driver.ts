@@ -44,7 +44,7 @@ export async function readRepairedItems(
   let [copied, oldBytes, addedChars] = [0, 0, 0];
   for (const { text } of await system.journal({ id, stream, ...range })) {
     const old: ItemOutcome = JSON.parse(text);
-    const { index } = old;
+    const { index, incarnation } = old;
     if (old.state === "completed") {
       completed.push(old);
       copied++;
@@ -59,7 +59,7 @@ export async function readRepairedItems(
           if (oldBytes === 0) return undefined;
           break;
         }
-        again.push({ index, payload });
+        again.push({ index, payload, ...(incarnation !== undefined && { incarnation }) });
         addedChars += payload.length;
       } else if (child?.state === "completed") {
         completed.push({ index, ...endOf(stored.id, child) });

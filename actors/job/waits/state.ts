@@ -111,7 +111,8 @@ export interface RepairedItems extends Pick<FanOut, "created" | "page" | "pageSt
   readonly completed: readonly ItemOutcome[];
   readonly copied: number;
   /** The items that become active. One whose child is deleted has its payload. */
-  readonly again: readonly { readonly index: number; readonly payload?: string }[];
+  readonly again:
+    readonly (Pick<ItemOutcome, "index" | "incarnation"> & { readonly payload?: string })[];
   /** The size of all these old outcomes. */
   readonly oldBytes: number;
 }

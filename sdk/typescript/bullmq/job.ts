@@ -181,7 +181,11 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
       const { data: changed, ...bullmq } = notesIn(stored.checkpoint) ?? {};
       if (changed !== undefined) {
         await handle.amend({ payload, checkpoint: { bullmq } });
-      } else if (!await unless(409, handle.update({ payload }))) await handle.amend({ payload });
+      } else {
+        // An update would log the previous data. Nodes before 0.7.0 can't amend a job.
+        const isAmended = await unless([404, 409], handle.amend({ payload }));
+        if (!isAmended) await handle.update({ payload });
+      }
     }).catch(this.#explain("updateData"));
   }
 

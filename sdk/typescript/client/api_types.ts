@@ -2801,6 +2801,8 @@ export interface components {
                 };
             };
             readonly total: number;
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly JobMatches: {
             readonly states: {
@@ -3175,6 +3177,8 @@ export interface components {
             readonly acceptChange?: boolean;
             /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
             readonly resumeFlow?: boolean;
+            /** @description Jobs that were cancelled before they were due wait for their time. */
+            readonly keepTime?: boolean;
             /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
             /** @description With `fromStep`: which use of a repeated name is meant. By default the first. */

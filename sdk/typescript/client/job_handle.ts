@@ -213,6 +213,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly acceptChange?: boolean;
         /** The flow of a failed job goes on from it. Otherwise it doesn't, and a warning is logged. */
         readonly resumeFlow?: boolean;
+        /** A job that was cancelled before it was due waits for its time. */
+        readonly keepTime?: boolean;
         readonly fromStep?: string;
         /** Which use of a repeated name is meant; by default the first. */
         readonly fromTurn?: number;
@@ -226,10 +228,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly submitChanged?: boolean;
       } = {},
   ): Promise<Job<Payload, Result>> {
-    const { payload, fromStart, acceptChange, resumeFlow, signal } = options;
+    const { payload, fromStart, acceptChange, resumeFlow, keepTime, signal } = options;
     const { fromStep, fromTurn, rerunId, onlyItems, onlyFailed, submitChanged } = options;
     const rerun = { fromStep, fromTurn, rerunId, onlyItems, onlyFailed, submitChanged };
-    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow };
+    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow, keepTime };
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({
       method: "POST",

@@ -5,6 +5,7 @@
  * that would refuse is never woken.
  * @module
  */
+import { isUnreleased } from "../../../actors/job/blockers.ts";
 import { cancel, hurry, lastActiveMs } from "../../../actors/job/commands/commands.ts";
 import { purge } from "../../../actors/job/commands/purge.ts";
 import { isBeforeItsTime, retry } from "../../../actors/job/commands/retry.ts";
@@ -16,7 +17,7 @@ import { hash32 } from "../../../runtime/ring/hash.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { isOfFilter } from "../find/find_jobs.ts";
 import { isPlainRetry, type Outlook } from "../in_flow/outlook.ts";
-import type { BulkRequest, Needless, Unmet } from "../requests.ts";
+import type { BulkRequest, Needless, RetryOptions, Unmet } from "../requests.ts";
 
 /**
  * Tells whether the job was submitted, or has ended, since the request's moment. For `run` and for queued jobs,
@@ -57,14 +58,27 @@ const REVIVES = "this includes cancelled jobs; to leave them out, filter by the 
 const STARTS_EARLY = "this starts cancelled jobs that were not due yet; " +
   "with keepTime (--keep-time), they wait for their time";
 
+/** They name nothing, so a key that may not read gets them too. */
+export const CANCELLED_WARNINGS = [REVIVES, STARTS_EARLY];
+
 /** What may surprise whoever asked, if the job takes the command. */
 export function warningsOf(job: JobState, request: BulkRequest, nowMs: number): string[] {
-  const { command, filter, ids, keepsTime } = request;
+  const { command, filter, ids } = request;
   if (command !== "retry" || job.state !== "cancelled") return [];
   return [
     ...(filter.state ?? ids) === undefined ? [REVIVES] : [],
-    ...keepsTime === undefined && isBeforeItsTime(job, nowMs) ? [STARTS_EARLY] : [],
+    ...warningsOfTime(job, request, nowMs),
   ];
+}
+
+/** Of a retry. A job that was cancelled while it waited for its parents waits for them again. */
+export function warningsOfTime(
+  job: JobState,
+  { keepsTime }: RetryOptions,
+  nowMs: number,
+): string[] {
+  const isEarly = job.state === "cancelled" && isBeforeItsTime(job, nowMs) && !isUnreleased(job);
+  return isEarly && keepsTime === undefined ? [STARTS_EARLY] : [];
 }
 
 /** Why a job that has refused a rerun doesn't count as refused; undefined: it does. */

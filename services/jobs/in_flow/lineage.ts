@@ -49,7 +49,9 @@ export class Lineage {
       if (job === undefined || !this.#takes(stored, job)) continue;
       const later = (await this.#parentsOf(stored.id, job))
         .filter((one) => one.isTaken && !all.has(one.id) && isAfter(one, last!));
-      for await (const one of readEach(this.system, later.map(({ id }) => id))) all.set(one.id, one);
+      for await (const one of readEach(this.system, later.map(({ id }) => id))) {
+        all.set(one.id, one);
+      }
     }
     return [...all.values()];
   }

@@ -7,7 +7,8 @@
  */
 import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
-import type { FlowMessage, FlowReply, RetryTime } from "../../../actors/flow/messages.ts";
+import type { FlowMessage, FlowReply } from "../../../actors/flow/messages.ts";
+import type { RetryTime } from "../../../actors/flow/state.ts";
 import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
@@ -71,9 +72,10 @@ export async function retryInFlow(
     const reply = refusalOfRetry(before.job, {})?.reply;
     if (reply?.kind === "refused") return reply;
   }
+  const time = terms.keepsTime ? { keepsTime: true } : {};
   const resumed = await resume(
     system,
-    [await withNewParents(system, { id, ...resumption }, terms)],
+    [await withNewParents(system, { id, ...resumption, time }, terms)],
     terms,
   );
   if (resumed.kind !== "resumed") return resumed;

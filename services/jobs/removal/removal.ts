@@ -252,6 +252,9 @@ export class Removal {
       const starts = starting.filter(({ isVisible }) => isVisible).map(({ id }) => id);
       const warnings = await this.#remainsOf(known, around);
       if (starts.length > 0) warnings.unshift("starts");
+      if (this.request.command === "cancel" && await around.hasSuccessor(known)) {
+        warnings.push("flowGoesOn");
+      }
       if (starts.length < starting.length) warnings.push("startsForeign");
       if (starting.length < freed.length || freesUncreated) warnings.push("startsLater");
       for (const { jobs, hasMore } of followers[at] ?? []) {

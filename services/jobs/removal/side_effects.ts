@@ -14,6 +14,9 @@ export const REMOVAL_WARNINGS = {
   starts: `this starts jobs that depend on these in an upfront flow; ${CANCEL_THEM}`,
   startsLater: "jobs that depend on these in an upfront flow no longer wait for them, and start " +
     `once nothing else holds them back; ${CANCEL_THEM}`,
+  notKept: "this job has a retention of 0, so the jobs that depend on it in an upfront flow no " +
+    "longer wait for it. To cancel them with it, use a bulk cancellation with its id and " +
+    "cancelDependents (cancel-all --ids ID --cancel-dependents)",
   startsForeign: "this starts dependent jobs outside of your key's namespaces",
   freesKeys: "this frees ordered or unique keys: if a job stays that waits for such a key, it " +
     "starts once nothing else holds it back",
@@ -23,6 +26,9 @@ export const REMOVAL_WARNINGS = {
     "fail and run their undos",
   undoing: "jobs with steps to undo are cancelled, but not deleted: purge them when their undos " +
     "have run",
+  flowGoesOn:
+    "ordinary flows go on with the compensations of these jobs, or with jobs that ignore " +
+    "their failure. To prevent that, cancel the flows instead",
   keptByFlow: "jobs of flows that haven't ended are cancelled, but not deleted: purge them when " +
     "their flows have ended. Such a flow may start further jobs, unless you cancel it first",
   keepsResults: "upfront flows keep their copies of these jobs' results and errors; only a purge " +

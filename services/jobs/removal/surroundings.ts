@@ -6,7 +6,7 @@
  */
 import { readFlow } from "../../../actors/flow/rerun_driver.ts";
 import type { EdgePolicy } from "../../../actors/flow/spec.ts";
-import type { FlowState } from "../../../actors/flow/state.ts";
+import { type FlowState, isWaiting, type NodeStatus } from "../../../actors/flow/state.ts";
 import { reportOf } from "../../../actors/flow/upfront/news.ts";
 import {
   isMet,
@@ -131,6 +131,16 @@ export class Surroundings {
       }
     }
     return found;
+  }
+
+  /** Tells whether the job's ordinary flow has a waiting job that its cancellation doesn't skip. */
+  async hasSuccessor({ id, job: { spec: { flowId } } }: KnownJob): Promise<boolean> {
+    const flow = flowId === undefined ? undefined : await this.#flow(flowId);
+    const node = flow?.graph.placeOf(id.slice(flowId!.length + 1));
+    return node !== undefined &&
+      flow!.graph.childrenOf(node).some(({ child, policy }) =>
+        policy !== "fail" && isWaiting(flow!.nodes[child] as NodeStatus)
+      );
   }
 
   /** Tells whether all its flows will release `dependent` once its parents are as `stateOf` says. */

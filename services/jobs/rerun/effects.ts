@@ -34,7 +34,7 @@ const DESCRIPTIONS = {
   "checkpoint": "loses its checkpoint, so its code outside of steps runs from the beginning",
   "outcome": "has a parent or a flow, which may have gone on with its old outcome",
   "kept-item": "keeps the result of an item that has completed",
-  "retried-item": "retries the child job of a failed item, with its stored steps",
+  "retried-item": "retries the child job of a failed or cancelled item, with its stored steps",
   "recreated-item": "creates the deleted child job of a failed item again",
   "adopted-item": "takes the new outcome of a failed item whose child job was already retried",
   "refused-item": "can't retry the child job of a failed item, because that has run undos",

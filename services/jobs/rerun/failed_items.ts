@@ -15,6 +15,7 @@ import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { batchOf, outcomesStream } from "../../../actors/job/submitting/child_ids.ts";
+import { BY_PARENT, expiryOf } from "../../../actors/job/waits/outbox.ts";
 import { type EndedWait, nextRunOf, type OpenWait } from "../../../actors/job/waits/state.ts";
 import { whyNoRetry } from "../../../actors/job/waits/undo.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -23,11 +24,14 @@ import { readEach } from "../read_each.ts";
 import type { RerunWish } from "../requests.ts";
 import { areRelated, type Cut } from "./cut.ts";
 import { type Entry, follows } from "./entries.ts";
-import type { Journal, Outline } from "./journal.ts";
+import { Journal, type Outline } from "./journal.ts";
 import { Obstacle } from "./obstacle.ts";
 
 /** A request looks at about so many failed children of a fan-out, and reads about so many characters for that. */
 const SURVEY_MAX = { children: 10_000, chars: 64 * 1024 * 1024 } as const;
+
+/** It reads the histories of so many of them that have fan-outs themselves. */
+const HISTORIES_MAX = 100;
 
 /** What a repair does with an item. */
 export type ItemEffect =
@@ -43,9 +47,21 @@ export interface FailedFanOut extends FanOutResult {
   readonly wait: EndedWait;
 }
 
+/** A fan-out that has taken the failure of an item. */
+export interface FanOutWithFailures {
+  readonly name: string;
+  readonly child?: ActorId | undefined;
+  /** The items whose outcomes it still waits for. Absent: it has ended. */
+  readonly active?: readonly number[];
+}
+
 export interface PlannedRepair {
   readonly wait: OpenWait;
   readonly items: ReadonlyMap<ItemEffect, number>;
+  /** It retries a child that a user has cancelled. */
+  readonly revives: boolean;
+  /** It retries a child that keeps failed items of its own. */
+  readonly isNested: boolean;
   /** A version before 0.8.0 has ended the fan-out, and has not stored its options. */
   readonly lacksOptions: boolean;
 }
@@ -67,6 +83,30 @@ export async function readFailedFanOuts(
   return found;
 }
 
+/** Rejects with `Fault`. */
+export async function readFanOutsWithFailures(
+  system: Reader,
+  id: ActorId,
+  job: JobState,
+): Promise<FanOutWithFailures[]> {
+  if (job.waits?.itemPages === undefined) return [];
+  const open = job.waits.open.flatMap(({ name, child, fanOut }) =>
+    fanOut?.failed ? { name, child, active: fanOut.active } : []
+  );
+  const journal = new Journal(system, { id, job });
+  try {
+    const ended = await readFailedFanOuts(journal, await journal.outlines());
+    return [
+      ...Array.from(ended.values(), ({ wait: { name, child } }) => ({ name, child })),
+      ...open,
+    ];
+  } catch (error) {
+    // A history that can't be read is for the job's next attempt to report.
+    if (error instanceof Obstacle) return open;
+    throw error;
+  }
+}
+
 /** A fan-out that follows discarded work may get other items, so it is called again instead. */
 export function repairableOf(entries: readonly Entry[], cut: Cut, wish: RerunWish): Entry[] {
   const gone = entries.filter((one) =>
@@ -85,7 +125,7 @@ export async function readRepair(
 ): Promise<PlannedRepair> {
   const { total, failed, batch: from } = ended;
   const { number: _number, endedAtMs, result: _result, options, ...wait } = ended.wait;
-  const { items, sample } = await survey(system, id, ended);
+  const { sample, ...found } = await survey(system, id, ended);
   const template = options?.template ??
     (sample && encodeBody({ ...sample.spec, payload: "null" }, wait.sinceMs));
   if (template === undefined) {
@@ -103,7 +143,7 @@ export async function readRepair(
     ...{ created: 0, page: 0, pageStart: 0, active: [], failed: 0 },
     repair: { from, to, uncopied: total - failed, sinceMs },
   };
-  return { wait: { ...wait, round: 0, fanOut }, items, lacksOptions: options === undefined };
+  return { wait: { ...wait, round: 0, fanOut }, ...found, lacksOptions: options === undefined };
 }
 
 /** Counts the items by what will become of them. `sample` is the first failed child that still exists. */
@@ -111,13 +151,16 @@ async function survey(
   system: Reader,
   id: ActorId,
   { batch, total, failed }: FanOutResult,
-): Promise<Pick<PlannedRepair, "items"> & { readonly sample: JobState | undefined }> {
+): Promise<
+  Pick<PlannedRepair, "items" | "revives" | "isNested"> & { readonly sample: JobState | undefined }
+> {
   const items = new Map<ItemEffect, number>();
   const add = (effect: ItemEffect, count: number) => {
     if (count > 0) items.set(effect, (items.get(effect) ?? 0) + count);
   };
   let sample: JobState | undefined;
-  let [seen, chars] = [0, 0];
+  let [seen, chars, histories] = [0, 0, 0];
+  let [revives, isNested] = [false, false];
   for (let page = 0; seen < failed && page * OUTCOMES_PER_PAGE < total; page++) {
     if (seen >= SURVEY_MAX.children || chars >= SURVEY_MAX.chars) break;
     const ids: ActorId[] = [];
@@ -133,14 +176,20 @@ async function survey(
       if (child === undefined) continue;
       sample ??= child;
       deleted--;
-      add(effectOn(child), 1);
+      const effect = effectOn(child);
+      add(effect, 1);
+      if (effect !== "retried-item") continue;
+      revives ||= child.state === "cancelled" && child.cancelledBy !== BY_PARENT &&
+        !expiryOf(child);
+      if (isNested || !child.waits?.itemPages || histories++ >= HISTORIES_MAX) continue;
+      isNested = (await readFanOutsWithFailures(system, stored.id, child)).length > 0;
     }
     add("recreated-item", deleted);
     seen += ids.length;
   }
   add("unread-item", failed - seen);
   add("kept-item", total - failed);
-  return { items, sample };
+  return { items, revives, isNested, sample };
 }
 
 function effectOn({ state, waits }: JobState): ItemEffect {

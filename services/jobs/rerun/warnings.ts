@@ -53,6 +53,12 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
   if (repairs.size === 0) return [];
   const all = [...repairs.values()];
   const refused = namesOf(all.flatMap(({ items, wait }) => items.has("refused-item") ? wait : []));
+  const deleted = namesOf(
+    all.flatMap(({ items, wait }) => items.has("recreated-item") ? wait : []),
+  );
+  const unread = namesOf(all.flatMap(({ items, wait }) => items.has("unread-item") ? wait : []));
+  const revived = namesOf(all.flatMap(({ revives, wait }) => revives ? wait : []));
+  const nested = namesOf(all.flatMap(({ isNested, wait }) => isNested ? wait : []));
   const older = namesOf(all.flatMap(({ lacksOptions, wait }) => lacksOptions ? wait : []));
   const whole = namesOf(
     entries.filter(({ kind, id }) => kind === "each" && !cut.kept.has(id) && !repairs.has(id)),
@@ -61,6 +67,18 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
     refused &&
     `some items of these fan-outs stay failed, because their child jobs have run undos: ${refused}. ` +
       "Retry those jobs with fromStart (--from-start), and then repair the fan-out",
+    deleted &&
+    `some items of these fan-outs run again from their start, because their child jobs are deleted: ${deleted}. ` +
+      "That repeats their completed steps, even if such a job was retried with success before its deletion",
+    unread &&
+    `these fan-outs have too many failed items to check them all: ${unread}. ` +
+      "Items whose child jobs are deleted run again from their start, and cancelled ones run too",
+    revived &&
+    `this also runs items of these fan-outs whose child jobs were cancelled: ${revived}. ` +
+      "To leave one out, cancel it again",
+    nested &&
+    `the child jobs of these fan-outs keep failed items of their own: ${nested}. ` +
+      "Repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed)",
     older &&
     `these fan-outs run one item at a time, because a version before 0.8.0 has not stored their options: ${older}. ` +
       "It is faster to retry the failed child jobs first",

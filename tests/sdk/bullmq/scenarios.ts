@@ -480,12 +480,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   async "updateData, before and in the processor"(scene) {
     const added = await scene.queue.add("a", { step: 0 }, { attempts: 3 });
     await added.updateData({ step: 1 });
+    const log = await scene.queue.getJobLogs(added.id!);
     const ends = await scene.run(3, async (job) => {
       job.data.step++;
       await job.updateData(job.data);
       return job.data.step < 4 ? fail("no") : job.data;
     });
-    return [ends, fieldsOf(await scene.queue.getJob(added.id!))];
+    return [log, ends, fieldsOf(await scene.queue.getJob(added.id!))];
   },
   async "moveToDelayed uses no attempt"(scene) {
     const { id } = await scene.queue.add("a", {});

@@ -84,3 +84,9 @@ def test_a_signal_that_may_go_to_another_item_is_logged(
     job.signal("ok")
     result_of(job)
     assert "names no key" in caplog.text
+
+
+def test_a_cancelled_job_can_keep_its_time_in_a_retry(rig: Rig) -> None:
+    job = rig.client.submit("echo", 1, delay="1h")
+    job.cancel()
+    assert job.retry(keep_time=True).state == "scheduled"

@@ -243,6 +243,7 @@ class JobHandle(Generic[R]):
         from_start: bool = False,
         accept_change: bool = False,
         resume_flow: bool = False,
+        keep_time: bool | None = None,
         from_step: str | None = None,
         from_turn: int | None = None,
         rerun_id: str | None = None,
@@ -254,6 +255,7 @@ class JobHandle(Generic[R]):
 
         With `accept_change`, a held job goes on although its code no longer fits its history.
         With `resume_flow`, the flow or chain of a failed job goes on from it.
+        With `keep_time`, a job that was cancelled before it was due waits for its time.
         `from_step` runs that step and all after it again, also in a waiting or completed job.
         `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
         `only_items` keeps the steps of other keys. `submit_changed` submits a job again if its
@@ -261,7 +263,7 @@ class JobHandle(Generic[R]):
         """
         rerun = {"fromStep": from_step, "fromTurn": from_turn, "rerunId": rerun_id}
         rerun |= {"onlyItems": only_items or None, "submitChanged": submit_changed or None}
-        rerun |= {"onlyFailed": only_failed or None}
+        rerun |= {"onlyFailed": only_failed or None, "keepTime": keep_time}
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return self._client._run(

@@ -163,6 +163,8 @@ class Api:
         fields, payload = read_body(body)
         if "fromStep" in fields:
             raise not_modelled("retry from a step")
+        if fields.get("keepTime"):
+            raise not_modelled("a retry with keep_time")
         flags = fields.get("fromStart", False), fields.get("acceptChange", False)
         wish = RetryWish(
             retry_alone=lambda: self._jobs.retry(job, payload, *flags),

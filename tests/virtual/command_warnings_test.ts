@@ -1,0 +1,97 @@
+/** Requests about jobs and flows do what they were asked for, or say what they do instead. */
+import assert from "node:assert/strict";
+import { writeOnlyResponse } from "../../gateway/auth/write_only_response.ts";
+import { job, removalNode } from "../support/removal_node.ts";
+
+const LATER = { delay: "1h" };
+const CHAIN = [job("charge", [], { name: "broken" }), job("ship", ["charge"])];
+
+Deno.test("the retry of one cancelled job warns that it starts early, unless it keeps its time", async () => {
+  for (const keepTime of [undefined, true, false]) {
+    const { client, pass, ran } = removalNode();
+    const handle = await client.submit("work", null, { id: "a", ...LATER });
+    await handle.cancel();
+    const { warnings = [] } = await handle.retry(keepTime === undefined ? {} : { keepTime });
+    await pass("1s");
+    assert.deepEqual([/keepTime/.test(warnings.join()), ran], [
+      keepTime === undefined,
+      keepTime ? [] : ["a"],
+    ]);
+  }
+});
+
+Deno.test("the retry of a job that waits for its parents doesn't claim to start it early", async () => {
+  const { client, flow } = removalNode();
+  await flow("f", CHAIN);
+  await client.job("ship").cancel();
+  assert.equal((await client.job("ship").retry()).warnings, undefined);
+});
+
+Deno.test("an upfront flow warns of an id that is taken in another queue", async () => {
+  const { client } = removalNode();
+  for (const id of ["a", "b"]) await client.submit("work", null, { id, ...LATER });
+  const jobs = [job("a", [], { queue: "other" }), job("b"), job("c")];
+  const { warnings } = await client.flows.submit({ upfront: true, jobs });
+  assert.match(String(warnings), /^jobs in other queues have these ids: a\./);
+});
+
+Deno.test("the filter flowId finds a job under each of its flows", async () => {
+  const { client, flow } = removalNode();
+  const tags = Array.from({ length: 20 }, (_, at) => `t${at}`);
+  for (let at = 0; at < 20; at++) await flow(`f${at}`, [job("a", [], { ...LATER, tags })]);
+  for (const flowId of ["f0", "f1", "f10"]) {
+    assert.deepEqual((await client.jobs({ flowId })).jobs.map(({ id }) => id), ["a"]);
+  }
+});
+
+Deno.test("the counts of jobs say which filters they ignore", async () => {
+  const { send } = removalNode();
+  const warningsOf = async (query: string) =>
+    (await (await send(`http://localhost/jobs/counts?${query}`)).json()).warnings;
+  assert.match(String(await warningsOf("name=a&tag=b&queue=c")), /name, tag\b.*\/jobs\/matches/);
+  assert.match(String(await warningsOf("waitingFor=signal")), /waitingFor/);
+  assert.equal(await warningsOf("queue=c&waitingFor=any&_=1"), undefined);
+});
+
+Deno.test("a job that its flow retries keeps its time, or gets its place in the spread", async () => {
+  for (const [delay, terms] of [["1h", { keepTime: true }], ["5s", { spread: "1h" }]] as const) {
+    const { client, pass, ran } = removalNode();
+    const dependsOn = [{ key: "a", onFailure: "ignore" } as const];
+    const jobs = [{ key: "a", job: { name: "work" } }, { job: { name: "work", delay }, dependsOn }];
+    await client.flows.submit({ id: "f", jobs });
+    await pass("1s");
+    await client.job("f/work").cancel();
+    await pass("1s");
+    await client.matching({ ids: ["f/work"], resumeFlow: true, ...terms }).apply("retry");
+    await pass("2s");
+    assert.deepEqual([ran, (await client.job("f/work").get()).state], [["f/a"], "scheduled"]);
+    await pass("1h");
+    assert.equal((await client.flows.get("f")).state, "completed");
+  }
+});
+
+Deno.test("a cancellation warns if an ordinary flow goes on with a further job", async () => {
+  for (const onFailure of ["compensate", "fail"] as const) {
+    const { client, pass, apply, ran } = removalNode();
+    const next = { key: "next", job: { name: "work" }, dependsOn: [{ key: "work", onFailure }] };
+    await client.flows.submit({ id: "f", jobs: [{ job: { name: "work", ...LATER } }, next] });
+    await pass("1s");
+    const { warnings } = await apply("cancel", { queue: "default" });
+    assert.deepEqual(
+      [/compensations/.test(warnings), ran],
+      onFailure === "fail" ? [false, []] : [true, ["f/next"]],
+    );
+  }
+});
+
+Deno.test("a key that may not read is told that a retry revives cancelled jobs", async () => {
+  const { client, send } = removalNode();
+  await (await client.submit("work", null, LATER)).cancel();
+  const answer = await send("http://localhost/jobs/retry", {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ all: true }),
+  });
+  const { warnings } = await (await writeOnlyResponse(answer)).json();
+  assert.match(String(warnings), /includes cancelled jobs.*not due yet/);
+});
