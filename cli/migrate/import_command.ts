@@ -8,11 +8,12 @@ import { importJobs } from "../runs/import_jobs.ts";
 
 /** The options of each source, beside `--source`, `--dry-run` and `--id-prefix`. */
 const SOURCE_OPTIONS = {
-  "jobs": ["name", "timezone", "decimal", "text", "column", "sheet", "batch"],
-  "crontab": ["timezone", "queue", "user", "home"],
-  "sidekiq": ["timezone"],
-  "bullmq": ["timezone", "queue", "name", "prefix", "force", "keep-ids"],
-  "pg-boss": ["queue", "name", "prefix", "force"],
+  "jobs": ["name", "timezone", "decimal", "text", "column", "sheet", "batch", "skip-started"],
+  "crontab": ["timezone", "queue", "user", "home", "overwrite"],
+  "sidekiq": ["timezone", "overwrite"],
+  "solid-queue": ["timezone", "overwrite"],
+  "bullmq": ["timezone", "queue", "name", "prefix", "force", "keep-ids", "overwrite"],
+  "pg-boss": ["queue", "name", "prefix", "force", "overwrite"],
 } as const satisfies Readonly<Record<string, readonly OptionName[]>>;
 
 const SOURCES = Object.keys(SOURCE_OPTIONS) as (keyof typeof SOURCE_OPTIONS)[];
@@ -53,7 +54,7 @@ function sourceOf(operand: string): keyof typeof SOURCE_OPTIONS {
 /** The command. */
 export const IMPORT_COMMAND: ProgramCommand = {
   takes: "FILE|URL",
-  summary: "import jobs from JSON, YAML, CSV, Excel, cron, Sidekiq, BullMQ or pg-boss",
+  summary: "import JSON, YAML, CSV, Excel, cron, Sidekiq, Solid Queue, BullMQ or pg-boss",
   options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],
   meanings: {
     "dry-run": "show what would be imported and skipped, without importing",
@@ -70,6 +71,7 @@ export const IMPORT_COMMAND: ProgramCommand = {
     "import redis://localhost:6379 --timezone UTC --keep-ids",
     "import postgres://app@localhost/shop",
     "import config/schedule.yml --source sidekiq --timezone UTC",
+    "import config/recurring.yml --source solid-queue --timezone UTC",
     "import - --source crontab --timezone Europe/Berlin",
   ],
   run,

@@ -4,7 +4,8 @@
  * Intuition: nothing is remembered between runs. Ids follow from the source (migrate.M1), so a run that was killed is
  * completed by the same command.
  *
- * Invariants: migrate.M4. No job or schedule that exists is changed. migrate.M5. A paused schedule never fires, wherever
+ * Invariants: migrate.M4. No job that exists is changed, and no schedule or limit without `--overwrite`.
+ * migrate.M5. A paused schedule never fires, wherever
  * the run is killed.
  * @module
  */
@@ -18,6 +19,7 @@ import { CHUNK_JOBS_MAX } from "../../sdk/typescript/client/bulk.ts";
 import { problemText } from "../error_text.ts";
 import { storedSchedule } from "../runs/apply.ts";
 import { rehearsal } from "../../gateway/jobs/submit/rehearsal.ts";
+import { NAMED_SPANS } from "../../runtime/duration.ts";
 import type { Entry, JobEntry, QueueEntry, ScheduleEntry } from "./entry.ts";
 import type { Outcome, Report } from "./report.ts";
 
@@ -25,6 +27,15 @@ import type { Outcome, Report } from "./report.ts";
 const RETENTION = { completed: "14d", failed: "14d" };
 /** Where a schedule begins until it is paused (migrate.M5). */
 const HELD_UNTIL = "2100-01-01T00:00:00.000Z";
+
+/** How a run imports. */
+export interface ImportTerms {
+  readonly wallMs: () => number;
+  /** Of all jobs from this kind of source. */
+  readonly tag: string;
+  /** Schedules and queue settings that differ from the source's are replaced. */
+  readonly overwrites: boolean;
+}
 
 /** One run. Its methods reject as the client does, unless only one job or schedule is refused. */
 export class Importer {
@@ -36,7 +47,7 @@ export class Importer {
   constructor(
     private readonly client: Client<AnyHandlers>,
     private readonly report: Report,
-    private readonly wallMs: () => number,
+    private readonly terms: ImportTerms,
   ) {}
 
   /** Takes the next entry; jobs are sent many at a time. */
@@ -84,9 +95,33 @@ export class Importer {
 
   /** A refusal ends the run: without its settings, the queue's jobs would run when they must not. */
   async #queue({ from, id, settings, notes }: QueueEntry): Promise<void> {
-    if (!this.report.dryRun) await this.client.queues.put(id, settings);
-    this.report.queues.push({ from, id, outcome: "imported", request: settings });
-    this.report.note(from, notes);
+    const kept = this.terms.overwrites ? [] : await this.#settingsToKeep(id, settings);
+    const request = Object.fromEntries(
+      Object.entries(settings).filter(([name]) => !kept.includes(name)),
+    );
+    if (kept.length > 0) {
+      this.report.note(from, [
+        `the queue ${id} keeps its own ${kept.join(", ")}: --overwrite sets the source's, ` +
+        JSON.stringify(settings),
+      ]);
+    }
+    if (Object.keys(request).length === 0) return;
+    if (!this.report.dryRun) await this.client.queues.put(id, request);
+    this.report.queues.push({ from, id, outcome: "imported", request });
+    if (!kept.includes("paused")) this.report.note(from, notes);
+  }
+
+  /**
+   * The settings that differ from the source's because somebody has changed them. A queue's settings are stored before
+   * its jobs (migrate.M2), so an imported job shows that the queue has had them.
+   */
+  async #settingsToKeep(queue: string, settings: Document): Promise<string[]> {
+    const here: Document = await this.client.queues.get(queue);
+    const { jobs } = await this.client.jobs({ queue, tag: this.terms.tag, limit: 1 });
+    return Object.keys(settings).filter((name) =>
+      !includes(here[name], settings[name]) &&
+      (jobs.length > 0 || isSet(here[name], settings[name]))
+    );
   }
 
   async #schedule({ from, id, timing, job, paused = false, notes }: ScheduleEntry): Promise<void> {
@@ -96,14 +131,30 @@ export class Importer {
     const request = { ...timing, job };
     const before = await storedSchedule(this.client, id);
     const exists = before !== undefined && before["startAt"] !== HELD_UNTIL;
-    const { createdAt, nextAt, warnings } = exists
-      ? before
-      : await this.#create(id, { request, paused });
-    this.#createdAtMs.set(id, Date.parse(String(createdAt)));
+    const differs = exists && await this.#differs(id, request);
+    const stays = exists && !(differs && this.terms.overwrites);
+    const stored = stays ? before : await this.#create(id, { request, paused });
+    const { nextAt, warnings } = stored;
+    this.#createdAtMs.set(id, Date.parse(String((exists ? before : stored)["createdAt"])));
+    if (differs && stays) {
+      this.report.note(from, [
+        "differs from its schedule here, which is left as it is: --overwrite replaces that",
+      ]);
+    }
     this.#handlers.add(job.name);
-    const outcome = exists ? "existing" : "imported";
+    const outcome = stays ? "existing" : "imported";
     this.report.schedules.push({ from, id, outcome, request, nextAt });
     this.report.note(from, [...notes ?? [], ...warnings as string[] | undefined ?? []]);
+  }
+
+  /** A rule that the node would refuse by now, as one that has ended, is no reason to replace a schedule. */
+  async #differs(id: string, request: Document): Promise<boolean> {
+    try {
+      return (await this.client.schedules.preview({ id, ...request })).change === "changed";
+    } catch (error) {
+      if (error instanceof RefusedError && error.status === 400) return false;
+      throw error;
+    }
   }
 
   async #create(
@@ -114,7 +165,7 @@ export class Importer {
     if (this.report.dryRun) {
       const { next, warnings } = await schedules.preview({ id, ...request });
       const first = next.find(({ fires }) => fires && !paused);
-      const createdAt = new Date(this.wallMs()).toISOString();
+      const createdAt = new Date(this.terms.wallMs()).toISOString();
       return { createdAt, nextAt: first?.at ?? null, warnings };
     }
     if (paused) {
@@ -159,4 +210,21 @@ export class Importer {
   #skip({ from }: { readonly from: string }, why: string): void {
     this.report.skipped.push({ from, why });
   }
+}
+
+/** Tells whether a queue's setting has every value of the `wanted` one. */
+function includes(setting: unknown, wanted: unknown): boolean {
+  if (typeof wanted !== "object" || wanted === null) {
+    // The API shows a rate's span by its name, if it has one.
+    return ((NAMED_SPANS as Document)[String(setting)] ?? setting) === wanted;
+  }
+  return Object.entries(wanted)
+    .every(([name, value]) => includes((setting as Document | null)?.[name], value));
+}
+
+/** Tells whether a queue's setting has a value of its own where the `wanted` one has any. */
+function isSet(setting: unknown, wanted: unknown): boolean {
+  if (typeof wanted !== "object" || wanted === null) return Boolean(setting);
+  return Object.entries(wanted)
+    .some(([name, value]) => isSet((setting as Document | null)?.[name], value));
 }

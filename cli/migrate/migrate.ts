@@ -16,8 +16,9 @@ import { bullMqEntries } from "./sources/bullmq.ts";
 import { crontabEntries } from "./sources/crontab.ts";
 import { pgBossEntries } from "./sources/pg_boss.ts";
 import { sidekiqEntries } from "./sources/sidekiq.ts";
+import { solidQueueEntries } from "./sources/solid_queue.ts";
 
-type Source = "crontab" | "sidekiq" | "bullmq" | "pg-boss";
+type Source = "crontab" | "sidekiq" | "solid-queue" | "bullmq" | "pg-boss";
 
 /** Far more than any file of schedules has. */
 const FILE_CHARS_MAX = 1024 * 1024;
@@ -27,7 +28,11 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
   const { values, json } = plan;
   if (values.timezone !== undefined) namedZone(values.timezone);
   const report = new Report(values["dry-run"] === true);
-  const importer = new Importer(connect(plan, world), report, world.wallMs);
+  const importer = new Importer(connect(plan, world), report, {
+    wallMs: world.wallMs,
+    tag: `import:${source}`,
+    overwrites: values.overwrite === true,
+  });
   const progress = new Progress(world);
   let read = 0;
   try {
@@ -81,6 +86,8 @@ async function entriesOf(
     }
     case "sidekiq":
       return await sidekiqEntries(text, options);
+    case "solid-queue":
+      return await solidQueueEntries(text, options);
     case "bullmq":
       return bullMqEntries(urlOf(text, "redis"), options);
     case "pg-boss":

@@ -22,6 +22,7 @@ function importing() {
 
 const CRONTAB = "- --source crontab --timezone UTC --home /srv";
 const SIDEKIQ = "- --source sidekiq --timezone UTC";
+const SOLID = "- --source solid-queue --timezone UTC";
 
 Deno.test("import names what it skips, and makes no schedule twice when lines have moved", async () => {
   const { run } = importing();
@@ -83,5 +84,27 @@ Deno.test("import refuses what it cannot read, and repeats no password", async (
   ) {
     const { code, said } = await importing().run(text, args);
     assert.deepEqual([code, expected.test(said), said.includes("hunter2")], [2, true, false], said);
+  }
+});
+
+Deno.test("import says that a schedule differs from its source, and --overwrite replaces it", async () => {
+  for (
+    const [args, first, second] of [
+      [CRONTAB, "A=old\n@daily backup", "A=new\n@daily backup"],
+      [SIDEKIQ, "a: {every: 1h, args: old}", "a: {every: 1h, args: new}"],
+      [SOLID, "a: {schedule: '@daily', class: old}", "a: {schedule: '@daily', class: new}"],
+    ] as const
+  ) {
+    const { run, ask } = importing();
+    await run(first, args);
+    assert.doesNotMatch((await run(first, args)).said, /differs/);
+    assert.match((await run(first, `${args} --overwrite`)).said, /1 there already/);
+    for (const more of ["", " --dry-run"]) {
+      assert.match((await run(second, args + more)).said, /differs[^]*--overwrite[^]*1 there/);
+    }
+    await run(second, `${args} --overwrite --dry-run`);
+    assert.doesNotMatch((await ask("GET /schedules")).text, /new/);
+    assert.match((await run(second, `${args} --overwrite`)).said, /1 schedule imported/);
+    assert.match((await ask("GET /schedules")).text, /new/);
   }
 });

@@ -93,8 +93,9 @@ function refuseTwins(specs: readonly FileSchedule[]): void {
 
 async function put(
   client: Client<AnyHandlers>,
-  { id, spec, paused }: FileSchedule,
+  file: FileSchedule,
 ): Promise<Applied> {
+  const { id, spec, paused } = file;
   try {
     const before = await storedSchedule(client, id);
     const made = await client.schedules.put(id, spec);
@@ -103,7 +104,13 @@ async function put(
     }
     const same = before !== undefined && asked(before) === asked(made);
     const outcome = before === undefined ? "created" : same ? "unchanged" : "changed";
-    return { id, outcome, nextAt: made.nextAt, why: "", ...warningsOf(made) };
+    return {
+      id,
+      outcome,
+      nextAt: made.nextAt,
+      why: "",
+      ...warningsOf(made, pauseWarning(file, made)),
+    };
   } catch (error) {
     return refused(id, error);
   }
@@ -126,20 +133,32 @@ async function pauseCreated(
   }
 }
 
-function warningsOf({ warnings }: Document): Pick<Applied, "warnings"> {
-  return warnings === undefined ? {} : { warnings: warnings as readonly string[] };
+function warningsOf({ warnings }: Document, more?: string): Pick<Applied, "warnings"> {
+  const given = warnings as readonly string[] | undefined;
+  if (more !== undefined) return { warnings: [...given ?? [], more] };
+  return given === undefined ? {} : { warnings: given };
+}
+
+/** Pauses belong to whoever operates the cluster, so a file changes none. */
+function pauseWarning({ id, state }: FileSchedule, stored: Document = {}): string | undefined {
+  const states = [state, stored["state"]];
+  if (!states.includes("paused") || !states.includes("active")) return undefined;
+  return `state: it is ${state} in the file, but stays ${stored["state"]}: to change that, run ` +
+    `orrery schedule ${state === "paused" ? "pause" : "resume"} ${id}`;
 }
 
 /** What putting it would do. */
 async function previewed(
   client: Client<AnyHandlers>,
-  { id, spec }: FileSchedule,
+  file: FileSchedule,
 ): Promise<Applied> {
+  const { id, spec } = file;
   try {
     const answer = await client.schedules.preview({ id, ...spec });
-    const told = { why: "", ...warningsOf(answer) };
+    const stored = answer.change === "created" ? undefined : await storedSchedule(client, id);
+    const told = { why: "", ...warningsOf(answer, pauseWarning(file, stored)) };
     if (answer.change === "unchanged") {
-      const { nextAt } = await client.schedules.get(id);
+      const nextAt = stored?.["nextAt"] as string | undefined ?? null;
       return { id, outcome: "unchanged", nextAt, ...told };
     }
     const nextAt = answer.next.find(({ fires }) => fires)?.at ?? null;

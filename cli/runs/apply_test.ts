@@ -22,7 +22,8 @@ async function applied(
   const { schedules = [] } = JSON.parse(under.printed[0] ?? "{}");
   const outcomes = schedules.map(({ id, outcome }: Record<string, string>) => `${id} ${outcome}`);
   const times = schedules.map(({ nextAt }: Record<string, string>) => nextAt);
-  return { code, outcomes, times, complaints: under.complaints };
+  const warnings = schedules.flatMap(({ warnings = [] }) => warnings).join("\n");
+  return { code, outcomes, times, warnings, complaints: under.complaints };
 }
 
 Deno.test("apply makes the schedules of files and folders so, as often as one likes", async () => {
@@ -177,4 +178,27 @@ Deno.test("apply takes what schedule get and schedules print, paused ones too", 
     "stocktaking",
     3_600_000,
   ]);
+});
+
+Deno.test("apply says when an export's pause differs from that of the schedule, which stays", async () => {
+  const under = setup();
+  await applied(under, { "a.json": NIGHTLY }, "a.json");
+  const active = (await under.ask("GET /schedule/nightly")).text;
+  await under.ask("POST /schedule/nightly/pause");
+  const paused = (await under.ask("GET /schedule/nightly")).text;
+  const check = async (file: unknown, expected: RegExp) => {
+    for (const args of [[], ["--dry-run"]]) {
+      assert.match(
+        (await applied(under, { "a.json": file }, "a.json", ...args)).warnings,
+        expected,
+      );
+    }
+  };
+  await check(paused, /^$/);
+  await check(NIGHTLY, /^$/);
+  await check(active, /stays paused: .*orrery schedule resume nightly/);
+  await under.ask("POST /schedule/nightly/resume");
+  await check(active, /^$/);
+  await check(paused, /stays active: .*orrery schedule pause nightly/);
+  assert.equal((await under.ask("GET /schedule/nightly")).json["state"], "active");
 });

@@ -16,6 +16,7 @@ import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../sdk/typescript/client/bul
 import { EXIT, readCount, type RunProgram, type Values } from "../command.ts";
 import { connect } from "../connection.ts";
 import { problemText } from "../error_text.ts";
+import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, NoHeaderError } from "../../services/import/file_error.ts";
 import { type FileJob, type FileOptions, jobsOf } from "../../services/import/job_file.ts";
 import type { JobTable, TableOptions } from "../../services/import/job_table.ts";
@@ -32,6 +33,8 @@ const ERRORS_TOLD_MAX = 20;
 interface ImportItem {
   readonly line: number;
   readonly job: BulkJob<AnyHandlers>;
+  /** To be told if it is accepted. */
+  readonly warnings: readonly string[];
 }
 
 /** What came of the file. */
@@ -58,22 +61,33 @@ export const importJobs: RunProgram = async (plan, world) => {
   const { operands: [path = "-"], values, json } = plan;
   const batch = readCount("batch", values.batch, { fallback: 500, max: CHUNK_JOBS_MAX });
   const report: ImportReport = { accepted: 0, existing: 0, refused: 0, errors: [] };
-  const options = {
+  let lacksZone = false;
+  /** Accepted jobs that another run would submit again. */
+  let repeatable = 0;
+  const options: FileOptions = {
     ...tableOptions(values),
     sheet: values.sheet,
-    table: tableTeller(report, { json, world }),
+    table: (table) => {
+      lacksZone = table.lacksZone;
+      tellTable(table, report, { json, world });
+    },
   };
   const submit = values["dry-run"] === true ? null : connect(plan, world);
   const progress = new Progress(world);
   const startedMs = world.nowMs();
-  const terms = { batch, prefix: values["id-prefix"], report, options };
+  const skipsStarted = values["skip-started"] === true;
+  const terms = { batch, prefix: values["id-prefix"], skipsStarted, report, options };
   try {
     const input = await world.openFile(path);
     for await (const { items, bytesRead } of batches(input, terms)) {
+      if (lacksZone) continue;
       if (submit === null) await rehearse(report, items);
       else {
         const outcomes = await submit.submitMany(items.map(({ job }) => job));
-        for (const [at, outcome] of outcomes.entries()) count(report, items[at]!.line, outcome);
+        for (const [at, outcome] of outcomes.entries()) count(report, items[at]!, outcome);
+        repeatable += items.filter(({ job }, at) =>
+          outcomes[at]!.kind === "accepted" && job.id === undefined && !sharesKey(job)
+        ).length;
       }
       progress.show({ done: bytesRead, total: input.bytes, note: summary(report) });
     }
@@ -83,13 +97,19 @@ export const importJobs: RunProgram = async (plan, world) => {
     const excel = /\.csv$/i.test(path) && error instanceof TextError
       ? " (in Excel: CSV UTF-8)"
       : "";
-    const other =
-      /cron|schedul|sidekiq|^-$/i.test(path) && before === "" && error instanceof NoHeaderError
-        ? "\nFor schedules, add --source crontab or --source sidekiq."
-        : "";
+    const other = /cron|schedul|sidekiq|recurring|^-$/i.test(path) && before === "" &&
+        error instanceof NoHeaderError
+      ? "\nFor schedules, add --source crontab, sidekiq or solid-queue."
+      : "";
     throw new Error(`${path}: ${error.message}${excel}${before}${other}`);
   } finally {
     progress.end();
+  }
+  if (report.refused > 0 && repeatable > 0) {
+    (report.warnings ??= []).push(
+      `${repeatable} of the accepted jobs had no id, so importing the whole file again would ` +
+        "repeat them: import only the refused lines, and use --id-prefix for future files",
+    );
   }
   tell(report, { json, world });
   const ms = world.nowMs() - startedMs;
@@ -104,12 +124,12 @@ export const importJobs: RunProgram = async (plan, world) => {
 /** Counts what would be submitted, and what the API would refuse. */
 async function rehearse(report: ImportReport, items: readonly ImportItem[]): Promise<void> {
   const ask = await rehearsal();
-  for (const { line, job } of items) {
+  for (const { line, job, warnings: own } of items) {
     const { problems, warnings } = ask(job);
     if (problems.length > 0) refuse(report, line, { status: null, why: problems.join("; ") });
     else {
       report.accepted++;
-      warn(report, line, warnings);
+      warn(report, line, [...own, ...warnings]);
     }
   }
 }
@@ -134,16 +154,22 @@ interface Telling {
   readonly world: World;
 }
 
-function tableTeller(report: ImportReport, { json, world }: Telling): FileOptions["table"] {
-  return ({ columns, warnings }) => {
-    report.columns = columns;
-    if (warnings.length > 0) report.warnings = [...warnings];
-    if (json) return;
-    const rows = columns.map(({ column, field, type, first }) => {
-      return [column, field, type, first === undefined ? "" : JSON.stringify(first).slice(0, 40)];
-    });
-    world.complain(table(rows, ["COLUMN", "FIELD", "TAKEN AS", "FIRST"]));
-  };
+function tellTable(
+  { columns, warnings, lacksZone }: Omit<JobTable, "rows">,
+  report: ImportReport,
+  { json, world }: Telling,
+): void {
+  report.columns = columns;
+  const all = [
+    ...warnings,
+    ...lacksZone ? ["no row is submitted while a time lacks its zone: add --timezone"] : [],
+  ];
+  if (all.length > 0) report.warnings = all;
+  if (json) return;
+  const rows = columns.map(({ column, field, type, first }) => {
+    return [column, field, type, first === undefined ? "" : JSON.stringify(first).slice(0, 40)];
+  });
+  world.complain(table(rows, ["COLUMN", "FIELD", "TAKEN AS", "FIRST"]));
 }
 
 function tell(report: ImportReport, { json, world }: Telling): void {
@@ -159,6 +185,7 @@ function tell(report: ImportReport, { json, world }: Telling): void {
 interface BatchTerms {
   readonly batch: number;
   readonly prefix: string | undefined;
+  readonly skipsStarted: boolean;
   readonly report: ImportReport;
   readonly options: FileOptions;
 }
@@ -166,19 +193,29 @@ interface BatchTerms {
 /** The file's jobs, so many at a time; what is none is counted as refused. */
 async function* batches(
   input: FileInput,
-  { batch, prefix, report, options }: BatchTerms,
+  { batch, prefix, skipsStarted, report, options }: BatchTerms,
 ): AsyncGenerator<{ readonly items: readonly ImportItem[]; readonly bytesRead: number }> {
   let items: ImportItem[] = [];
   let chars = 0;
   let bytesRead = 0;
   for await (const found of jobsOf(input, options)) {
     bytesRead = found.bytesRead;
-    const { line, job } = found;
+    const { line, losses: { hasStarted, warnings } = { hasStarted: false, warnings: [] } } = found;
+    const job = hasStarted && skipsStarted
+      ? "has started, and --skip-started leaves it out: let it finish where it is"
+      : found.job;
     if (typeof job === "string") {
       refuse(report, line, { status: null, why: job });
       continue;
     }
-    items.push({ line, job: withId(job, prefix === undefined ? undefined : `${prefix}${line}`) });
+    items.push({
+      line,
+      job: withId(job, prefix === undefined ? undefined : `${prefix}${line}`),
+      warnings: [
+        ...hasStarted ? [`${STARTS_OVER}; --skip-started leaves it out`] : [],
+        ...warnings,
+      ],
+    });
     chars += found.chars;
     if (items.length < batch && chars < CHUNK_CHARS_MAX) continue;
     yield { items, bytesRead };
@@ -193,14 +230,17 @@ function withId(
   id: string | undefined,
 ): BulkJob<AnyHandlers> {
   const job = found as BulkJob<AnyHandlers>;
-  const sharesKey = (job.unique ?? job.debounce ?? job.throttle) !== undefined;
-  return id === undefined || job.id !== undefined || sharesKey ? job : { ...job, id };
+  return id === undefined || job.id !== undefined || sharesKey(job) ? job : { ...job, id };
 }
 
-function count(report: ImportReport, line: number, outcome: BulkOutcome): void {
+function sharesKey({ unique, debounce, throttle }: BulkJob<AnyHandlers>): boolean {
+  return (unique ?? debounce ?? throttle) !== undefined;
+}
+
+function count(report: ImportReport, { line, warnings }: ImportItem, outcome: BulkOutcome): void {
   if (outcome.kind === "accepted") {
     report.accepted++;
-    warn(report, line, outcome.job.warnings ?? []);
+    warn(report, line, [...warnings, ...outcome.job.warnings ?? []]);
   } else if (outcome.kind === "exists") report.existing++;
   else if (outcome.kind === "unknown") {
     report.unknown = (report.unknown ?? 0) + 1;

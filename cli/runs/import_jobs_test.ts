@@ -29,7 +29,7 @@ Deno.test("import submits the jobs of a file, and tells which lines were refused
   assert.equal(code, 1);
   assert.match(printed.join(), /^2 accepted {2}3 refused {2}in/);
   assert.deepEqual(
-    complaints.map((line) => line.split(":", 1)[0]),
+    complaints.slice(1).map((line) => line.split(":", 1)[0]),
     ["line 3", "line 5", "line 4"]
       .toSorted(),
   );
@@ -216,4 +216,60 @@ Deno.test("import names a job that may have been accepted, and doesn't count it 
   assert.equal(await execute(["import", "jobs"], world, { version: "1" }), EXIT.unreachable);
   assert.match(printed.join(), /0 refused {2}1 unknown/);
   assert.deepEqual(complaints, ["line 1: it may have been accepted as job j1"]);
+});
+
+async function jobCount({ jobs }: ReturnType<typeof setup>): Promise<number> {
+  return (await jobs.list({ filter: {}, order: "oldest", limit: 10 })).records.length;
+}
+
+Deno.test("import submits nothing while a time lacks its zone, so following its advice repeats no job", async () => {
+  for (const column of ["runAt", "expires"]) {
+    const under = setup();
+    const text = `name,${column}\na,2027-02-01T09:00:00Z\nb,\nc,2027-02-01 09:00\n`;
+    for (const args of [["--dry-run"], ["--batch", "1"]]) {
+      const { code, complaints, printed } = await imported(under, text, ...args);
+      assert.deepEqual([code, await jobCount(under)], [EXIT.refused, 0]);
+      assert.match(complaints.join("\n"), /no row is submitted[^]*line 4: .*--timezone/);
+      assert.match(printed.join(), /^0 /);
+    }
+    assert.equal((await imported(under, text, "--timezone", "UTC")).code, 0);
+    assert.equal(await jobCount(under), 3);
+  }
+});
+
+Deno.test("import says when correcting the file and importing it again would repeat jobs", async () => {
+  const warns = async (text: string, ...args: string[]) =>
+    /importing the whole file again/.test(
+      (await imported(setup(), text, ...args)).complaints.join(),
+    );
+  assert.equal(await warns('{"name":"a"}\n{oops'), true);
+  assert.equal(await warns("name,priority\na,1\nb,12"), true);
+  assert.equal(await warns('{"name":"a"}\n{oops', "--id-prefix", "x"), false);
+  assert.equal(await warns('{"name":"a"}\n{oops', "--dry-run"), false);
+  assert.equal(await warns('{"name":"a","id":"1"}\n{oops'), false);
+  assert.equal(await warns('{"name":"a"}'), false);
+});
+
+Deno.test("import says what an exported job loses, and --skip-started leaves out one that has run", async () => {
+  const from = setup();
+  const { id } = (await from.ask("POST /job", { body: { name: "order", delay: "1h" } })).json;
+  const job = (await from.ask(`GET /job/${id}`)).json;
+  const run = (changes: object, ...args: string[]) =>
+    imported(setup(), JSON.stringify({ jobs: [{ ...job, ...changes }] }), ...args);
+  const started = { startedAt: job["createdAt"] };
+  for (const args of [[], ["--dry-run"]]) {
+    assert.deepEqual((await run({}, ...args)).complaints, []);
+    for (
+      const [changes, warning] of [
+        [started, /^line 1: .*finished steps run again.*--skip-started/],
+        [{ flowId: "f" }, /^line 1: .*without its flow f/],
+        [{ uniqueKey: "k" }, /^line 1: .*without its unique/],
+      ] as const
+    ) {
+      const { code, complaints } = await run(changes, ...args);
+      assert.deepEqual([code, warning.test(complaints.join())], [0, true], complaints.join());
+    }
+  }
+  assert.match((await run(started, "--skip-started")).printed.join(), /^0 accepted {2}1 refused/);
+  assert.match((await run({}, "--skip-started")).printed.join(), /^1 accepted/);
 });

@@ -6,6 +6,7 @@ import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
+import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, orFileError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
 import type { JobTable } from "../../services/import/job_table.ts";
@@ -67,7 +68,7 @@ async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">):
   const seen = new Map<string, number>();
   let chars = 0;
   for await (
-    const { line, job } of jobsOf(input, { ...options, ...limits, table })
+    const { line, job, losses } of jobsOf(input, { ...options, ...limits, table })
   ) {
     if (jobs.length + read.errors.length === FILE_LINES_MAX) throw new FileError(TOO_MANY);
     const json = writeJson(job);
@@ -80,7 +81,10 @@ async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">):
       jobs.push(`{"line":${line},"job":${json},"digest":"${digestOf(json, seen)}"}`);
     } else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
-    read.warnings.push(...warnings.map((warning) => `line ${line}: ${warning}`));
+    const lost = typeof job === "string" || losses === undefined
+      ? []
+      : [...losses.hasStarted ? [STARTS_OVER] : [], ...losses.warnings];
+    read.warnings.push(...[...lost, ...warnings].map((warning) => `line ${line}: ${warning}`));
   }
   return `{"jobs":[${jobs.join()}],${writeJson(read).slice(1)}`;
 }

@@ -94,6 +94,35 @@ export function jobRequestOf(job: Document): Document | string {
   };
 }
 
+/** What an exported job has, and its request lacks. */
+export interface Losses {
+  /** It has run before, so its request repeats work. */
+  readonly hasStarted: boolean;
+  readonly warnings: readonly string[];
+}
+
+/** The warning for a job with {@link Losses.hasStarted}. */
+export const STARTS_OVER =
+  "the job has started, and starts over without its steps, signals and checkpoint, so its " +
+  "finished steps run again";
+
+/** What is lost when `job` is made again; nothing if it is a request itself. */
+export function lossesOf({ startedAt, flowId, uniqueKey }: Document): Losses {
+  return {
+    hasStarted: startedAt != null,
+    warnings: [
+      ...flowId == null ? [] : [
+        `the job is imported without its flow ${flowId}: it waits for no parents, gets none of ` +
+        "their results, and starts no other job; submit the flow again instead",
+      ],
+      ...uniqueKey == null ? [] : [
+        "the job is imported without its unique, debounce or throttle key, so another job with " +
+        "that key runs as well",
+      ],
+    ],
+  };
+}
+
 /** The fields of a schedule that were asked for. */
 export function requestFields(schedule: Document): [string, unknown][] {
   return Object.entries(schedule).filter(([name]) => !Object.hasOwn(SCHEDULE_STATE_FIELDS, name));

@@ -12,7 +12,7 @@ import { errorOf } from "../../runtime/fault.ts";
 import { LINE_END } from "../../runtime/files/text.ts";
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import type { FileInput, TextInput } from "./file_input.ts";
-import { itemsOfPage, jobRequestOf } from "./exported.ts";
+import { itemsOfPage, jobRequestOf, type Losses, lossesOf } from "./exported.ts";
 import { FileError, NoHeaderError } from "./file_error.ts";
 import { type JobTable, jobTableOf, readJobTable, type TableOptions } from "./job_table.ts";
 import { refuseCrontab, refuseMarkup, refuseOtherYaml } from "./other_formats.ts";
@@ -23,6 +23,7 @@ import { readYaml } from "./yaml.ts";
 export interface FileJob {
   readonly line: number;
   readonly job: Readonly<Record<string, unknown>> | string;
+  readonly losses?: Losses;
   /** About as many characters as it takes in the file. */
   readonly chars: number;
   readonly bytesRead: number;
@@ -42,7 +43,7 @@ interface Line {
   readonly bytesRead: number;
 }
 
-type Item = Pick<FileJob, "line" | "job">;
+type Item = Pick<FileJob, "line" | "job" | "losses">;
 
 /** The jobs of a text that is read as a whole. Those of a table are made one at a time, as they are taken. */
 interface Items extends Iterable<Item> {
@@ -219,7 +220,8 @@ function jobOfLine(text: string, line: number): Item {
 }
 
 function itemOf(value: unknown, line: number): Item {
-  return { line, job: isObject(value) ? jobRequestOf(value) : "is not a JSON object" };
+  if (!isObject(value)) return { line, job: "is not a JSON object" };
+  return { line, job: jobRequestOf(value), losses: lossesOf(value) };
 }
 
 /** A page of jobs, as the API lists them, is none. */

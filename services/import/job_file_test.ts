@@ -105,6 +105,8 @@ Deno.test("jobsOf() and schedulesOf() name the files of other schedulers", async
     ["- name: report\n  cron: '0 2 * * *'\n  class: Report\n", /--source sidekiq/],
     [":concurrency: 5\n:schedule:\n  Poll: {every: 1h}\n", /--source sidekiq/],
     ["Bill::Run:\r\n  every: 1h\r\n", /--source sidekiq/],
+    ["production:\n  a:\n    class: A\n    schedule: every day\n", /--source solid-queue/],
+    ["# tasks\na: {command: A.run, schedule: '0 2 * * *'}\n", /--source solid-queue/],
     ["MAILTO=ops\n0 2 * * * backup\n", /--source crontab/],
   ];
   for (const [text, message] of cases) {

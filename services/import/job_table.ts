@@ -12,7 +12,7 @@ import { type Column, columnsOf, type FieldForm } from "./columns.ts";
 import { FileError, orFileError } from "./file_error.ts";
 import { readTable } from "./csv_rows.ts";
 import type { Naming, Row, Table } from "./table.ts";
-import { dateOrderOf, timeOf, type TimeTerms } from "./times.ts";
+import { dateOrderOf, needsZone, timeOf, type TimeTerms } from "./times.ts";
 
 /** What is said about a table beside its text. */
 export interface TableOptions extends Naming {
@@ -44,6 +44,8 @@ export interface JobTable {
   readonly titleChars: number;
   /** What may be meant otherwise than it was taken. */
   readonly warnings: readonly string[];
+  /** Some rows are problems only because no time zone was given. */
+  readonly lacksZone: boolean;
   /** The sheets of a workbook that hold anything. */
   readonly sheets?: readonly string[];
 }
@@ -104,6 +106,8 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
       }];
     }),
     titleChars: typed.reduce((sum, { path, cells }) => sum + path.join().length * cells.length, 0),
+    lacksZone: timezone === undefined &&
+      allOf("time").some(({ text }) => needsZone(text, terms.order)),
     ...(table.sheets !== undefined && { sheets: table.sheets }),
     warnings: [
       ...table.warnings ?? [],

@@ -29,7 +29,7 @@ export function refuseMarkup(text: string): void {
   }
 }
 
-/** Throws {@link FileError} if `text` is a Kubernetes CronJob or a schedule file of Sidekiq. */
+/** Throws {@link FileError} if `text` is a Kubernetes CronJob or a schedule file of Sidekiq or Solid Queue. */
 export function refuseOtherYaml(text: string): void {
   const head = text.slice(0, HEAD_CHARS);
   if (MANIFEST.test(head) && CRON_JOB.test(text)) {
@@ -39,11 +39,24 @@ export function refuseOtherYaml(text: string): void {
         "timezone, and its job names a handler that does the container's work",
     );
   }
+  if (isSolidQueue(head)) {
+    throw new FileError(
+      "has Solid Queue's recurring tasks: use orrery import FILE --source solid-queue",
+    );
+  }
   if (isSidekiq(head)) {
     throw new FileError(
       "is a Sidekiq schedule file: use orrery import FILE --source sidekiq",
     );
   }
+}
+
+/** YAML in which Ruby classes or commands have a text as their schedule, and that has nothing of Orrery's jobs. */
+function isSolidQueue(head: string): boolean {
+  const text = head.replace(/^\s*#.*/gm, "");
+  const has = (keys: string) => new RegExp(`[ {,](?:${keys}): +[^\\s{&#]`).test(text);
+  return /^\s*(?:---\s+|<%.*\s+)*[\w-]+:\s/.test(text) && has("schedule") && has("class|command") &&
+    !/(?:^|[ {,])(?:job|flow|payload|cron|every):\s/m.test(text);
 }
 
 /** YAML that has a rule, and a Ruby class or names as its keys, but nothing of Orrery's jobs. */

@@ -19,6 +19,8 @@ export const SCHEDULE_FILE = /\.(json|ya?ml)$/i;
 export interface FileSchedule {
   readonly id: string;
   readonly spec: Document;
+  /** Its state when it was exported; undefined: it is no export. */
+  readonly state: unknown;
   /** It was when it was exported; why, for people. */
   readonly paused: { readonly note: string | null } | null;
 }
@@ -39,7 +41,7 @@ export async function schedulesOf(path: string, text: string): Promise<readonly 
     const { id, ...spec } = scheduleRequestOf(value as Document);
     if (typeof id !== "string" || id === "") throw new FileError(`${which}has no id`);
     const note = typeof pauseNote === "string" ? pauseNote : null;
-    return { id, spec, paused: state === "paused" ? { note } : null };
+    return { id, spec, state, paused: state === "paused" ? { note } : null };
   });
 }
 

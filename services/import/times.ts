@@ -65,6 +65,11 @@ export interface TimeTerms {
   readonly order: DateOrder;
 }
 
+/** Tells whether `text` is a time on somebody's clock, which {@link timeOf} reads only with a zone. */
+export function needsZone(text: string, order: DateOrder): boolean {
+  return parseInstant(text) === undefined && parseLocalTime(plainTime(text, order)) !== undefined;
+}
+
 /** A moment, or a duration, as the API takes it. `title` is for the message. Throws {@link FileError}. */
 export function timeOf(title: string, text: string, { timezone, order }: TimeTerms): string {
   if (parseInstant(text) !== undefined || parseDuration(text) !== undefined) return text;

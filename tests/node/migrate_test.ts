@@ -67,6 +67,8 @@ async function fromBullMq(url: string): Promise<void> {
     NUMBERS.map((n) => ({ name: "send mail", data: { n }, opts: kinds[n % 4]! })),
   );
   await mail.pause();
+  await mail.setGlobalConcurrency(5);
+  await mail.setGlobalRateLimit(10, 1_000);
   await ticks.upsertJobScheduler("daily", { every: DAY_MS, limit: 3 }, { name: "echo", data: [1] });
   await ticks.upsertJobScheduler("leap", { pattern: "0 2 29 2 *", tz: "Asia/Tokyo" });
   await ticks.upsertJobScheduler("local", { pattern: "0 2 29 2 *" });
@@ -112,6 +114,16 @@ async function fromBullMq(url: string): Promise<void> {
     2,
   ]);
   assert.deepEqual((await client.jobs({ queue: "ticks" })).jobs.map((job) => job.payload), [[1]]);
+
+  const again = async (...args: string[]) => {
+    const { out } = await runCli("import", redis.url, "--url", url, "--json", ...args);
+    const { paused, concurrency } = await client.queues.get("mail");
+    return [paused, concurrency, out.match(/keeps its own [\w, ]+|differs/g)];
+  };
+  assert.deepEqual(await again("--dry-run"), [true, 5, null]);
+  await client.queues.put("mail", { paused: false, concurrency: 1 });
+  assert.deepEqual(await again(), [false, 1, ["keeps its own paused, concurrency"]]);
+  assert.deepEqual(await again("--overwrite"), [true, 5, null]);
 }
 
 async function fromPgBoss(url: string): Promise<void> {
@@ -151,6 +163,8 @@ async function fromPgBoss(url: string): Promise<void> {
   const { nextAt, job } = await createClient({ url }).schedules.get("pg-boss:bill:leap");
   assert.match(String(nextAt), /-02-28T17:00:00/);
   assert.deepEqual((job as { payload: unknown }).payload, { all: true });
+  const { out } = await runCli("import", postgres.url, "--url", url, "--dry-run");
+  assert.doesNotMatch(out, /differs|keeps its own/);
 }
 
 async function fromCrontab(url: string): Promise<void> {

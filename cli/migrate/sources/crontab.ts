@@ -29,10 +29,16 @@ type Variables = Readonly<Record<string, string | undefined>>;
 const VARIABLE = /^([A-Za-z_]\w*)[ \t]*=[ \t]*(.*)$/;
 const TASK = /^(@\w+|[\d*~]\S*(?:[ \t]+\S+){4})[ \t]+(\S.*)$/;
 const INVISIBLE = /[^\S \t]|[\u200b\u200e\u200f\u2060]/;
-const SECRET_NAME = /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY)(\d|_|$)/i;
+const SECRET_NAME =
+  /(PASS(WORD|WD|PHRASE)?|_PWD|SECRET|TOKEN|KEY|CRED(ENTIAL)?|WEBHOOK)S?(\d|_|$)|(AUTH(ORIZATION)?|DSN)$/i;
 /** Such a variable only says where a secret is. */
-const PLACE_NAME = /_(FILE|PATH|DIR)$/i;
-const URL_WITH_PASSWORD = /:\/\/[^/@:\s]*:[^/@\s]+@/;
+const PLACE_NAME = /_(FILE|PATH|DIR)$|^GOOGLE_APPLICATION_CREDENTIALS$/i;
+/** Such as `MAX_TOKENS=4000`. */
+const COUNT = /(KEY|TOKEN)S=\d{1,7}$/i;
+const URL_WITH_PASSWORD =
+  /:\/\/[^/@:\s]*:[^/@\s]+@|[?&][\w-]{0,40}(password|secret|token|key|signature)=[^$&\s]/i;
+/** A variable or option of a command, unless the shell fills in its value. */
+const GIVEN_PASSWORD = /(password|passwd|secret|token|\w[_-]?key)=["']?[^$`"'\s]/i;
 /** A word that could be a user, and after it one that could be a command. */
 const USER_AND_COMMAND = /^([a-z_][\w.-]{0,31})[ \t]+([\w/.~$[({]\S*)/i;
 /** Programs and words of the shell that are commonly followed by a command, a file or a word. */
@@ -83,6 +89,12 @@ function scheduleOf(line: string, context: LineContext): Entry {
   const notes = [
     `runs as the node's user in ${HOME}, if executors.command.allow has ${SHELL}`,
     ...(options.user === undefined ? userNotes(command) : []),
+    ...(GIVEN_PASSWORD.test(rest) || URL_WITH_PASSWORD.test(rest)
+      ? [
+        "its command seems to contain a password, which all who may read its jobs will see: " +
+        "move that into a variable of the crontab, such as PASSWORD",
+      ]
+      : []),
     ...(MAILTO
       ? ["output goes to the job's log, not to MAILTO; use alerts to hear about failures"]
       : []),
@@ -166,7 +178,8 @@ function environmentOf(variables: Variables, notes: string[]) {
   const words: string[] = [];
   const secrets: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(variables)) {
-    const isSecret = SECRET_NAME.test(name) && !PLACE_NAME.test(name);
+    const isSecret = SECRET_NAME.test(name) && !PLACE_NAME.test(name) &&
+      !COUNT.test(`${name}=${value}`);
     if (value && (isSecret || URL_WITH_PASSWORD.test(value))) {
       notes.push(`the value of ${name} is not imported: configure secrets.${name} on the nodes`);
       secrets[name] = { secret: name };

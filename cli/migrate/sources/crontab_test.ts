@@ -69,3 +69,28 @@ Deno.test("crontabEntries() names --user where the first word may be a user", ()
   ) assert.equal(noted(line), undefined, line);
   assert.equal(noted("monitor check all", { user: "monitor" }), undefined);
 });
+
+Deno.test("crontabEntries() keeps out plurals, credentials and tokens in URLs, and notes those of commands", () => {
+  const written = (text: string) => JSON.stringify(crontabEntries(text, OPTIONS));
+  for (
+    const line of [
+      "API_KEYS=hunter2",
+      "AWS_CREDENTIALS=hunter2",
+      "BASIC_AUTH=hunter2",
+      "SLACK_WEBHOOK_URL=https://example.com/hunter2",
+      "PING=https://example.com/?a=1&access_token=hunter2",
+    ]
+  ) assert.doesNotMatch(written(`${line}\n@daily a`), /hunter2/);
+  for (
+    const line of [
+      "GOOGLE_APPLICATION_CREDENTIALS=/srv/a.json",
+      "SSH_AUTH_SOCK=/run/agent",
+      "MAX_TOKENS=4000",
+      "AUTHOR=ann",
+    ]
+  ) assert.doesNotMatch(written(`${line}\n@daily a`), /secret/, line);
+  const isNoted = (command: string) => /seems to contain/.test(written(`@daily ${command}`));
+  const risky = ["PGPASSWORD=a pg_dump", "dump --password=a", "curl https://a:b@example.com"];
+  const harmless = ["PGPASSWORD=$A pg_dump", "sort --key=2 a", "dump --password-file=/a", "a b=c"];
+  assert.deepEqual([...risky, ...harmless].filter(isNoted), risky);
+});

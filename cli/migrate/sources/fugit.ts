@@ -1,5 +1,5 @@
 /**
- * Fugit: rules and durations as sidekiq-cron and sidekiq-scheduler read them, with the Ruby library Fugit.
+ * Fugit: rules and durations as sidekiq-cron, sidekiq-scheduler and Solid Queue read them, with the Ruby library Fugit.
  *
  * Not here: the fields of a rule (fugit_fields.ts), and rules in words (fugit_words.ts).
  * @module

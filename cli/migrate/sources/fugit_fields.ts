@@ -99,12 +99,12 @@ function weekdayItem(item: string, notes: string[]): string {
   if (item.includes("#")) return item.replace(/#(-1|last|l)$/i, "L");
   const [, day] = /^(\w+)\/\d+$/.exec(item) ?? [];
   if (day !== undefined) {
-    notes.push(`Sidekiq ignores the step in the weekday "${item}": it fires on ${day} every week`);
+    notes.push(`Fugit ignores the step in the weekday "${item}": it fires on ${day} every week`);
     return day;
   }
   const parts = partsOf(item, WEEKDAY);
   const { from, to, step } = parts;
   if (!(to < from && to >= 0 && from <= 7)) return item;
-  if (step > 1) throw new Unsupported(`Sidekiq ignores the weekdays "${item}": list the days`);
+  if (step > 1) throw new Unsupported(`Fugit ignores the weekdays "${item}": list the days`);
   return listOf(parts, WEEKDAY).join(",");
 }

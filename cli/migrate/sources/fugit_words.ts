@@ -22,11 +22,17 @@ const NAMED_DAYS = new Map([
 
 /** The fields of a rule in lower case; undefined when it is not understood. Throws {@link Unsupported}. */
 export function fieldsOfWords(rule: string): string | undefined {
-  const [, count = "1", unit] = /^every (?:(\d+) )?(second|minute|hour)s?$/.exec(rule) ?? [];
+  const timeFirst = /^at (.+?),? (every .+)$/.exec(rule);
+  if (timeFirst !== null) return fieldsOfWords(`${timeFirst[2]} at ${timeFirst[1]}`);
+  const [, count = "1", unit, minute] =
+    /^every (?:(\d+) )?(second|minute|hour)s?(?:(?<=hours?) (?:at|on) minute (\d\d?))?$/
+      .exec(rule) ?? [];
   if (unit !== undefined) {
-    if (Number(count) >= (unit === "hour" ? 24 : 60)) return undefined;
-    const step = count === "1" ? "*" : `*/${count}`;
-    return { second: `${step} * * * * *`, minute: `${step} * * * *` }[unit] ?? `0 ${step} * * *`;
+    const span = unit === "hour" ? 24 : 60;
+    if (Number(count) > span) return undefined;
+    const step = count === "1" ? "*" : Number(count) === span ? "0" : `*/${count}`;
+    return { second: `${step} * * * * *`, minute: `${step} * * * *` }[unit] ??
+      `${Number(minute ?? 0)} ${step} * * *`;
   }
   const [, days = "", times = "midnight"] = /^every (.+?)(?: at (.+))?$/.exec(rule) ?? [];
   const dayFields = daysOf(days.replace(/^1 (?=day|week|month|year)/, ""));

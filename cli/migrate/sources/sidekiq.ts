@@ -9,11 +9,11 @@ import type { Document } from "../../../sdk/typescript/client.ts";
 import { given } from "../../command.ts";
 import { FileError } from "../../../services/import/file_error.ts";
 import { timeOf } from "../../../services/import/times.ts";
-import { readYaml } from "../../../services/import/yaml.ts";
 import { type Entry, entryOf, type JobFields, type SourceOptions, Unsupported } from "../entry.ts";
 import { idOf, nameOf } from "../../../sdk/typescript/foreign.ts";
 import { attemptsOf, zoneOf } from "../fields.ts";
 import { fugitCron, fugitMs } from "./fugit.ts";
+import { readRailsYaml, refuseRubyCode, settingsOf } from "./rails_yaml.ts";
 
 /** In the order in which sidekiq-scheduler looks for them. */
 const RULES = ["cron", "every", "at", "in", "interval"] as const;
@@ -25,15 +25,12 @@ const KNOWN: readonly string[] = [
 ];
 /** Options of rufus-scheduler that are imported; they follow a rule, as in `every: [1h, {times: 3}]`. */
 const BOUNDS: readonly string[] = ["first_at", "last_at", "times"];
-const ERB = "contains Ruby code: import the output of `erb FILE`";
 
 type Options = SourceOptions & { readonly nowMs: number };
 
 /** The entries of `text`. Rejects with a {@link FileError} when it has none. */
 export async function sidekiqEntries(text: string, options: Options): Promise<Entry[]> {
-  if (/^[ \t]*<%/m.test(text)) throw new FileError(ERB);
-  // What Ruby would print is unknown, and its code need not be YAML.
-  const documents = await readYaml(text.replace(/<%.{0,1000}?%>/g, "<%%>"));
+  const documents = await readRailsYaml(text);
   const items = documents.flatMap(itemsOf);
   if (!items.some(([, item]) => ruleOf(item) !== undefined)) {
     throw new FileError("contains no Sidekiq schedule: expected entries with `cron:` or `every:`");
@@ -48,12 +45,6 @@ export async function sidekiqEntries(text: string, options: Options): Promise<En
       return convert(item, { from: name, id, options });
     })
   );
-}
-
-/** A mapping, whose keys may be written as Ruby's symbols; anything else is empty. */
-function settingsOf(value: unknown): Document {
-  const pairs = typeof value === "object" && value !== null ? Object.entries(value) : [];
-  return Object.fromEntries(pairs.map(([key, value]) => [key.replace(/^:/, ""), value]));
 }
 
 function ruleOf(item: Document): (typeof RULES)[number] | undefined {
@@ -78,7 +69,7 @@ function convert(
   item: Document,
   { from, id, options }: { readonly from: string; readonly id: string; readonly options: Options },
 ): Entry {
-  if (JSON.stringify([from, item]).includes("<%%>")) throw new Unsupported(ERB);
+  refuseRubyCode([from, item]);
   const { rails_env: environments, status, enabled } = item;
   if (environments != null && !String(environments).split(/\s*,\s*/).includes("production")) {
     throw new Unsupported("its rails_env is not production");
