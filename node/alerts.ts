@@ -25,6 +25,7 @@ import { type AlertRule, concerns, isAboutBrokers } from "../actors/alert/rule.t
 import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
+import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import type { Encryption } from "../services/secrets/encryption.ts";
 import { MonitorDriver } from "../actors/alert/monitor/monitor_driver.ts";
 import {
@@ -34,7 +35,7 @@ import {
 import type { EgressSettings } from "../runtime/http/proxy.ts";
 import type { InlineRun } from "../handler/inline_runner.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
-import { oldestDue } from "../actors/job/oldest_due_driver.ts";
+import { DueJobs } from "../services/backlogs/due_jobs.ts";
 import type { JobSubscriber } from "../actors/job/events.ts";
 import type { BeginTrace } from "../actors/job/job_trace.ts";
 import type { ObservedConnection } from "../actors/alert/monitor/connection_monitor.ts";
@@ -73,6 +74,7 @@ export interface NodeAlertsOptions {
   readonly cluster: NodeCluster | undefined;
   readonly sealing: Pick<Encryption, "sealer" | "open" | "start">;
   readonly beginTrace: BeginTrace | undefined;
+  readonly queues: Pick<QueueSettingsCache, "isOrdered">;
 }
 
 export class NodeAlerts {
@@ -281,7 +283,8 @@ export class NodeAlerts {
   }
 
   #makeWatch(): MonitorDriver {
-    const { rules, node, host: { clock, store, system, nodes } } = this.#options;
+    const { rules, node, queues, host: { clock, store, system, nodes } } = this.#options;
+    const due = new DueJobs({ clock, store, isOrdered: (queue) => queues.isOrdered(queue) });
     return new MonitorDriver({
       clock,
       rules,
@@ -291,8 +294,7 @@ export class NodeAlerts {
       lapsed: () => system.participation.view.lapsed,
       connections: () => this.#connections?.() ?? [],
       monitorsQueues: () => this.watchesForAll,
-      tallies: () => system.tallies(JOB_KIND),
-      oldestDue: (query) => oldestDue(store, query),
+      dueJobs: async (query) => await due.read({ ...query, tallies: await system.tallies(JOB_KIND) }),
       raise: (event, only) => this.#driver.raise(event, only),
       checkStore: () => this.#store.check(),
       countEnds: (counts) => this.#driver.countEnds(counts),

@@ -122,7 +122,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   events.subscribe(feeding(feed));
   events.subscribe(cooldownWarnings(host.log));
   const beginTrace = traces?.beginTrace;
-  const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace });
+  const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace, queues });
   if (traces) events.subscribe(traces.jobs);
 
   const slots = makeSlots(config);

@@ -12,7 +12,7 @@ import { NodeWebhooks } from "./webhooks.ts";
 /** Adds alerts and webhooks to `host`, as configured. */
 export function notificationsOf(
   config: Config,
-  parts: Pick<NodeAlertsOptions, "host" | "cluster" | "beginTrace">,
+  parts: Pick<NodeAlertsOptions, "host" | "cluster" | "beginTrace" | "queues">,
 ): { readonly alerts: NodeAlerts; readonly webhooks: NodeWebhooks } {
   const { host } = parts;
   const { clock, system, store, log } = host;

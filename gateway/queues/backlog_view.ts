@@ -57,6 +57,7 @@ export function backlogView(backlog: Backlog, withinMs: number): View {
   const sentences = [
     forecast(figures, backlog),
     remedy(figures, { ...backlog, withinMs }),
+    trend !== "paused" && largestTenantText(backlog),
     retrying > 0 &&
     `${retrying.toLocaleString("en")} ${retrying === 1 ? "job is" : "jobs are"} retrying.`,
   ];
@@ -128,6 +129,14 @@ function remedy(
   const about = partial ? "at least" : "about";
   const condition = trend === "shrinking" ? "" : ", if jobs keep coming so fast";
   return `Ending it within ${roughly(withinMs)} takes ${about} ${needed}${condition}.`;
+}
+
+function largestTenantText({ largestTenant, due }: Backlog): string | null {
+  if (largestTenant === undefined) return null;
+  const { concurrencyKey, count, of, waiting } = largestTenant;
+  const jobs = of < due ? `${of} oldest` : `${of} due jobs`;
+  const why = waiting === null ? "" : `, and its first waits: ${waiting.detail.replace(/\.$/, "")}`;
+  return `The tenant ${concurrencyKey} has ${count} of the ${jobs}${why}.`;
 }
 
 function roughly(ms: number): string {

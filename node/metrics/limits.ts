@@ -14,6 +14,8 @@ export const OTHER = "other";
 export const READING_EVERY_MS = 1_000;
 /** A scrape waits at most this long for the store, ms: metrics that could not be read are left out. */
 export const READING_WAIT_MS = 2_000;
+/** Of that time, so much may go to counting due jobs, ms. A longer count serves a later scrape. */
+export const DUE_COUNT_WAIT_MS = 1_000;
 /** Pairs of a handler and a queue whose waiting jobs are counted. */
 export const HANDLER_LANES_COUNTED_MAX = 500;
 

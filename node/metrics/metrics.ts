@@ -47,7 +47,7 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly listWorkers: () => Promise<WorkerList>;
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
-  readonly queues: Pick<QueueSettingsCache, "isPausedByOperator" | "hasCooldown" | "settings">;
+  readonly queues: Pick<QueueSettingsCache, "isPausedByOperator" | "isOrdered" | "hasCooldown" | "settings">;
   readonly permits: Pick<PermitsDriver, "held">;
 }
 
@@ -116,6 +116,7 @@ export class Metrics {
       store,
       registry,
       isPaused: (queue) => queues.isPausedByOperator(queue),
+      isOrdered: (queue) => queues.isOrdered(queue),
       hasCooldown: (queue) => queues.hasCooldown(queue),
       isMissing: (handler, queue) => parts.dispatcher.isMissing(handler, queue),
     });

@@ -75,6 +75,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     queues: {
       isPausedByOperator: () => false,
       hasCooldown: () => false,
+      isOrdered: () => false,
       settings: (name) => ({
         ...defaultQueueSettings(name),
         concurrency: 5,

@@ -9,15 +9,16 @@
  * @module
  */
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import { type DueReader, oldestDue } from "../../actors/job/oldest_due_driver.ts";
+import type { DueReader } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
+import { DueJobs } from "../../services/backlogs/due_jobs.ts";
 import { withZeros } from "./job_metrics.ts";
 import type { JobSeriesRegistry } from "./job_series.ts";
-import { HANDLER_LANES_COUNTED_MAX } from "./limits.ts";
+import { DUE_COUNT_WAIT_MS, HANDLER_LANES_COUNTED_MAX } from "./limits.ts";
 import { sharedReading } from "./shared_reading.ts";
 
 export interface QueueMetricsOptions {
@@ -27,6 +28,7 @@ export interface QueueMetricsOptions {
   /** Alerts leave out paused queues, so a cooldown, which jobs can renew for ever, must not count. */
   readonly isPaused: (queue: string) => boolean;
   readonly hasCooldown: (queue: string) => boolean;
+  readonly isOrdered: (queue: string) => boolean;
   /** Tells whether no live node has this handler. */
   readonly isMissing: (handler: string, queue: string) => boolean;
 }
@@ -34,7 +36,8 @@ export interface QueueMetricsOptions {
 /** The store's numbers at one moment, by the queues' labels. */
 interface Reading {
   readonly counts: ReadonlyMap<string, ReadonlyMap<JobStateName, number>>;
-  /** When the oldest due job of each queue was due, ms; queues without one are left out. */
+  /** The due jobs of each queue, and when the oldest was due, ms; queues without jobs are left out. */
+  readonly depths: ReadonlyMap<string, number>;
   readonly oldestMs: ReadonlyMap<string, number>;
   /** Due jobs whose handler no node has; queues without one are left out. */
   readonly withoutHandler: ReadonlyMap<string, number>;
@@ -44,11 +47,13 @@ interface Reading {
 /** Reads the store at most once per `READING_EVERY_MS`, however many requests arrive. */
 export class QueueMetrics {
   readonly #options: QueueMetricsOptions;
+  readonly #due: DueJobs;
   /** The latest reading, or a new one (node.QM1, node.QM2). */
   readonly #read: () => Promise<Reading>;
 
   constructor(options: QueueMetricsOptions) {
     this.#options = options;
+    this.#due = new DueJobs(options);
     this.#read = sharedReading(() => this.#readStore(), options.clock);
   }
 
@@ -71,10 +76,10 @@ export class QueueMetrics {
         name: "orrery_queue_depth",
         help: "Due jobs that are waiting for any reason, across the cluster.",
         read: () =>
-          this.#samples(({ counts }) =>
-            [...counts].map(([queue, states]) => ({
+          this.#samples(({ counts, depths }) =>
+            [...counts.keys()].map((queue) => ({
               labels: { queue },
-              value: states.get("pending") ?? 0,
+              value: depths.get(queue) ?? 0,
             }))
           ),
       },
@@ -136,11 +141,14 @@ export class QueueMetrics {
     const atMs = clock.wallMs();
     const isWanted = (queue: string) => registry.queueOf(queue) === queue;
     const oldestMs = new Map<string, number>();
-    for (const [queue, dueMs] of await oldestDue(store, { untilMs: atMs, tallies, isWanted })) {
+    const depths = new Map<string, number>();
+    const query = { tallies, nowMs: atMs, isWanted, patienceMs: DUE_COUNT_WAIT_MS };
+    for (const [queue, due] of await this.#due.read(query)) {
       const shown = registry.queueOf(queue);
-      oldestMs.set(shown, Math.min(dueMs, oldestMs.get(shown) ?? Infinity));
+      depths.set(shown, (depths.get(shown) ?? 0) + due.count);
+      oldestMs.set(shown, Math.min(due.oldestMs, oldestMs.get(shown) ?? Infinity));
     }
-    return { counts, atMs, oldestMs, withoutHandler: await this.#withoutHandler() };
+    return { counts, atMs, depths, oldestMs, withoutHandler: await this.#withoutHandler() };
   }
 
   async #withoutHandler(): Promise<ReadonlyMap<string, number>> {

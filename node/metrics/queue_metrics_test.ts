@@ -40,6 +40,7 @@ function setup(configured: readonly string[] = ["default"]) {
     registry: new JobSeriesRegistry(configured),
     isPaused: (name) => name === "paused",
     hasCooldown: () => false,
+    isOrdered: () => false,
     isMissing: (handler) => handler === "gone",
   });
   const exposition = new Exposition(metrics.metrics());
@@ -114,6 +115,15 @@ Deno.test("jobs whose handler no node has are counted apart, and have an age", a
   const values = ["depth", "without_handler", "oldest_age_seconds"]
     .map((name) => valueOf(metrics, `orrery_queue_${name}`, { queue: "mail" }));
   assert.deepEqual(values, [4, 2, 7]);
+});
+
+Deno.test("the depth includes due jobs that are still stored as scheduled or retrying", async () => {
+  const { put, read } = setup();
+  for (const state of ["pending", "scheduled", "retrying"] as const) {
+    await put("mail", { state, runAtMs: NOW_MS - 60_000 });
+  }
+  await put("mail", { state: "scheduled", runAtMs: NOW_MS + 60_000 });
+  assert.equal(valueOf(await read(), "orrery_queue_depth", { queue: "mail" }), 3);
 });
 
 Deno.test("a queue far behind others is read separately", async () => {

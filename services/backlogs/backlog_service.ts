@@ -2,51 +2,65 @@
  * BacklogService: gathers, for each queue, the facts that tell whether it keeps up.
  * @module
  */
-import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import { type DueReader, inGroups, oldestDue } from "../../actors/job/oldest_due_driver.ts";
+import { JOB_KIND, label } from "../../actors/job/codec.ts";
+import { type DueReader, inGroups } from "../../actors/job/oldest_due_driver.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { assertQueueAccess, covers } from "../access/permissions.ts";
 import type { HistoryService } from "../history/history_service.ts";
+import { sampleTenants } from "../jobs/find/tenant_sample.ts";
 import type { QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
+import type { JobWaitReason } from "../jobs/requests.ts";
 import type { JobService } from "../jobs/service.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
+import { type Due, DueJobs, type States } from "./due_jobs.ts";
 import { type BacklogFacts, BEHIND_MS } from "./outlook.ts";
-import { type Overdue, OverdueCounter } from "./overdue.ts";
 import { readTraffic, type TrafficOf } from "./traffic.ts";
 
 interface BacklogDeps {
-  readonly clock: Pick<Clock, "wallMs" | "monotonicMs">;
+  readonly clock: Clock;
   readonly store: DueReader & Pick<Store, "tallies">;
   readonly history: Pick<HistoryService, "visit">;
-  readonly jobs: Pick<JobService, "list">;
+  readonly jobs: Pick<JobService, "list" | "get">;
   readonly queues: Pick<
     QueueSettingsCache,
-    "isPaused" | "isPausedByOperator" | "pauses" | "settings"
+    "isOrdered" | "isPaused" | "isPausedByOperator" | "pauses" | "settings"
   >;
   readonly versions: Pick<VersionGate, "allows">;
   /** How many remote workers take such a job. */
   readonly workersFor: (job: JobSpec) => number;
 }
 
-type States = Partial<Record<JobStateName, number>>;
+/** The tenant with the most of a queue's oldest waiting jobs. */
+interface LargestTenant {
+  readonly concurrencyKey: string;
+  readonly count: number;
+  /** How many jobs were looked at. */
+  readonly of: number;
+  /** Why its first job doesn't start. */
+  readonly waiting: JobWaitReason | null;
+}
 
 export interface Backlog extends BacklogFacts {
   readonly queue: string;
   readonly states: States;
   /** The queue's cooldown, unless an operator has paused it too. */
   readonly cooldown?: TimedPause | undefined;
+  /** Absent if it has no more jobs than the first job's tenant. */
+  readonly largestTenant?: LargestTenant | undefined;
 }
 
 export class BacklogService {
-  readonly #overdue: OverdueCounter;
+  readonly #due: DueJobs;
 
   constructor(private readonly deps: BacklogDeps) {
-    this.#overdue = new OverdueCounter(deps.store, deps.clock);
+    const { clock, store, queues } = deps;
+    this.#due = new DueJobs({ clock, store, isOrdered: (queue) => queues.isOrdered(queue) });
   }
 
   /** Of the queues that have jobs. Rejects with `Refused` for a queue of others, and with the faults of the store. */
@@ -61,21 +75,19 @@ export class BacklogService {
         : queue === query.queue;
     const tallies = await store.tallies(JOB_KIND);
     const nowMs = clock.wallMs();
-    const [oldest, trafficOf] = await Promise.all([
-      oldestDue(store, { untilMs: nowMs, tallies, isWanted }),
+    const [due, trafficOf] = await Promise.all([
+      this.#due.read({ tallies, nowMs, isWanted }),
       versions.allows("traffic") ? readTraffic(history, nowMs) : () => null,
     ]);
     const backlogs: Backlog[] = [];
-    const queues = [...statesByQueue(tallies)].filter(([queue]) => isWanted(queue));
-    await inGroups(queues, async ([queue, states]) => {
-      const oldestMs = oldest.get(queue) ?? nowMs;
-      backlogs.push(await this.#backlogOf({ queue, states, nowMs, oldestMs }, trafficOf));
+    await inGroups([...due].filter(([queue]) => isWanted(queue)), async ([queue, one]) => {
+      backlogs.push(await this.#backlogOf({ ...one, queue, nowMs }, trafficOf));
     });
     return backlogs;
   }
 
   async #backlogOf(
-    known: Pick<Backlog, "queue" | "states" | "nowMs" | "oldestMs">,
+    { count, agesMs, ...known }: Due & Pick<Backlog, "queue" | "nowMs">,
     trafficOf: TrafficOf,
   ): Promise<Backlog> {
     const { queue, states, nowMs, oldestMs } = known;
@@ -86,57 +98,42 @@ export class BacklogService {
     });
     const backlog = {
       ...known,
-      due: states.pending ?? 0,
+      due: count,
       isPaused: queues.isPaused(queue),
       cooldown: queues.isPausedByOperator(queue) ? undefined : queues.pauses.timed.overQueue(queue),
-      traffic,
-    };
-    if (nowMs - oldestMs < BEHIND_MS) {
-      return { ...backlog, isPartial: false, waiting: null, workers: 0 };
-    }
-    const [{ records: [first] }, ...overdue] = await Promise.all([
-      jobs.list({
-        filter: { queue, state: states.pending ? "pending" : "scheduled" },
-        order: "oldest",
-        limit: 1,
-      }),
-      this.#overdueIn(known, "scheduled"),
-      this.#overdueIn(known, "retrying"),
-    ]);
-    const agesMs = overdue.flatMap((one) => one.agesMs);
-    return {
-      ...backlog,
-      due: backlog.due + agesMs.length,
-      isPartial: overdue.some((one) => one.isPartial),
       traffic: traffic &&
         {
           ...traffic,
           arrived: traffic.arrived + agesMs.filter((ms) => ms <= nowMs - traffic.fromMs).length,
         },
-      waiting: first?.waiting ?? null,
-      workers: first === undefined ? 0 : workersFor(first.job.spec),
     };
+    if (nowMs - oldestMs < BEHIND_MS) return { ...backlog, waiting: null, workers: 0 };
+    const state: JobStateName = states.pending ? "pending" : "scheduled";
+    const { records: [first] } = await jobs.list({
+      filter: { queue, state },
+      order: "oldest",
+      limit: 1,
+    });
+    if (first === undefined) return { ...backlog, waiting: null, workers: 0 };
+    const { waiting, job: { spec } } = first;
+    const largestTenant = state === "pending" ? await this.#largestBeside(spec) : undefined;
+    return { ...backlog, waiting, workers: workersFor(spec), largestTenant };
   }
 
-  async #overdueIn(
-    { queue, states }: Pick<Backlog, "queue" | "states">,
-    state: JobStateName,
-  ): Promise<Overdue> {
-    const stored = states[state];
-    if (stored === undefined) return { agesMs: [], isPartial: false };
-    const { agesMs, isPartial } = await this.#overdue.count(queue, state);
-    // The count may be older than the tally.
-    return { agesMs: agesMs.slice(-stored), isPartial };
+  /** The first job says little about a backlog that is mostly another tenant's. */
+  async #largestBeside(first: JobSpec): Promise<LargestTenant | undefined> {
+    const { jobs: of, tenants } = await sampleTenants(this.deps.store, {
+      labels: [label.state("pending"), label.queue(first.queue)],
+      order: "oldest",
+      limit: FIND_LIMIT_MAX,
+    });
+    const alike = first.concurrencyKey === null
+      ? tenants.reduce((left, { count }) => left - count, of)
+      : tenants.find(({ concurrencyKey }) => concurrencyKey === first.concurrencyKey)?.count ?? 0;
+    const [largest] = tenants;
+    if (largest === undefined || largest.count <= alike) return undefined;
+    const { concurrencyKey, count, jobId } = largest;
+    const waiting = (await this.deps.jobs.get(jobId))?.waiting ?? null;
+    return { concurrencyKey, count, of, waiting };
   }
-}
-
-function statesByQueue(tallies: ReadonlyMap<string, number>): Map<string, States> {
-  const queues = new Map<string, States>();
-  for (const [tally, count] of tallies) {
-    const of = parseTally(tally);
-    if (of === undefined) continue;
-    const states = queues.get(of.queue);
-    queues.set(of.queue, { ...states, [of.state]: (states?.[of.state] ?? 0) + count });
-  }
-  return queues;
 }

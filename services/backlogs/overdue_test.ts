@@ -9,13 +9,15 @@ Deno.test("a count of overdue jobs gives up in time, and is shared unless it fai
       ? Promise.reject(new Error("down"))
       : Promise.resolve({ snapshots: [], cursor: "more" });
   };
-  const counter = new OverdueCounter({ find }, { wallMs: () => nowMs, monotonicMs: () => nowMs });
+  const counter = new OverdueCounter({ find, load: () => Promise.resolve([]) }, { wallMs: () => nowMs, monotonicMs: () => nowMs });
   const count = () => counter.count("mail", "scheduled");
   await assert.rejects(count(), /down/);
   isDown = false;
   await Promise.all([count(), count()]);
   assert.deepEqual([(await count()).isPartial, nowMs], [true, 5_000]);
   nowMs = 60_000;
-  await count();
+  const counting = count();
+  assert.equal(counter.latest("mail", "scheduled")?.isPartial, true, "the old count stands in");
+  await counting;
   assert.equal(nowMs, 64_000);
 });

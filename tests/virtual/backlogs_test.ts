@@ -147,3 +147,32 @@ Deno.test("run times are those that workers report, beside those before their la
   await minute(10);
   assert.ok((await group()).runTimeChange!.recent.p50 >= 1_000, "the node times an older worker");
 });
+
+Deno.test("delayed jobs behind a blocked ordered key are backlog once they are due", async () => {
+  const { add, ask, backlog, pass, worker } = await setup();
+  await ask("PUT /queue/default", { perKey: { ordered: true } });
+  await add(1, { concurrencyKey: "acme" });
+  await add(59, { concurrencyKey: "acme", delay: "10s" });
+  await add(5, { concurrencyKey: "acme", delay: "1d" });
+  await worker.poll();
+  assert.equal((await backlog()).due, 0);
+  await pass(70_000);
+  const { due, oldestAgeMs, trend, outlook } = await backlog();
+  assert.deepEqual([due, trend, Math.round(oldestAgeMs! / 10_000)], [59, "stalled", 6]);
+  assert.match(outlook, /The first job waits: .*acme/);
+});
+
+Deno.test("the outlook names the tenant with the most due jobs, not only the first", async () => {
+  const { add, ask, backlog, pass, worker } = await setup();
+  await ask("PUT /queue/default", { perKey: { concurrency: 1 } });
+  await ask("POST /tenants/pause", { name: "small" });
+  await add(23, { concurrencyKey: "small" });
+  await pass(1_000);
+  await add(269, { concurrencyKey: "large" });
+  await worker.poll();
+  await pass(10_000);
+  assert.match(
+    (await backlog()).outlook,
+    /first job waits: .*small.* The tenant large has 268 of the 291 due jobs, and its first waits: /,
+  );
+});

@@ -19,7 +19,7 @@ export interface QueueDepths {
   readonly nowMs: number;
   /** Due jobs that wait, by queue. */
   readonly depths: ReadonlyMap<string, number>;
-  /** Since when the oldest of them is due (ms), by queue, as far as it is old. */
+  /** Since when the oldest of them is due (ms), by queue. */
   readonly dueSinceMs: ReadonlyMap<string, number>;
 }
 
@@ -49,16 +49,9 @@ export class BacklogMonitor {
     return this.#rules.length > 0;
   }
 
-  /** The shortest age that a rule asks about, ms; null: none does. */
-  get ageMs(): number | null {
-    const ages = this.#rules.flatMap(({ threshold }) => threshold.ageMs ?? []);
-    return ages.length === 0 ? null : Math.min(...ages);
-  }
-
-  /** Tells whether a rule asks about the age of this queue's jobs. */
-  watchesAgeOf(queue: string): boolean {
-    const about = { kind: "queue.backlog", labels: { queue } } as const;
-    return this.#rules.some((rule) => rule.threshold.ageMs !== null && concerns(rule, about));
+  /** Tells whether a rule asks about this queue. */
+  watches(queue: string): boolean {
+    return this.#rules.some((rule) => concerns(rule, { kind: "queue.backlog", labels: { queue } }));
   }
 
   /** What is to be told after one look. */

@@ -39,7 +39,6 @@ Deno.test("the next watch ends what the one before it told (alert.BL1)", () => {
 
 Deno.test("a queue whose oldest job is due for too long is behind, however short it is", () => {
   const watch = new BacklogMonitor([old]);
-  assert.equal(watch.ageMs, 60_000);
   look(watch, { mail: 1 });
   const due = (ageMs: number) => ({ dueSinceMs: { mail: NOW_MS - ageMs } });
   assert.deepEqual(look(watch, { mail: 1 }, due(60_000)), []);

@@ -9,8 +9,6 @@
  */
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
-import { parseTally } from "../../job/codec.ts";
-import type { OldestDueQuery } from "../../job/oldest_due_driver.ts";
 import type { JobState } from "../../job/state.ts";
 import { OWN_PREFIX } from "../../queue/namespaces.ts";
 import type { AlertEvent, EndCounts } from "../event.ts";
@@ -36,9 +34,10 @@ export interface MonitorOptions {
   readonly connections: () => readonly ObservedConnection[];
   /** True while this node is the one that watches the queues. */
   readonly monitorsQueues: () => boolean;
-  readonly tallies: () => Promise<ReadonlyMap<string, number>>;
-  /** The due time of each queue's oldest waiting job. */
-  readonly oldestDue: (query: OldestDueQuery) => Promise<ReadonlyMap<string, number>>;
+  /** For at least the wanted queues that have jobs: how many are due, and since when the oldest is. */
+  readonly dueJobs: (
+    query: { readonly nowMs: number; readonly isWanted: (queue: string) => boolean },
+  ) => Promise<ReadonlyMap<string, { readonly count: number; readonly oldestMs: number }>>;
   readonly raise: (event: AlertEvent, only?: AlertRule) => void;
   readonly checkStore: () => void;
   readonly countEnds: (counts: EndCounts) => void;
@@ -149,19 +148,14 @@ export class MonitorDriver {
   }
 
   async #queues(nowMs: number): Promise<QueueDepths> {
-    const depths = new Map<string, number>();
-    const tallies = await this.#options.tallies();
-    for (const [tally, count] of tallies) {
-      const parsed = parseTally(tally);
-      if (parsed?.state === "pending" && !parsed.queue.startsWith(OWN_PREFIX)) {
-        depths.set(parsed.queue, (depths.get(parsed.queue) ?? 0) + count);
-      }
-    }
-    const { ageMs } = this.#backlog;
-    if (ageMs === null) return { nowMs, depths, dueSinceMs: new Map() };
     const isWanted = (queue: string) =>
-      !queue.startsWith(OWN_PREFIX) && this.#backlog.watchesAgeOf(queue);
-    const oldest = await this.#options.oldestDue({ untilMs: nowMs - ageMs, tallies, isWanted });
-    return { nowMs, depths, dueSinceMs: new Map([...oldest].filter(([queue]) => isWanted(queue))) };
+      !queue.startsWith(OWN_PREFIX) && this.#backlog.watches(queue);
+    const due = [...await this.#options.dueJobs({ nowMs, isWanted })]
+      .filter(([queue, { count, oldestMs }]) => isWanted(queue) && (count > 0 || oldestMs < nowMs));
+    return {
+      nowMs,
+      depths: new Map(due.map(([queue, { count }]) => [queue, count])),
+      dueSinceMs: new Map(due.map(([queue, { oldestMs }]) => [queue, oldestMs])),
+    };
   }
 }

@@ -14,8 +14,7 @@ function setup(rules: readonly AlertRule[]) {
   const world = {
     members: [] as ObservedMember[],
     watches: true,
-    tallies: new Map<string, number>(),
-    due: [] as [queue: string, dueMs: number][],
+    due: new Map<string, { count: number; oldestMs: number }>(),
     looks: 0,
   };
   const watch = new MonitorDriver({
@@ -27,12 +26,10 @@ function setup(rules: readonly AlertRule[]) {
     lapsed: () => [],
     connections: () => [],
     monitorsQueues: () => world.watches,
-    tallies: () => {
+    dueJobs: () => {
       world.looks++;
-      return Promise.resolve(world.tallies);
+      return Promise.resolve(world.due);
     },
-    oldestDue: ({ untilMs }) =>
-      Promise.resolve(new Map(world.due.filter(([, dueMs]) => dueMs < untilMs))),
     raise: ({ kind, subject, status }: AlertEvent) => told.push(`${kind} ${subject} ${status}`),
     checkStore: () => {},
     countEnds: (counts) => ends.push(counts),
@@ -50,15 +47,12 @@ Deno.test("queues are looked at by the node that watches them, jobs of the progr
   const { world, watch, told, pass } = setup([
     ruleOf({ on: ["queue.backlog"], threshold: { depth: 10, ageMs: 30_000 } }),
   ]);
-  world.tallies = new Map([["mail/pending", 6], ["mail/pending/14", 5], ["mail/running", 99], [
-    "orrery.alerts/pending",
-    50,
-  ]]);
+  const own = ["orrery.alerts", { count: 50, oldestMs: -90_000 }] as const;
+  world.due = new Map([["mail", { count: 11, oldestMs: 0 }], own]);
   watch.start();
   await pass(CHECK_QUEUES_EVERY_MS);
   assert.deepEqual(told.splice(0), ["queue.backlog mail firing"]);
-  world.tallies = new Map();
-  world.due = [["slow", -40_000], ["orrery.alerts", -90_000]];
+  world.due = new Map([["slow", { count: 1, oldestMs: -40_000 }], own]);
   await pass(CHECK_QUEUES_EVERY_MS);
   assert.deepEqual(told.splice(0), ["queue.backlog slow firing", "queue.backlog mail resolved"]);
   world.watches = false;
