@@ -6,6 +6,7 @@
  * @module
  */
 import { createParser } from "./deps.js";
+import { clickEnded } from "./parts/press.js";
 
 /** @import * as api from "./api_types.ts" */
 
@@ -136,6 +137,8 @@ export async function call(method, path, { query, body, headers, signal } = {}) 
     response = await send(address, init);
   }
   const text = await response.text();
+  await clickEnded();
+  signal?.throwIfAborted();
   const json = parse(text, asWritten);
   if (!response.ok) throw new ApiError(response.status, json);
   return json;
