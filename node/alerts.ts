@@ -294,7 +294,8 @@ export class NodeAlerts {
       lapsed: () => system.participation.view.lapsed,
       connections: () => this.#connections?.() ?? [],
       monitorsQueues: () => this.watchesForAll,
-      dueJobs: async (query) => await due.read({ ...query, tallies: await system.tallies(JOB_KIND) }),
+      dueJobs: async (query) =>
+        await due.read({ ...query, tallies: await system.tallies(JOB_KIND) }),
       raise: (event, only) => this.#driver.raise(event, only),
       checkStore: () => this.#store.check(),
       countEnds: (counts) => this.#driver.countEnds(counts),

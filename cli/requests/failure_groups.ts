@@ -1,5 +1,6 @@
 /**
- * FailureGroups: how the command line shows them. Nodes before 0.5.0 name no workers, and group no retrying jobs.
+ * FailureGroups: how the command line shows them. Nodes before 0.5.0 name no workers, and group no retrying jobs;
+ * those before 0.9.0 name no tenants.
  * @module
  */
 import type { FailureGroup, FailureGroups } from "../../sdk/typescript/client/api_types.ts";
@@ -8,11 +9,13 @@ import { connect } from "../connection.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
 import { card, table } from "../table.ts";
 
+const TENANTS_IN_A_LINE = 3;
+
 export function groupTable(answer: Answer): string {
   const { failures, unlisted } = answer as FailureGroups;
   const rows = failures.map((group) => {
     const { id, count, name, location, lastAt, error, silence, held } = group;
-    const notes = [held && "held", silence && "silenced", workersText(group)].filter(Boolean);
+    const notes = [held && "held", silence && "silenced", ...causesOf(group)].filter(Boolean);
     const text = [...notes.map((note) => `(${note})`), errorLine(error)].join(" ");
     return [id, String(count), location ?? name, lastAt, text];
   });
@@ -23,12 +26,21 @@ export function groupTable(answer: Answer): string {
 }
 
 export function groupCard(answer: Answer): string {
-  const { error, workers = [], workerCount, ...fields } = answer as FailureGroup;
-  const rows = workers.map(({ id, count }) => [id, String(count)]);
-  if (workerCount > rows.length) rows.push([`and ${workerCount - rows.length} more`, ""]);
-  return [card(fields), table(rows, ["WORKER", "JOBS"]), errorBlock(error)].filter(Boolean).join(
-    "\n\n",
-  );
+  const { error, workers = [], workerCount, tenants = [], tenantCount, tenantSample, ...fields } =
+    answer as FailureGroup;
+  const jobs = tenantSample < fields.count ? `OF THE NEWEST ${tenantSample} JOBS` : "JOBS";
+  return [
+    card(fields),
+    counted(tenants.map((one) => [one.concurrencyKey, one.count]), tenantCount, ["TENANT", jobs]),
+    counted(workers.map((one) => [one.id, one.count]), workerCount, ["WORKER", "JOBS"]),
+    errorBlock(error),
+  ].filter(Boolean).join("\n\n");
+}
+
+function counted(named: readonly [string, number][], all: number, heads: string[]): string {
+  const rows = named.map(([name, count]) => [name, String(count)]);
+  if (all > rows.length) rows.push([`and ${all - rows.length} more`, ""]);
+  return table(rows, heads);
 }
 
 /** An empty inbox must not hide an outage whose jobs have attempts left. */
@@ -45,6 +57,18 @@ export function mentionRetrying(queue: string | undefined): RunProgram {
     }
     return EXIT.done;
   };
+}
+
+/** If all jobs belong to a few tenants, the worker is hardly the cause. */
+function causesOf(group: FailureGroup): string[] {
+  const { tenants = [], tenantCount, tenantSample } = group;
+  if (tenants.length === 0) return [workersText(group)];
+  const named = tenants.slice(0, TENANTS_IN_A_LINE);
+  const names = named.map(({ concurrencyKey }) => concurrencyKey).join(", ");
+  const more = tenantCount > named.length ? ` and ${tenantCount - named.length} more` : "";
+  const text = `${tenantCount === 1 ? "tenant" : "tenants"} ${names}${more}`;
+  const areAll = named.reduce((sum, { count }) => sum + count, 0) === tenantSample;
+  return areAll ? [text] : [text, workersText(group)];
 }
 
 function workersText({ workers: [first] = [], workerCount, count }: FailureGroup): string {

@@ -25,6 +25,7 @@ import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { searchInput } from "../parts/job_filter.js";
 import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { heldBadge, heldNote } from "../parts/job_waits.js";
+import { isOfFewTenants, tenantLinks, tenantsText } from "../parts/tenant_failures.js";
 import { Ticks } from "../parts/ticks.js";
 import { workerLinks, workersText } from "../parts/worker_failures.js";
 import { code } from "../browse/code.js";
@@ -209,7 +210,8 @@ function groupRow(group, after) {
     name,
     `queue ${queue}`,
     location,
-    workersText(group),
+    tenantsText(group),
+    !isOfFewTenants(group) && workersText(group),
     silence && `silenced until ${clock(silence.until)}`,
     silence?.note,
   ];
@@ -344,6 +346,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
         ["Handler", link(`/handlers/${part(name)}`, name)],
         ["Thrown at", location && el("code", {}, location)],
         ["Queue", link(`/jobs?queue=${part(queue)}`, queue)],
+        ["Tenants", tenantLinks({ ...group, queue, name })],
         ["Workers", workerLinks(group)],
         ["First", fullMoment(group.firstAt)],
         ["Last", fullMoment(group.lastAt)],

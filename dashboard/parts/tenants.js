@@ -1,5 +1,5 @@
 /**
- * Tenants: the concurrency keys that have unfinished jobs or limits of their own, for the page Queues.
+ * Tenants: the concurrency keys that have unfinished or failed jobs, or limits of their own, for the page Queues.
  *
  * The store keeps no counts of keys, so the node counts jobs, some thousands for each request. The card asks once for
  * each state, and goes through a longer backlog only when it is told to.
@@ -20,7 +20,8 @@ import { pauseButton, resumeButton } from "./pauses.js";
  *   & Record<typeof STATES[number] | "total", number>} Tenant
  */
 
-const STATES = /** @type {const} */ (["running", "pending", "retrying", "scheduled", "waiting"]);
+const STATES =
+  /** @type {const} */ (["running", "pending", "retrying", "scheduled", "waiting", "failed"]);
 /** Of those without limits of their own: the ones with the most jobs. */
 const SHOWN_MAX = 50;
 const COLUMNS = [
@@ -31,6 +32,7 @@ const COLUMNS = [
   { label: "Retrying", kind: "num" },
   { label: "Scheduled", kind: "num" },
   { label: "Waiting", kind: "num" },
+  { label: "Failed", kind: "num" },
   { label: "Concurrency" },
   { label: "Rate limit" },
   { label: "Change", kind: "full bare" },
@@ -103,7 +105,15 @@ export class Tenants {
     const tenants = new Map();
     /** @param {string} key */
     const tenant = (key) => {
-      const none = { running: 0, pending: 0, retrying: 0, scheduled: 0, waiting: 0, total: 0 };
+      const none = {
+        running: 0,
+        pending: 0,
+        retrying: 0,
+        scheduled: 0,
+        waiting: 0,
+        failed: 0,
+        total: 0,
+      };
       const one = tenants.get(key) ?? { queue, key, own: undefined, ...none };
       tenants.set(key, one);
       return one;

@@ -8,14 +8,15 @@
 import type { JobEvent } from "../../actors/job/events.ts";
 import { hasFailed } from "../../actors/job/failure/group.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
+import { byKind, type KindCounts } from "./blame.ts";
 
 /** Minutes that count, including the present one. */
 const RECENT_MINUTES = 10;
 const MINUTE_MS = 60_000;
-/** Pairs of worker and queue in one minute. Further ones count without their queue, so not for keys with namespaces. */
-const PAIRS_MAX = 20_000;
-/** A failing worker has failed so often, and in such a share: this multiple of the others', or so much above it. */
-const FAILING = { failedMin: 5, factor: 3, shareMin: 0.1, lead: 0.4 } as const;
+/** Counts in one minute. Further attempts count without their queue, so not for keys with namespaces. */
+const COUNTS_MAX = 20_000;
+/** Tenants that are counted apart, because they have failed lately. */
+const TENANTS_MAX = 200;
 
 export interface AttemptCounts {
   attempts: number;
@@ -23,26 +24,35 @@ export interface AttemptCounts {
   lastFailed?: { readonly jobId: string; readonly atMs: number };
 }
 
-interface Minute {
-  pairs: number;
-  /** By worker, and then by queue. */
-  readonly counts: Map<string, Map<string, AttemptCounts>>;
+interface Kind extends Pick<KindCounts, "name" | "key"> {
+  readonly queue: string;
 }
+
+interface Minute {
+  size: number;
+  /** By worker, and then by kind. */
+  readonly counts: Map<string, Map<string, AttemptCounts & Kind>>;
+}
+
+const UNNAMED: Kind = { queue: "", name: "", key: null };
 
 /** One per node. */
 export class RecentAttempts {
   readonly #minutes = new Map<number, Minute>();
+  /** When each has last failed, ms. */
+  readonly #tenants = new Map<string, number>();
 
   changed(events: readonly JobEvent[]): void {
     for (const { id, atMs, before: { running, attempts }, after } of events) {
       if (running?.worker === undefined || after.attempts === attempts) continue;
-      const counts = countsIn(this.#minuteOf(atMs), {
-        workerId: running.worker.id,
-        queue: after.spec.queue,
-      });
-      counts.attempts++;
+      const minute = this.#minuteOf(atMs);
+      const { queue, name, concurrencyKey } = after.spec;
       // Many handlers throw when they are cancelled.
-      if (running.cancelling || !hasFailed(after.attempts.at(-1))) continue;
+      const isFailure = !running.cancelling && hasFailed(after.attempts.at(-1));
+      const key = this.#keyToCount(concurrencyKey, isFailure ? atMs : null);
+      const counts = countsIn(minute, running.worker.id, { queue, name, key });
+      counts.attempts++;
+      if (!isFailure) continue;
       counts.failed++;
       counts.lastFailed = { jobId: id, atMs };
     }
@@ -55,12 +65,20 @@ export class RecentAttempts {
       readonly namespaces: readonly string[] | null;
       readonly nowMs: number;
     },
-  ): AttemptCounts {
+  ): AttemptCounts & { readonly kinds: readonly KindCounts[] } {
     this.#forget(nowMs);
-    const all = [...this.#minutes.values()].flatMap((
-      { counts },
-    ) => [...counts.get(workerId) ?? []]);
-    return sumOf(all.filter(([queue]) => covers(namespaces, queue)).map(([, counts]) => counts));
+    const all = [...this.#minutes.values()]
+      .flatMap(({ counts }) => [...counts.get(workerId)?.values() ?? []])
+      .filter(({ queue }) => covers(namespaces, queue));
+    return { ...sumOf(all), kinds: [...byKind(all).values()] };
+  }
+
+  /** `failedAtMs` null: this attempt has not failed. */
+  #keyToCount(key: string | null, failedAtMs: number | null): string | null {
+    if (key === null) return null;
+    const hasRoom = this.#tenants.has(key) || this.#tenants.size < TENANTS_MAX;
+    if (failedAtMs !== null && hasRoom) this.#tenants.set(key, failedAtMs);
+    return this.#tenants.has(key) ? key : null;
   }
 
   #minuteOf(atMs: number): Minute {
@@ -68,7 +86,7 @@ export class RecentAttempts {
     let minute = this.#minutes.get(number);
     if (minute === undefined) {
       this.#forget(atMs);
-      this.#minutes.set(number, minute = { pairs: 0, counts: new Map() });
+      this.#minutes.set(number, minute = { size: 0, counts: new Map() });
     }
     return minute;
   }
@@ -77,21 +95,21 @@ export class RecentAttempts {
     for (const number of this.#minutes.keys()) {
       if (Math.abs(nowMs / MINUTE_MS - number) >= RECENT_MINUTES) this.#minutes.delete(number);
     }
+    for (const [key, atMs] of this.#tenants) {
+      if (Math.abs(nowMs - atMs) >= RECENT_MINUTES * MINUTE_MS) this.#tenants.delete(key);
+    }
   }
 }
 
-function countsIn(
-  minute: Minute,
-  { workerId, queue }: { workerId: string; queue: string },
-): AttemptCounts {
-  let queues = minute.counts.get(workerId);
-  if (queues === undefined) minute.counts.set(workerId, queues = new Map());
-  const name = minute.pairs < PAIRS_MAX || queues.has(queue) ? queue : "";
-  let counts = queues.get(name);
-  if (counts === undefined) {
-    queues.set(name, counts = { attempts: 0, failed: 0 });
-    minute.pairs++;
-  }
+function countsIn(minute: Minute, workerId: string, kind: Kind): AttemptCounts {
+  let kinds = minute.counts.get(workerId);
+  if (kinds === undefined) minute.counts.set(workerId, kinds = new Map());
+  const id = `${kind.queue} ${kind.name} ${kind.key ?? ""}`;
+  let counts = kinds.get(id);
+  if (counts !== undefined) return counts;
+  if (minute.size >= COUNTS_MAX && kind !== UNNAMED) return countsIn(minute, workerId, UNNAMED);
+  kinds.set(id, counts = { ...kind, attempts: 0, failed: 0 });
+  minute.size++;
   return counts;
 }
 
@@ -103,12 +121,4 @@ export function sumOf(parts: readonly AttemptCounts[]): AttemptCounts {
     if (lastFailed && lastFailed.atMs >= (sum.lastFailed?.atMs ?? 0)) sum.lastFailed = lastFailed;
   }
   return sum;
-}
-
-/** Tells whether a worker's attempts fail too often; `all` are those of all workers, including it. */
-export function isFailing(own: AttemptCounts, { all }: { readonly all: AttemptCounts }): boolean {
-  const { failedMin, factor, shareMin, lead } = FAILING;
-  const others = (all.failed - own.failed) / Math.max(1, all.attempts - own.attempts);
-  const share = Math.min(others + lead, Math.max(shareMin, factor * others));
-  return own.failed >= failedMin && own.failed / own.attempts >= share;
 }

@@ -45,6 +45,7 @@ import {
   type Report,
   type WorkerInfo,
 } from "./protocol.ts";
+import type { KindCounts } from "./blame.ts";
 import { type AttemptCounts, RecentAttempts } from "./recent_attempts.ts";
 import { WorkerRegistry } from "./registry_driver.ts";
 import { Reservations } from "./reservations_driver.ts";
@@ -81,8 +82,8 @@ export interface WorkerLoad {
   readonly workerId: string;
   readonly running: number;
   readonly jobs: readonly LeasedJob[];
-  /** The attempts whose ends the node has committed. Absent from versions before 0.5.0. */
-  readonly recent?: AttemptCounts;
+  /** The attempts whose ends the node has committed. Absent from versions before 0.5.0, and `kinds` before 0.9.0. */
+  readonly recent?: AttemptCounts & { readonly kinds?: readonly KindCounts[] };
   /** The handlers with which the node has it on probation. Absent from versions before 0.7.0. */
   readonly probation?: readonly string[];
 }

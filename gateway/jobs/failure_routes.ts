@@ -14,7 +14,12 @@ import {
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { AlertSettingsService } from "../../services/alerts/settings_service.ts";
-import { type FailureGroup, WORKERS_NAMED_MAX } from "../../services/jobs/find/failures.ts";
+import {
+  type FailureGroup,
+  TENANT_SAMPLE_MAX,
+  TENANTS_NAMED_MAX,
+  WORKERS_NAMED_MAX,
+} from "../../services/jobs/find/failures.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { alertResponseSchema, silenceSchema } from "../alerts/alert_schemas.ts";
 import { Problem } from "../http/problem.ts";
@@ -26,7 +31,7 @@ import { moment } from "../schemas/responses.ts";
 import { failureId } from "./job_filter.ts";
 import { errorReport } from "./job_view.ts";
 
-/** Groups of one answer: each costs five reads. */
+/** Groups of one answer: each costs up to six reads. */
 const GROUPS_DEFAULT = 100;
 const GROUPS_MAX = 500;
 
@@ -55,6 +60,17 @@ const groupSchema = z.strictObject({
         `The workers of its jobs' last attempts: the ${WORKERS_NAMED_MAX} with the most jobs.`,
     }),
   workerCount: z.int().meta({ description: "How many such workers there are in all." }),
+  tenants: z.array(
+    z.strictObject({ concurrencyKey: z.string(), count: z.int() }).meta({ id: "FailureTenant" }),
+  ).meta({
+    description:
+      `The ${TENANTS_NAMED_MAX} tenants with the most of its newest \`tenantSample\` jobs.`,
+  }),
+  tenantCount: z.int().meta({ description: "How many tenants those jobs have in all." }),
+  tenantSample: z.int().meta({
+    description:
+      `At most ${TENANT_SAMPLE_MAX}; 0 if neither its first nor its last job has a concurrency key.`,
+  }),
   silence: alertResponseSchema.shape.silence,
 }).meta({ id: "FailureGroup" });
 

@@ -47,7 +47,10 @@ export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly listWorkers: () => Promise<WorkerList>;
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;
-  readonly queues: Pick<QueueSettingsCache, "isPausedByOperator" | "isOrdered" | "hasCooldown" | "settings">;
+  readonly queues: Pick<
+    QueueSettingsCache,
+    "isPausedByOperator" | "isOrdered" | "hasCooldown" | "settings"
+  >;
   readonly permits: Pick<PermitsDriver, "held">;
 }
 

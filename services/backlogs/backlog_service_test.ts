@@ -15,7 +15,10 @@ function setup(version: string) {
     clock,
     store,
     history: { visit: () => Promise.resolve() },
-    jobs: { list: () => Promise.resolve({ records: [], cursor: null }), get: () => Promise.resolve(undefined) },
+    jobs: {
+      list: () => Promise.resolve({ records: [], cursor: null }),
+      get: () => Promise.resolve(undefined),
+    },
     queues: new QueueSettingsCache([]),
     versions: new VersionGate(() => [{ node: "b", version }]),
     workersFor: () => 0,

@@ -9,7 +9,10 @@ Deno.test("a count of overdue jobs gives up in time, and is shared unless it fai
       ? Promise.reject(new Error("down"))
       : Promise.resolve({ snapshots: [], cursor: "more" });
   };
-  const counter = new OverdueCounter({ find, load: () => Promise.resolve([]) }, { wallMs: () => nowMs, monotonicMs: () => nowMs });
+  const counter = new OverdueCounter({ find, load: () => Promise.resolve([]) }, {
+    wallMs: () => nowMs,
+    monotonicMs: () => nowMs,
+  });
   const count = () => counter.count("mail", "scheduled");
   await assert.rejects(count(), /down/);
   isDown = false;

@@ -22,11 +22,13 @@ import {
   type Verdict,
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
-import { type AttemptCounts, isFailing, sumOf } from "../../dispatch/workers/recent_attempts.ts";
+import { blameAmong, type KindCounts } from "../../dispatch/workers/blame.ts";
+import { type AttemptCounts, sumOf } from "../../dispatch/workers/recent_attempts.ts";
 import type { ConnectedWorker, WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import {
   JOBS_LISTED_MAX,
   type RemoteWorkers,
+  type WorkerLoad,
 } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -191,7 +193,7 @@ export class WorkerService {
       ),
     ]);
     const loadsOf = groupBy(answers.flat(), ({ workerId }) => workerId);
-    const all = sumOf(answers.flat().flatMap(({ recent }) => recent ?? []));
+    const isFailing = blameAmong(answers.flat().flatMap(kindsOf));
     const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
       .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {
         const own = loadsOf.get(worker.id) ?? [];
@@ -200,7 +202,7 @@ export class WorkerService {
           .sort((one, other) => one.startedAtMs - other.startedAtMs)
           .slice(0, JOBS_LISTED_MAX.worker);
         const counts = sumOf(own.flatMap(({ recent }) => recent ?? []));
-        const recent = { ...counts, failing: isFailing(counts, { all }) };
+        const recent = { ...counts, failing: isFailing(own.flatMap(kindsOf)) };
         const paused = registry.isPaused(worker.id);
         const probation = [...new Set(own.flatMap((load) => load.probation ?? []))].sort();
         const load = { running, jobs, recent, probation };
@@ -375,4 +377,11 @@ function isVisible({ key }: WorkerInfo, namespaces: readonly string[] | null): b
   if (namespaces === null) return true;
   return key.namespaces?.some((one) => covers(namespaces, one)) === true ||
     key.namespaces !== null && namespaces.some((one) => covers(key.namespaces, one));
+}
+
+/** The attempts that an older node has counted are all of one kind. */
+function kindsOf({ recent }: Pick<WorkerLoad, "recent">): readonly KindCounts[] {
+  if (recent === undefined) return [];
+  return recent.kinds ??
+    [{ name: "", key: null, attempts: recent.attempts, failed: recent.failed }];
 }

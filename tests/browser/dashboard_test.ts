@@ -2,6 +2,7 @@
 import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
+import { OUTAGE_STEPS } from "./dashboard/outage.ts";
 import { placeholdersFit } from "./dashboard/placeholders.ts";
 import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
 import { showsFirstStart } from "./dashboard/first_start.ts";
@@ -34,7 +35,10 @@ browserTest(
     await using workspace = await Workspace.create({ config: TENANT_CONFIG });
     await workspace.writeHandler("family", FAMILY);
     const { node: { url }, client } = await workspace.serve();
-    await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, TENANT_STEPS);
+    await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
+      ...TENANT_STEPS,
+      ...OUTAGE_STEPS,
+    });
   },
 );
 

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execute } from "../../cli/execute.ts";
 import { PROCESS_WORLD } from "../../cli/process_world.ts";
+import { groupCard, groupTable } from "../../cli/requests/failure_groups.ts";
 import type { FailureGroup, FailureGroups, Job } from "../../sdk/typescript/client/api_types.ts";
 import { type Json, only, protocolNode, type Workers } from "../support/protocol_node.ts";
 import { twoWorkers, WORKERS } from "../support/sick_worker.ts";
@@ -94,4 +95,55 @@ Deno.test("the jobs of worker-1 are not those of worker-12", async () => {
     await workerOf(id).poll();
   }
   assert.equal(only((await ask<{ jobs: Job[] }>("GET /jobs?worker=worker-1")).jobs).id, "worker-1");
+});
+
+/** A worker ends one job of each key; those of keys that begin with `down` fail, and so do all if it `isSick`. */
+async function tenantsAt(node: Awaited<ReturnType<typeof protocolNode>>, id: string) {
+  const worker = node.workerOf(id, { leaseMs: 600_000 });
+  await worker.beat([]);
+  return async (keys: readonly string[], { isSick = false } = {}) => {
+    for (const concurrencyKey of keys) {
+      await node.submit({ concurrencyKey, retry: { attempts: 1 } });
+      const end = isSick || concurrencyKey.startsWith("down")
+        ? { kind: "failed", error: { name: "HttpError", message: "status 503" } }
+        : { kind: "completed" };
+      await worker.report(only(await worker.poll()), end);
+    }
+  };
+}
+
+const times = (count: number, ...keys: string[]) => Array(count).fill(keys).flat() as string[];
+
+async function failingOf({ ask }: Pick<Awaited<ReturnType<typeof protocolNode>>, "ask">) {
+  const { workers } = await ask<Workers>("GET /workers");
+  return workers.filter(({ recent }) => recent.failing).map(({ id }) => id);
+}
+
+Deno.test("the outages of a few tenants are theirs, and not the worker's", async () => {
+  const node = await protocolNode();
+  const run = await tenantsAt(node, "lone");
+  await run([...times(6, "down-a"), ...times(2, "down-b")]);
+  assert.deepEqual(await failingOf(node), []);
+  await (await tenantsAt(node, "second"))(times(8, "well"));
+  assert.deepEqual(await failingOf(node), [], "the other worker has had no job of theirs");
+  const { tenants, tenantCount, tenantSample } = only(
+    (await node.ask<FailureGroups>("GET /failures")).failures,
+  );
+  assert.deepEqual([tenantCount, tenantSample, tenants], [2, 8, [
+    { concurrencyKey: "down-a", count: 6 },
+    { concurrencyKey: "down-b", count: 2 },
+  ]]);
+  const answer = await node.ask<Json>("GET /failures");
+  assert.match(groupTable(answer), /\(tenants down-a, down-b\) HttpError/);
+  assert.match(groupCard(only(answer["failures"] as Json[])), /TENANT +JOBS\ndown-a +6\n/);
+});
+
+Deno.test("a worker is failing if others succeed with its tenant, or it fails many tenants", async () => {
+  const pair = await protocolNode();
+  await (await tenantsAt(pair, "sick"))(times(6, "acme"), { isSick: true });
+  await (await tenantsAt(pair, "sound"))(times(3, "acme"));
+  assert.deepEqual(await failingOf(pair), ["sick"]);
+  const lone = await protocolNode();
+  await (await tenantsAt(lone, "sick"))([..."abcdef"], { isSick: true });
+  assert.deepEqual(await failingOf(lone), ["sick"]);
 });

@@ -4060,6 +4060,12 @@ export interface components {
             readonly workers: readonly components["schemas"]["FailureWorker"][];
             /** @description How many such workers there are in all. */
             readonly workerCount: number;
+            /** @description The 10 tenants with the most of its newest `tenantSample` jobs. */
+            readonly tenants: readonly components["schemas"]["FailureTenant"][];
+            /** @description How many tenants those jobs have in all. */
+            readonly tenantCount: number;
+            /** @description At most 200; 0 if neither its first nor its last job has a concurrency key. */
+            readonly tenantSample: number;
             readonly silence: {
                 /** Format: date-time */
                 readonly until: string;
@@ -4068,6 +4074,10 @@ export interface components {
         };
         readonly FailureWorker: {
             readonly id: string;
+            readonly count: number;
+        };
+        readonly FailureTenant: {
+            readonly concurrencyKey: string;
             readonly count: number;
         };
         readonly AlertSilence: {
@@ -5839,6 +5849,7 @@ export type FlowParents = components['schemas']['FlowParents'];
 export type FailureGroups = components['schemas']['FailureGroups'];
 export type FailureGroup = components['schemas']['FailureGroup'];
 export type FailureWorker = components['schemas']['FailureWorker'];
+export type FailureTenant = components['schemas']['FailureTenant'];
 export type AlertSilence = components['schemas']['AlertSilence'];
 export type AlertRule = components['schemas']['AlertRule'];
 export type AlertRuleRequest = components['schemas']['AlertRuleRequest'];

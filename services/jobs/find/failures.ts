@@ -21,16 +21,21 @@ import type { JobState, JobStateName } from "../../../actors/job/state.ts";
 import { HELD_LABELS, RETRYING_LABELS } from "../../../actors/job/stored/indexing.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import { hasKey } from "../../../runtime/snapshot.ts";
 import type { FoundPage } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery, Within } from "../requests.ts";
 import { findJobs } from "./find_jobs.ts";
+import { sampleTenants } from "./tenant_sample.ts";
 
 /** Groups of one queue that are counted. */
 const QUEUE_GROUPS_MAX = 2_000;
 /** Workers of one group that are counted, and that are named. */
 const WORKERS_COUNTED_MAX = 2_000;
 export const WORKERS_NAMED_MAX = 10;
+/** Jobs of one group whose tenants are counted, and the tenants that are named. */
+export const TENANT_SAMPLE_MAX = 200;
+export const TENANTS_NAMED_MAX = 10;
 /** Jobs that are indexed at once, and the pause before a queue is gone through again, ms. */
 const REINDEX_STEP = 100;
 const REINDEX_PAUSE_MS = 60_000;
@@ -62,6 +67,10 @@ export interface FailureGroup {
   /** The workers of its jobs' last attempts: those with the most jobs, and how many there are in all. */
   readonly workers: readonly { readonly id: string; readonly count: number }[];
   readonly workerCount: number;
+  /** The same for the tenants of its newest `tenantSample` jobs. */
+  readonly tenants: readonly { readonly concurrencyKey: string; readonly count: number }[];
+  readonly tenantCount: number;
+  readonly tenantSample: number;
 }
 
 type GroupCount = Pick<FailureGroup, "id" | "count">;
@@ -181,7 +190,25 @@ export class Failures {
       return { jobId: snapshot.id, name, error, lastAtMs: failedAtMs(job) };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
     if (!first || !last) return [];
-    return [{ id, count, firstAtMs: first.lastAtMs, ...last, ...await this.#workersOf(id) }];
+    const hasKeys = ends.some(({ snapshots }) => snapshots.some(({ index }) => hasKey(index.lane)));
+    const [workers, tenants] = await Promise.all([
+      this.#workersOf(id),
+      hasKeys ? this.#tenantsOf(id) : { tenants: [], tenantCount: 0, tenantSample: 0 },
+    ]);
+    return [{ id, count, firstAtMs: first.lastAtMs, ...last, ...workers, ...tenants }];
+  }
+
+  async #tenantsOf(
+    id: string,
+  ): Promise<Pick<FailureGroup, "tenants" | "tenantCount" | "tenantSample">> {
+    const { jobs, tenants } = await sampleTenants(this.system, {
+      labels: [label.failure(id)],
+      order: "newest",
+      limit: TENANT_SAMPLE_MAX,
+    });
+    const named = tenants.slice(0, TENANTS_NAMED_MAX)
+      .map(({ concurrencyKey, count }) => ({ concurrencyKey, count }));
+    return { tenants: named, tenantCount: tenants.length, tenantSample: jobs };
   }
 
   async #workersOf(id: string): Promise<Pick<FailureGroup, "workers" | "workerCount">> {
