@@ -365,3 +365,18 @@ Deno.test("createWorker says what is wrong with its options", () => {
     assert.throws(() => createWorker({ ...valid, ...options }), message);
   }
 });
+
+Deno.test("createWorker warns of a timeout that its fallback doesn't get", () => {
+  const warningsOf = (options: object) => {
+    const warnings: string[] = [];
+    const valid = { url: "http://127.0.0.1:1", queues: ["a"], handlers: [{ name: "a", run() {} }] };
+    createWorker({ ...valid, ...options, onWarning: (text) => warnings.push(text) });
+    return warnings.join();
+  };
+  const fallback = () => {};
+  assert.match(warningsOf({ fallback, timeout: "1m" }), /doesn't apply to the jobs of `fallback`/);
+  assert.equal(warningsOf({ timeout: "1m" }), "");
+  for (const more of [{}, { timeout: "none" }, { defaults: "0.9" }]) {
+    assert.equal(warningsOf({ fallback, ...more }), "");
+  }
+});

@@ -148,6 +148,12 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     "`handlers` must be a list of at least one handler from defineJob",
   );
   for (const warning of unitWarnings("timeout", timeout, TIMEOUT_UNIT)) warn(warning);
+  if (fallback !== undefined && (options.timeout ?? NO_TIMEOUT) !== NO_TIMEOUT) {
+    warn(
+      "`timeout` doesn't apply to the jobs of `fallback`, which can run for ever: " +
+        "submit those with a `timeout`, and move the worker's into its handlers",
+    );
+  }
   const handlers = handlersOf(options.handlers, parseDuration(timeout) ?? null, warn);
   return {
     urls,
