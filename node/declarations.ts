@@ -20,6 +20,7 @@ import { withDeclarations } from "../services/declarations/declared_schedules.ts
 import { WorkerDeclarers } from "../services/declarations/worker_declarers.ts";
 import { ScheduleMonitor } from "../services/schedules/schedule_monitor.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
+import { watchForHiddenHandlers } from "./hidden_handlers.ts";
 
 export interface NodeDeclarationsOptions {
   readonly config: Pick<Config, "retention" | "schedules" | "inherit">;
@@ -39,6 +40,7 @@ export class NodeDeclarations {
   readonly #writer: DeclarationWriter;
   readonly #monitor: ScheduleMonitor;
   readonly #peers: PeerAnnouncements<Declarer> | undefined;
+  readonly #checkHidden: (names: readonly string[]) => void;
   #own: Declarer = { handlers: [], sinceMs: 0 };
   #isRunning = false;
 
@@ -74,6 +76,7 @@ export class NodeDeclarations {
         this.#peers?.hasHeardAll() !== false,
     });
     host.keep(this.#declarations.cache);
+    this.#checkHidden = watchForHiddenHandlers(registry, log);
     registry.onChange((worker) => {
       this.#workers.update(worker);
       changed();
@@ -103,6 +106,7 @@ export class NodeDeclarations {
     }));
     this.#own = { handlers, sinceMs: this.#options.host.clock.wallMs() };
     this.#peers?.announce(this.#own);
+    this.#checkHidden(all.map(({ name }) => name));
     this.#changed();
   }
 
