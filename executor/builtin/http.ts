@@ -40,6 +40,7 @@ const BODY_BYTES_MAX = 256 * 1024;
 const HEADERS_CHARS_MAX = 32 * 1024;
 /** Characters of the body in an error's message. */
 const EXCERPT_CHARS_MAX = 500;
+const USE_FINAL_URL = "if that is a mistake, put the final address into `url`";
 
 /** An answer with an unexpected status. */
 class HttpStatusError extends Error {
@@ -83,9 +84,15 @@ export function httpHandler(
     });
     try {
       const signal = AbortSignal.any([ctx.signal, deadline.signal]);
-      const came = await withSecretUrl(() => perform(exchange, { allows, egress, signal }));
+      const rules = { allows, egress, signal };
+      const { came, last } = await withSecretUrl(() => perform(exchange, rules, ctx.log));
       const answer = withoutSecrets(await readText(came, { bytesMax: BODY_BYTES_MAX }), own);
       if (order.expects(answer.status)) return resultOf(answer);
+      const dropped = [...Object.keys(order.exchange.headers), ...Object.keys(hidden)]
+        .filter((name) => !(name in last.headers));
+      if (dropped.length > 0) {
+        ctx.log(`a redirect has dropped the headers ${dropped.join(", ")}: ${USE_FINAL_URL}`);
+      }
       const error = new HttpStatusError(answer, {
         expected: order.expected,
         nowMs: clock.wallMs(),
@@ -153,8 +160,12 @@ function headerText(text: string): string {
   return text.replace(/[^\x21-\x7e]/g, "_");
 }
 
-/** The exchange and its redirects, each one checked again. */
-async function perform(first: Exchange, rules: ConnectionRules): Promise<Answer> {
+/** The exchange and its redirects, each one checked again. `last` is the request that got the answer. */
+async function perform(
+  first: Exchange,
+  rules: ConnectionRules,
+  log: (line: string) => void,
+): Promise<{ readonly came: Answer; readonly last: Exchange }> {
   let exchange = first;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const answer = await performExchange(exchange, { ...rules, bodyBytesMax: BODY_BYTES_MAX });
@@ -162,7 +173,13 @@ async function perform(first: Exchange, rules: ConnectionRules): Promise<Answer>
       status: answer.status,
       location: answer.headers.location,
     });
-    if (next === null) return answer;
+    if (next === null) return { came: answer, last: exchange };
+    // A 303 says that the request was processed. The others may only say that the address has moved.
+    if (next.method !== exchange.method && answer.status !== 303) {
+      log(
+        `the server redirects with ${answer.status}, so the POST goes on as a GET without its body: ${USE_FINAL_URL}`,
+      );
+    }
     exchange = next;
   }
   throw new Error(`more than ${REDIRECTS_MAX} redirects`);

@@ -162,6 +162,28 @@ Deno.test("http follows redirects within its bounds", async () => {
   });
 });
 
+Deno.test("http logs a body or headers that a redirect has dropped", async () => {
+  await withServer(async (base) => {
+    await withBuiltins({ httpAllowPrivate: true }, async ({ run, logs }) => {
+      const logOf = async (code: number, target: string, method = "POST") => {
+        const url = `${base}/to?code=${code}&url=${encodeURIComponent(target)}`;
+        const body = method === "POST" ? "order" : undefined;
+        await run("http", { url, method, body, headers: { authorization: "hunter2" } });
+        return logs.splice(0).join();
+      };
+      for (const code of [301, 302]) {
+        assert.match(await logOf(code, "/end"), /GET without its body/);
+      }
+      for (const code of [303, 307, 308]) assert.equal(await logOf(code, "/end"), "");
+      assert.equal(await logOf(301, "/end", "GET"), "");
+      const other = base.replace("127.0.0.1", "localhost");
+      assert.match(await logOf(307, `${other}/status?code=401`), /the headers authorization: /);
+      assert.equal(await logOf(307, `${other}/end`), "");
+      assert.equal(await logOf(307, "/status?code=401"), "");
+    });
+  });
+});
+
 Deno.test("http keeps large answers within the bound of a result", async () => {
   await withServer(async (base) => {
     await withBuiltins({ httpAllowPrivate: true }, async ({ run }) => {
