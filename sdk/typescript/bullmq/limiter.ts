@@ -68,16 +68,12 @@ export async function setRate(
     );
   } else if (isOperators || !isNoted) {
     const after = await apply(link, before, whose, rate);
-    if (isOperators && !isSame(after.rate, before.rate)) {
-      const option = whose === "worker" && globalIn(before) === null
+    const wasNotOurs = wanted === null ? before.rate !== null : isOperators;
+    if (wasNotOurs && !isSame(after.rate, before.rate)) {
+      const option = whose === "worker" && noteIn(before, "global") === null
         ? "limiter"
         : "setGlobalRateLimit";
-      warnOfOperator(
-        link,
-        `the program has replaced ${textOf(before.rate)} with ${
-          textOf(after.rate)
-        }. To keep the operator's choice, change \`${option}\` in the program`,
-      );
+      warnOfReplaced(link, { before: before.rate, after: after.rate }, option);
     }
   }
   return globalIn(before) !== null;
@@ -95,9 +91,20 @@ async function apply(
   return await follow(link, await link.client.queues.put(link.queue, update));
 }
 
+function warnOfReplaced(
+  link: Link,
+  rates: Record<"before" | "after", Rate | null>,
+  by: string,
+): void {
+  warnOfOperator(
+    link,
+    `the program has replaced ${textOf(rates.before)} with ${textOf(rates.after)}. ` +
+      `To keep the operator's choice, change \`${by}\` in the program`,
+  );
+}
+
 function warnOfOperator({ queue }: Link, outcome: string): void {
-  const text =
-    `orrery/bullmq: an operator has changed the rate of the queue ${queue}, and ${outcome}.`;
+  const text = `orrery/bullmq: an operator has set the rate of the queue ${queue}, and ${outcome}.`;
   process.emitWarning(text, "OrreryWarning", "operator-rate");
 }
 
@@ -117,7 +124,10 @@ export async function removeRate(link: Link): Promise<boolean> {
   const settings = hasGlobal ? await putNote(link, "global", null) : before;
   const after = await withoutUnusedLimiter(link, settings);
   // A limit that an operator has lifted must not come back.
-  if (before.rate !== null) await follow(link, after);
+  const { rate } = before.rate === null ? before : await follow(link, after);
+  if (wantedIn(before) !== null && isOverridden(before) && !isSame(rate, before.rate)) {
+    warnOfReplaced(link, { before: before.rate, after: rate }, "removeGlobalRateLimit");
+  }
   return hasGlobal;
 }
 

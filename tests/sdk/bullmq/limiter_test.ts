@@ -124,8 +124,23 @@ Deno.test("the end of a limiter", async (test) => {
       await setByOperator(scene, 2);
       assert.match(await after(start(scene, 20)), /^2: .*stays/);
       assert.match(await after(scene.queue.setGlobalRateLimit(7, HOUR_MS)), /^7: .*`setGlobalRate/);
+      await setByOperator(scene, 2);
+      assert.match(await after(scene.queue.removeGlobalRateLimit()), /^20: .*`removeGlobalRate/);
+      assert.equal(await after(scene.queue.removeGlobalRateLimit()), "20: ");
     },
   );
+  await step("a queue's first limiter warns if it replaces a rate", async (scene) => {
+    await setByOperator(scene, 2);
+    const warned = new Promise<Error>((resolve) =>
+      process.on("warning", function hear(warning: Error & { code?: string }) {
+        if (warning.code !== "operator-rate") return;
+        process.off("warning", hear);
+        resolve(warning);
+      })
+    );
+    await start(scene, 10);
+    assert.match((await warned).message, /replaced 2 in 3600 s with 10 .*`limiter`/);
+  });
   await step("obliterate leaves an operator's rate", async (scene) => {
     await (await start(scene, 1)).close();
     await setByOperator(scene, 50);
