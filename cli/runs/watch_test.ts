@@ -29,6 +29,17 @@ Deno.test("watch ID prints each change, and tells by its code how the job ended"
   assert.deepEqual([code, printed], [1, [JSON.stringify(failed)]]);
 });
 
+Deno.test("watch ID prints all digits of a status", async () => {
+  const data = `{"at":"${AT}","state":"completed","attempt":1,"status":{"id":1970670598291982290}}`;
+  for (const flags of [[], ["--json"]]) {
+    const { printed } = await watched(
+      ["j1", ...flags],
+      new Response(`event: job\ndata: ${data}\n\n`),
+    );
+    assert.match(printed.join(), /\{"id":1970670598291982290\}/);
+  }
+});
+
 Deno.test("watch ID says why a job does not begin", async () => {
   const events = [{ at: AT, state: "pending", attempt: 0, progress: null }];
   const waiting = { reason: "handler-unknown", detail: 'did you mean "echo"?' };

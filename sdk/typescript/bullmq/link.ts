@@ -76,7 +76,7 @@ export class Link {
     this.queue = queueNameOf(name, prefix);
     // A list needs the store, without which a node takes no calls either.
     const askNode = () =>
-      createClient({ ...address, attempts: 1 }).jobs({ queue: this.queue, limit: 1 });
+      plainClient({ ...address, attempts: 1 }).jobs({ queue: this.queue, limit: 1 });
     this.patience = new Patience(name, askNode, this.#outageMs);
     this.#place = `${address.url} ${this.queue}`;
     const own = `${prefix}:${name}`;
@@ -100,7 +100,7 @@ export class Link {
   /** It waits for the end of an outage, as far as the connection's options say so, or until `close()` gives up. */
   get patientClient(): Client<AnyHandlers> {
     const wait = (ms: number) => this.patience.wait(ms);
-    return this.#patientClient ??= createClient({ ...this.#address, outage: this.#outageMs, wait });
+    return this.#patientClient ??= plainClient({ ...this.#address, outage: this.#outageMs, wait });
   }
 
   get limitedUntilMs(): number {
@@ -280,8 +280,13 @@ export function isKept({ finishedAt, state, retention }: StoredJob): boolean {
 
 function clientOf(options: Address & { readonly outage?: number }): Client<AnyHandlers> {
   const id = JSON.stringify(options);
-  if (!clients.has(id)) clients.set(id, createClient(options));
+  if (!clients.has(id)) clients.set(id, plainClient(options));
   return clients.get(id)!;
+}
+
+/** It rounds large integers silently, as BullMQ does. */
+function plainClient(options: Parameters<typeof createClient>[0]): Client<AnyHandlers> {
+  return createClient({ ...options, bigint: false });
 }
 
 /** A connection may be a client of ioredis, which has its `options`. */

@@ -155,6 +155,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     const { signal } = this.#stop;
     const client = createClient({
       ...this.link.address,
+      bigint: false,
       fetch: (...request) => fetch(...request).then((answer) => (answer.ok && opened(), answer)),
     });
     const filter = { queue, outcomes: "true" };

@@ -32,19 +32,22 @@ export interface ServerEvent {
 export interface FollowOptions {
   readonly path: string;
   readonly lastEventId?: string | undefined;
+  /** Default: as the client reads. */
+  readonly bigint?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Events without end (client.E1, client.E2). Throws a `RefusedError` at once when there is nothing to follow. */
 export async function* follow(
   requester: Requester,
-  { path, lastEventId, signal }: FollowOptions,
+  options: FollowOptions,
 ): AsyncGenerator<ServerEvent, never> {
-  let seen = lastEventId;
+  const { path, signal } = options;
+  let seen = options.lastEventId;
   for (let breaks = 1;; breaks++) {
     let cause: unknown = new UnreachableError(path, "the stream ended");
     try {
-      for await (const event of openEvents(requester, { path, lastEventId: seen, signal })) {
+      for await (const event of openEvents(requester, { ...options, lastEventId: seen })) {
         seen = event.id ?? seen;
         breaks = 0;
         yield event;
@@ -63,7 +66,7 @@ export async function* follow(
 /** One connection's events, until it ends or breaks. */
 export async function* openEvents(
   requester: Requester,
-  { path, lastEventId, signal }: FollowOptions,
+  { path, lastEventId, signal, bigint }: FollowOptions,
 ): AsyncGenerator<ServerEvent, void> {
   const silence = new AbortController();
   const hush = () => silence.abort(new Error(`no data was received for ${SILENCE_MS_MAX} ms`));
@@ -85,7 +88,7 @@ export async function* openEvents(
     if (!response.ok) throw new RefusedError(problemOf(response, await response.text()));
     if (response.body === null) return;
     reader = response.body.getReader();
-    const parser = new EventParser();
+    const parser = new EventParser((text) => requester.read(text, bigint));
     for (;;) {
       throwIfAborted();
       const { done, value } = await reader.read();
@@ -108,8 +111,13 @@ export class EventParser {
   readonly #events: ServerEvent[] = [];
   readonly #parser = createParser({
     onEvent: ({ event = "message", id = null, data }) =>
-      this.#events.push({ event, id, data: JSON.parse(data) }),
+      this.#events.push({ event, id, data: this.#read(data) as ServerEvent["data"] }),
   });
+  readonly #read: (text: string) => unknown;
+
+  constructor(read: (text: string) => unknown = JSON.parse) {
+    this.#read = read;
+  }
 
   /** The events that `bytes` complete. */
   push(bytes: Uint8Array): ServerEvent[] {

@@ -58,10 +58,7 @@ export function readJson(text: string, bigint: boolean): unknown {
   if (!bigint || !/\d{16}/.test(text)) return JSON.parse(text);
   const marked = text.replace(
     TEXTS_AND_NUMBERS,
-    (token) =>
-      /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token))
-        ? `"${MARK}${token}"`
-        : token,
+    (token) => isLarge(token) ? `"${MARK}${token}"` : token,
   );
   return JSON.parse(
     marked,
@@ -70,6 +67,17 @@ export function readJson(text: string, bigint: boolean): unknown {
         ? BigInt(value.slice(MARK.length))
         : value,
   );
+}
+
+/** Tells whether `JSON.parse` would change a digit of a whole number in `text`. */
+export function losesDigits(text: string): boolean {
+  if (!/\d{16}/.test(text)) return false;
+  const isChanged = (token: string) => isLarge(token) && String(Number(token)) !== token;
+  return text.match(TEXTS_AND_NUMBERS)?.some(isChanged) === true;
+}
+
+function isLarge(token: string): boolean {
+  return /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
 }
 
 /** Handlers write more of an error, by the rules for failures, which would make the client a tenth larger. */

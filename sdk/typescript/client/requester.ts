@@ -24,7 +24,7 @@ import {
   UnreachableError,
   UnsendableError,
 } from "./failures.ts";
-import { readJson, writeJson } from "./json_text.ts";
+import { losesDigits, readJson, writeJson } from "./json_text.ts";
 import {
   type Exchange,
   fetchTransport,
@@ -67,7 +67,7 @@ export interface RequesterOptions {
   readonly outage?: number;
   /**
    * Whole numbers beyond ±(2^53 - 1) come as BigInt instead of rounded. Jobs that were submitted with a BigInt are
-   * always read so.
+   * always read so. Unless it is `false`, the first number that loses a digit causes a warning.
    */
   readonly bigint?: boolean;
   /** How time passes between attempts; tests give their own. */
@@ -133,6 +133,7 @@ export class Requester {
   readonly #attempts: number;
   /** Undefined until the address and the key were checked. */
   #transport: Transport | undefined;
+  #hasRounded = false;
   // Private at run time too: whoever prints a job prints what it holds.
   readonly #options: RequesterOptions;
   readonly wait: Wait;
@@ -153,6 +154,18 @@ export class Requester {
   /** Whether long whole numbers are read as BigInts. */
   get bigint(): boolean {
     return this.#options.bigint ?? false;
+  }
+
+  /** Reads JSON from the node; by default, with long whole numbers as the client's option says. */
+  read(text: string, bigint = this.#options.bigint): unknown {
+    if (bigint === undefined && !this.#hasRounded && losesDigits(text)) {
+      this.#hasRounded = true;
+      console.warn(
+        "orrery: an integer beyond 2^53 in a job was rounded. Give createClient `bigint: true` " +
+          "to get such integers as BigInt, or `bigint: false` to accept the rounding",
+      );
+    }
+    return readJson(text, bigint ?? false);
   }
 
   /** Attempts of one call. */
@@ -255,8 +268,7 @@ export class Requester {
         afterMs: retryAfterMs(headers),
       };
     }
-    const bigint = request.bigint ?? this.bigint;
-    const body = (text === "" ? null : readJson(text, bigint)) as Body;
+    const body = (text === "" ? null : this.read(text, request.bigint)) as Body;
     return { kind: "answer", status, headers, body };
   }
 
