@@ -25,6 +25,7 @@ import {
 } from "./access_requirements.ts";
 import { type CallerServices, withinNamespaces } from "../../services/access/caller.ts";
 import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
+import { defaultQueue, type JobDefaults } from "../jobs/job_request.ts";
 import { readCredentials } from "./credentials.ts";
 import type { KeyRing } from "../../services/keys/key_ring.ts";
 import type { JwtVerifier } from "./jwt/verifier_driver.ts";
@@ -58,30 +59,31 @@ const SIGN_IN = signInFirst(SHOW_A_KEY.detail, { invalid: false });
 const UNKNOWN = unauthorized("the API key is not recognized", { invalid: true });
 const EXPIRED = unauthorized("the key has expired", { invalid: true });
 
+/** What handlers declare, for the warnings of answers. */
+interface Handlers extends Pick<JobDefaults, "queueOf" | "optionsOf" | "inheritsRetry"> {
+  readonly declaredRetry: DeclaredRetry;
+}
+
 /** Stands before the routes. `security` undefined: everyone may do everything. */
 export class Guard {
   readonly #services: CallerServices;
   readonly #security: Security | undefined;
   readonly #clock: Pick<Clock, "wallMs">;
-  readonly #declaredRetry: DeclaredRetry;
-  readonly #inheritsRetry: boolean | undefined;
+  readonly #handlers: Handlers;
   /** Made once per principal: they hold nothing of a request. */
   readonly #callers = new WeakMap<Principal, Caller>();
 
   constructor(
     services: CallerServices,
-    { security, clock, declaredRetry, inheritsRetry }: {
+    { security, clock, ...handlers }: Handlers & {
       readonly security: Security | undefined;
       readonly clock: Pick<Clock, "wallMs">;
-      readonly declaredRetry: DeclaredRetry;
-      readonly inheritsRetry?: boolean | undefined;
     },
   ) {
     this.#services = services;
     this.#security = security;
     this.#clock = clock;
-    this.#declaredRetry = declaredRetry;
-    this.#inheritsRetry = inheritsRetry;
+    this.#handlers = handlers;
   }
 
   /** The caller of a request to a route that asks for `access`, or why it is refused (auth.U1, auth.U2). */
@@ -156,13 +158,16 @@ export class Guard {
     const own = withinNamespaces(services, principal.namespaces);
     const { limits } = principal;
     const { jobs, schedules, flows } = limits ? withKeyLimits(own, limits) : own;
+    const { declaredRetry, inheritsRetry, queueOf, optionsOf } = this.#handlers;
     const caller: Caller = {
       jobs,
       schedules,
       flows,
       principal,
-      declaredRetry: (name) => this.#declaredRetry(name, principal.namespaces),
-      inheritsRetry: this.#inheritsRetry,
+      declaredRetry: (name) => declaredRetry(name, principal.namespaces),
+      inheritsRetry,
+      isAtMostOnce: (name, queue = defaultQueue(name, { queueOf, caller: principal })) =>
+        optionsOf?.(name, queue)?.delivery === "at-most-once",
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;
         return this.#expired(principal) ? EXPIRED : this.#limit(principal);

@@ -332,7 +332,11 @@ export function comparedPart(sent: unknown): object {
   return compared;
 }
 
-function defaultQueue(name: string, { queueOf, caller }: JobDefaults): string {
+/** The queue of a job that names none. */
+export function defaultQueue(
+  name: string,
+  { queueOf, caller }: Pick<JobDefaults, "queueOf" | "caller">,
+): string {
   return queueOf?.(name, caller?.namespaces ?? null) ?? caller?.limits?.queue ?? QUEUE_DEFAULT;
 }
 

@@ -5,7 +5,12 @@
  * written it can tell, so the answer says it. A request that says nothing of the kind costs a few looks.
  * @module
  */
-import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
+import {
+  asksForRetries,
+  droppedRules,
+  jobPolicy,
+  type RetryRules,
+} from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import {
   type MeantUnit,
@@ -14,6 +19,7 @@ import {
   TIMEOUT_UNIT,
   unitWarnings,
 } from "../../runtime/duration.ts";
+import { inheritingByDefault } from "../jobs/inherited_retry.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 
@@ -25,6 +31,9 @@ type Fields = Readonly<Record<string, unknown>> | null;
 interface Asked {
   readonly id?: unknown;
   readonly name?: unknown;
+  readonly queue?: unknown;
+  readonly delivery?: unknown;
+  readonly metadata?: unknown;
   readonly retry?: Fields;
   readonly delay?: unknown;
   readonly expires?: unknown;
@@ -43,6 +52,8 @@ export interface KnownHandlers {
   declaredRetry(name: string): RetryRules | undefined;
   /** The default of `retry.inherit` in new jobs. */
   readonly inheritsRetry?: boolean | undefined;
+  /** Tells whether the handler of such a job declares `at-most-once`. */
+  readonly isAtMostOnce?: ((name: string, queue: string | undefined) => boolean) | undefined;
 }
 
 /** Who has sent a request. */
@@ -57,6 +68,7 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
   return {
     declaredRetry: (name) => caller.declaredRetry(name),
     inheritsRetry: caller.inheritsRetry,
+    isAtMostOnce: caller.isAtMostOnce,
     hasTypedDurations: true,
   };
 }
@@ -124,6 +136,24 @@ export function jobWarnings(job: unknown, sender = ANY_SENDER, at = ""): readonl
     ...(typeof name === "string" && !sender.inheritsRetry
       ? retryWarnings(retry, { name }, sender)
       : NONE).map((text) => at + text),
+    ...deliveryWarnings(job as Asked, sender).map((text) => at + text),
+  ];
+}
+
+/** About retries that take a job out of its handler's `at-most-once` (job.DD1). The job may not be validated yet. */
+function deliveryWarnings(
+  { name, queue, retry, delivery, metadata }: Asked,
+  sender: Sender,
+): readonly string[] {
+  if (!retry || delivery !== undefined || typeof name !== "string") return NONE;
+  if (queue !== undefined && typeof queue !== "string") return NONE;
+  const given = sender.isAtMostOnce?.(name, queue) && jobShape.retry.safeParse(retry).data;
+  if (!given) return NONE;
+  const rules = sender.inheritsRetry ? inheritingByDefault(given, metadata) : given;
+  if (!asksForRetries(jobPolicy(rules))) return NONE;
+  return [
+    `retry: ${name} is at-most-once, but this job allows retries, so it may run more than once; ` +
+    'remove retry, or add delivery: "at-least-once" if you mean that',
   ];
 }
 

@@ -20,6 +20,8 @@ import { log } from "../../runtime/telemetry/log.ts";
 /** Prints to the console even after the log has replaced it. */
 const print = console.log.bind(console);
 
+const ENV_NOTICE = ".env was saved, but is only read at the start: restart orrery dev to use it";
+
 function enter(dir: string): void {
   try {
     Deno.chdir(dir);
@@ -94,7 +96,13 @@ export async function runDevNode(args: string[]): Promise<RunningNode> {
     },
   });
   reportJobs({ jobs: node.jobs, clock: systemClock, paint, print });
-  const watched = watchProject(Deno.cwd(), { clock: systemClock, changed: () => node.reload() });
+  const watched = watchProject(Deno.cwd(), {
+    clock: systemClock,
+    changed: () => node.reload(),
+    envSaved() {
+      if (last !== ENV_NOTICE) print(last = ENV_NOTICE);
+    },
+  });
   watched.catch((error) => {
     log("warn", "cannot watch files for changes: run `orrery handlers reload` after saving", {
       error,

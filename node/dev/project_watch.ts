@@ -9,13 +9,21 @@ import type { Clock } from "../../runtime/clock.ts";
 
 const PASSED_OVER = /^(\..*|node_modules|data)$/;
 const CODE = /\.([cm]?[jt]sx?|jsonc?)$/;
+const ENV_FILE = /[\\/]\.env$/;
 /** An editor may write a file in several steps, and save several files: changes within this time count as one, ms. */
 const TOGETHER_MS = 30;
 
-/** Calls `changed` after every change, one call after the other. Rejects where nothing can be watched. */
+interface Listeners {
+  /** Called after every change, one call after the other. */
+  readonly changed: () => Promise<void>;
+  /** Called when `.env` is saved or removed. */
+  readonly envSaved: () => void;
+}
+
+/** Rejects where nothing can be watched. */
 export async function watchProject(
   dir: string,
-  { clock, changed }: { readonly clock: Clock; readonly changed: () => Promise<void> },
+  { clock, changed, envSaved }: Listeners & { readonly clock: Clock },
 ): Promise<void> {
   let changing = Promise.resolve();
   let asked = false;
@@ -34,6 +42,7 @@ export async function watchProject(
   let inner = watchFolders(folders, change);
   for await (const { kind, paths } of root) {
     if (kind !== "access" && paths.some((path) => CODE.test(path))) change();
+    if (kind !== "access" && paths.some((path) => ENV_FILE.test(path))) envSaved();
     const now = foldersIn(dir);
     if (now.join("\n") === folders.join("\n")) continue;
     inner?.close();

@@ -5,6 +5,7 @@
  * @module
  */
 import { DEFAULT_OPTIONS } from "../../actors/job/default_options.ts";
+import { jobsOfPlan } from "../../actors/flow/spec.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { Declarations } from "./declarations.ts";
@@ -12,14 +13,26 @@ import type { Declarations } from "./declarations.ts";
 /** What a job with only this name and queue would be now; undefined: it would be refused. */
 export type PlainJobOf = (job: Pick<JobTemplate, "name" | "queue">) => JobTemplate | undefined;
 
+interface Handlers {
+  readonly declarations: Declarations;
+  readonly plainJobOf: PlainJobOf;
+}
+
 export function staleOptionWarnings(
   { spec: { job, flow, declared }, createdAtMs, replacedAtMs = createdAtMs }: ScheduleState,
-  { declarations, plainJobOf }: {
-    readonly declarations: Declarations;
-    readonly plainJobOf: PlainJobOf;
-  },
+  handlers: Handlers,
 ): string[] {
-  const change = declared || flow ? undefined : declarations.lastChangeOf(job.name, job.queue);
+  if (declared) return [];
+  const jobs = flow ? jobsOfPlan(flow).map(({ job }) => job) : [job];
+  return [...new Set(jobs.flatMap((one) => warningsOf(one, replacedAtMs, handlers)))];
+}
+
+function warningsOf(
+  job: JobTemplate,
+  replacedAtMs: number,
+  { declarations, plainJobOf }: Handlers,
+): string[] {
+  const change = declarations.lastChangeOf(job.name, job.queue);
   const now = change && change.revision > replacedAtMs ? plainJobOf(job) : undefined;
   if (change === undefined || now === undefined) return [];
   const options = declarations.optionsOf(job.name, job.queue);

@@ -69,6 +69,8 @@ Deno.test("orrery dev runs the code saved last, and prints what happens", async 
       const [, result] = await tells(/completed in \d+ ms {2}"(.*)"/);
       return result === "you?" || undefined;
     }, { what: "the repaired handler, with what it imports now" });
+    await save("./.env", "SHOP=mall");
+    await tells(/\.env was saved, .* restart/);
     assert.ok((await Deno.stat(`${dir}/.orrery/dev.db`)).isFile);
   } finally {
     await Deno.remove(dir, { recursive: true });

@@ -198,3 +198,25 @@ Deno.test("a schedule of the API warns of its handler's old options until it is 
   assert.equal((await save()).job?.delivery, "at-least-once");
   assert.equal(await warnings(), undefined);
 });
+
+Deno.test("so does a schedule of a flow, once for each handler", async () => {
+  const { ask, start, wait } = setup();
+  const warnings = async () => (await ask("GET /schedule/nightly")).warnings;
+  const jobs = ["a", "b"].map((key) => ({ key, job: { name: "report" } }));
+  const flow = { jobs: [...jobs, { job: { name: "echo" } }] };
+  const save = () => ask("PUT /schedule/nightly", { cron: "0 9 * * *", flow });
+  const deploy = async (options: object) => {
+    await stop();
+    stop = await start({ name: "report", ...options });
+    await wait(600_000);
+  };
+  let stop = await start({ name: "report", priority: 3 });
+  await save();
+  await deploy({ priority: 3, queue: "default" });
+  assert.equal(await warnings(), undefined);
+  await deploy({ priority: 5 });
+  assert.equal((await warnings())?.length, 1);
+  assert.match(`${await warnings()}`, /handler report has changed .* keep their priority\./);
+  await save();
+  assert.equal(await warnings(), undefined);
+});
