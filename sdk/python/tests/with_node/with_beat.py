@@ -12,9 +12,11 @@ from django.apps import apps
 from django.conf import settings
 from django.core.management import CommandError, call_command
 from django.db import connection
+from django.db.migrations.recorder import MigrationRecorder
 from rig import until
 
 import orrery
+from orrery.django import beat
 from orrery.django.beat import import_schedules
 from orrery.testing import TestNode
 
@@ -212,6 +214,58 @@ def test_what_beat_would_run_now_runs_once() -> None:
         row.save()
     assert set(actions()) == {"unchanged", "updated"}
     assert {path: len(runs(path)) for path in due} == due
+
+
+def move_to_another_database() -> None:
+    table("PeriodicTask").all().delete()
+    recorder = MigrationRecorder(connection)
+    recorder.ensure_schema()
+    recorder.flush()
+    recorder.record_applied("shop", "0001_initial")
+
+
+def test_another_projects_schedules_stay(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    theirs = [add(name, "interval", WEEKLY, pk=pk) for pk, name in enumerate("abc", 1)]
+    import_schedules()
+    move_to_another_database()
+    monkeypatch.setattr(beat, "find_handlers", lambda: [remind])
+    add("ours", "interval", WEEKLY, pk=1, task=remind.name)
+    assert (actions(), actions(), caplog.text) == (["created"], ["unchanged"], "")
+    add("b", "interval", WEEKLY, pk=2, task=remind.name)
+    assert actions() == ["unchanged", "skipped"]
+    assert "--id-prefix" in caplog.text
+    assert [ask(path)["job"]["name"] for path in theirs] == [clean.name] * 3
+
+
+def test_a_removed_task_loses_its_schedule(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    add("a", "interval", WEEKLY)
+    import_schedules()
+    table("PeriodicTask").all().delete()
+    monkeypatch.setattr(beat, "find_handlers", lambda: [remind])
+    assert (actions(), caplog.text) == (["deleted"], "")
+
+
+def test_schedules_of_the_same_tasks_from_another_database_go_with_a_warning(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    path = add("a", "interval", WEEKLY)
+    import_schedules()
+    move_to_another_database()
+    for dry_run in True, False:
+        caplog.clear()
+        assert actions(dry_run=dry_run) == ["deleted"]
+        assert f"another project's: {path.removeprefix('/schedule/')}." in caplog.text
+
+
+def test_a_priority_is_named_with_its_order() -> None:
+    add("urgent", "interval", WEEKLY, priority=0)
+    add("plain", "interval", WEEKLY, task=remind.name)
+    details = [one.detail for one in import_schedules(dry_run=True)]
+    assert ["priority 0 (9 runs first" in detail for detail in details] == [True, False]
 
 
 def test_a_task_keeps_its_defaults() -> None:

@@ -2,7 +2,8 @@
 
 A schedule belongs to the row whose number is in its id. A tag has the row's digest, so it is
 written only when the row has changed. That tag is written last: an import that was cut off leaves
-a schedule without it, which the next one completes.
+a schedule without it, which the next one completes. The tag ends with a mark of the row's database,
+because the numbers of another project's rows are the same.
 """
 
 import hashlib
@@ -15,6 +16,8 @@ from urllib.parse import urlencode
 from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.db import Error as DatabaseError
+from django.db import connections
+from django.db.migrations.recorder import MigrationRecorder
 from django.utils.text import slugify
 
 from .._client.default_client import default_client
@@ -35,6 +38,8 @@ _PAUSE_NOTE = "disabled in django-celery-beat"
 _DIGEST = "beat:"
 _NOT_SOON = {"every": "1d", "startAt": "2199-01-01T00:00:00Z"}
 _INVALID = (400, 403, 413, 422)
+_DESTRUCTIVE = ("updated", "deleted")
+_OWN_PREFIX = "give each project its own --id-prefix"
 
 
 class Imported(NamedTuple):
@@ -49,14 +54,28 @@ class Imported(NamedTuple):
 def import_schedules(*, id_prefix: str = "beat:", dry_run: bool = False) -> list[Imported]:
     """Creates, changes and pauses schedules, and runs once what beat would run now.
 
-    Deletes the schedules whose rows are gone or invalid.
+    Deletes the schedules whose rows are gone or invalid. Leaves those alone that come from another
+    database, and whose task this project lacks.
     """
     if not apps.is_installed("django_celery_beat"):
         raise ImproperlyConfigured('The import needs "django_celery_beat" in INSTALLED_APPS.')
     if not re.fullmatch(r"[\w.:-]{1,39}:", id_prefix, re.ASCII):
         raise ImproperlyConfigured('The id prefix must be a short name and a colon, as in "shop:".')
     handlers = {one.name: one for one in find_handlers()}
-    stale = {one["id"]: one for one in _imported_before(id_prefix)}
+    mark = _database_mark()
+    imported = {one["id"]: one for one in _imported_before(id_prefix)}
+    stale = {
+        one["id"]: one
+        for one in imported.values()
+        if one["job"]["name"] in handlers or _mark_of(one) in ("", mark)
+    }
+    foreign = imported.keys() - stale.keys()
+    # A database that was built again has a new mark, so these may be this project's or not.
+    doubtful = {
+        one["id"]
+        for one in stale.values()
+        if _mark_of(one) != mark and (_mark_of(one) or one["job"]["name"] not in handlers)
+    }
     # Version 0.5.0 could leave several for a row that was renamed.
     by_last_run = sorted(
         stale.values(), key=lambda one: (one.get("last") or {}).get("nominalAt", "")
@@ -67,7 +86,9 @@ def import_schedules(*, id_prefix: str = "beat:", dry_run: bool = False) -> list
         before = by_row.get(str(row.pk), {})
         schedule_id = before.get("id") or f"{id_prefix}{row.pk}-{slugify(row.name)[:40]}"
         try:
-            report.append(_Import(schedule_id, row, before, dry_run).run(handlers))
+            if schedule_id in foreign:
+                raise ValueError(f"another project has the schedule {schedule_id}: {_OWN_PREFIX}")
+            report.append(_Import(schedule_id, row, before, dry_run).run(handlers, mark))
         except Exception as error:
             report.append(_skipped(schedule_id, row.name, error))
             may_pass = isinstance(error, RefusedError) and error.status not in _INVALID
@@ -75,7 +96,29 @@ def import_schedules(*, id_prefix: str = "beat:", dry_run: bool = False) -> list
             if not may_pass and before.get("state") != "ended":
                 continue
         stale.pop(schedule_id, None)
-    return report + [_delete(schedule_id, dry_run) for schedule_id in stale]
+    report += [_delete(schedule_id, dry_run) for schedule_id in stale]
+    taken = [one.id for one in report if one.id in doubtful and one.action in _DESTRUCTIVE]
+    if taken:
+        logger.warning(
+            "The import changes or deletes schedules that may be another project's: %s. "
+            "If projects share the cluster, %s.",
+            ", ".join(taken),
+            _OWN_PREFIX,
+        )
+    return report
+
+
+def _database_mark() -> str:
+    """From the time of the database's first migration, which a restored backup keeps."""
+    recorder = MigrationRecorder(connections[_rows().db])
+    first = recorder.migration_qs.order_by("pk").first() if recorder.has_table() else None
+    return hashlib.sha256(str(first and first.applied).encode()).hexdigest()[:8]
+
+
+def _mark_of(schedule: Any) -> str:
+    """Empty if the import was cut off, or is older than version 0.9.0."""
+    tag = next((tag for tag in reversed(schedule["job"]["tags"]) if tag.startswith(_DIGEST)), "")
+    return tag.removeprefix(_DIGEST).partition(":")[2]
 
 
 def _rows() -> Any:
@@ -138,13 +181,13 @@ class _Import:
         is_complete = any(tag.startswith(_DIGEST) for tag in self._tags)
         self._times = Times(row, before, restarts=self._resumes or not is_complete)
 
-    def run(self, handlers: Mapping[str, Handler[Any, Any]]) -> Imported:
+    def run(self, handlers: Mapping[str, Handler[Any, Any]], mark: str) -> Imported:
         if self._times.has_run():
             return Imported(self._id, "unchanged", "has run")
         job = job_of(self._row, handlers)
         described = to_bytes([job, self._times.description()])
         digest = f"{_DIGEST}{hashlib.sha256(described).hexdigest()[:12]}"
-        if digest in self._tags and not self._resumes:
+        if any(tag.startswith(digest) for tag in self._tags) and not self._resumes:
             pauses = not self._row.enabled and self._state == "active"
             if pauses:
                 self._send("POST", "/pause", {"note": _PAUSE_NOTE})
@@ -153,7 +196,7 @@ class _Import:
             )
         timing = self._times.timing()
         try:
-            runs_now = self._write(timing, job, digest)
+            runs_now = self._write(timing, job, f"{digest}:{mark}")
         except RefusedError as error:
             if not self._before and not self._row.enabled:
                 _delete(self._id, self._dry_run)  # The stand-in that was made to be paused.
@@ -206,6 +249,8 @@ class _Import:
         if isinstance(shown.get("every"), int):
             shown["every"] = f"{shown['every']}ms"
         rule = [f"{key} {value}" for key, value in shown.items()]
+        if self._row.priority is not None:
+            rule.append(f"priority {self._row.priority} (9 runs first, unlike in Celery on Redis)")
         return ", ".join(rule if self._row.enabled else [*rule, "paused"])
 
 
