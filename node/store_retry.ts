@@ -50,7 +50,11 @@ export async function untilReachable<Result>(
 
 /** The configured store, with metrics if they are on. Rejects with a `Fault`. */
 export async function openConfiguredStore(
-  { config, log }: { readonly config: Config; readonly log: Log },
+  { config, log, onlyReads = false }: {
+    readonly config: Config;
+    readonly log: Log;
+    readonly onlyReads?: boolean;
+  },
   metrics: Metrics | undefined,
 ): Promise<Store> {
   const { url, durability, replicas, groups } = config.store;
@@ -60,6 +64,7 @@ export async function openConfiguredStore(
     durability,
     replicas,
     groups,
+    onlyReads,
     credentials: config.store,
   });
   return metrics?.store.wrap(store) ?? store;

@@ -31,6 +31,12 @@ export const error = at("error");
 /** There is nothing at `store.url` yet. */
 export const NO_STORE = ok("store", "does not exist yet; the node will create it");
 
+/** Of a PostgreSQL store whose sessions can't be read as they are. */
+export const OLD_SCHEMA = ok(
+  "store",
+  "its schema is from before 0.5.0, so its nodes are not listed until a newer node has migrated it",
+);
+
 /** An error's message, without the operation that a `Fault` puts before it. */
 export function reasonOf(thrown: unknown): string {
   const message = thrown instanceof Error ? thrown.message : String(thrown);

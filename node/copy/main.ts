@@ -11,7 +11,7 @@ import { CopyRefused } from "./refusal.ts";
 import { openConfiguredStore } from "../store_retry.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { readTextFileIfAny } from "../../runtime/files/text_file_driver.ts";
-import { NO_STORE, reasonOf } from "../../runtime/finding.ts";
+import { NO_STORE, OLD_SCHEMA, reasonOf } from "../../runtime/finding.ts";
 import { examineStore } from "../../runtime/store/open_driver.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
@@ -98,8 +98,8 @@ async function copy({ from, to }: { from: Config; to: Config }): Promise<CopyRep
   await using stores = new AsyncDisposableStack();
   const open = async (which: string, config: Config): Promise<Store> => {
     try {
-      if (which === "source") await assertExists(config);
-      const store = await openConfiguredStore({ config, log: () => {} }, undefined);
+      const onlyReads = which === "source" && await isReadableAsItIs(config);
+      const store = await openConfiguredStore({ config, log: () => {}, onlyReads }, undefined);
       return stores.adopt(store, () => store.close());
     } catch (error) {
       throw new CopyRefused(`can't open the ${which}: ${reasonOf(error)}`);
@@ -110,11 +110,16 @@ async function copy({ from, to }: { from: Config; to: Config }): Promise<CopyRep
   return await copyStore({ source, target, shards: from.shards, clock: systemClock, progress });
 }
 
-/** Opening a store that doesn't exist would create it. */
-async function assertExists({ store, shards }: Config): Promise<void> {
-  for await (const finding of examineStore({ store, shards, wallMs: Date.now })) {
-    if (finding === NO_STORE) throw new Error(`there is no store at ${store.url}`);
-  }
+/** Throws if the store doesn't exist, because opening it would create it. */
+async function isReadableAsItIs({ store, shards }: Config): Promise<boolean> {
+  const findings = await Array.fromAsync(examineStore({ store, shards, wallMs: Date.now }));
+  if (findings.includes(NO_STORE)) throw new Error(`there is no store at ${store.url}`);
+  if (!findings.includes(OLD_SCHEMA)) return true;
+  console.error(
+    "The source's schema is from before 0.5.0, and is migrated first. Its data stays the same, " +
+      "and its nodes can still use it.",
+  );
+  return false;
 }
 
 function progressPrinter(): (progress: Progress) => void {

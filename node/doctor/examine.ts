@@ -22,6 +22,7 @@ import {
   type Findings,
   NO_STORE,
   ok,
+  OLD_SCHEMA,
   warning,
 } from "../../runtime/finding.ts";
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
@@ -79,11 +80,13 @@ export async function* examine(
   if (rollback !== false && version === undefined) {
     yield error("rollback", `the version must be one of ${EARLIER_VERSIONS.join(", ")}`);
   }
+  const listsNodes = isShared(config.store) && !store.includes(OLD_SCHEMA);
+  const records = checkContent(config, env, { listsNodes, version });
   // Opening a store that doesn't exist would create it.
   if (content === "absent") {
     if (rollback) yield error("rollback", "there is no store: is store.url right?");
-  } else if (version !== undefined) yield* about("rollback", checkContent(config, env, version));
-  else if (content === "read") yield* about("records", checkContent(config, env));
+  } else if (version !== undefined) yield* about("rollback", records);
+  else if (content === "read") yield* about("records", records);
 }
 
 /** By the findings about a store: it is intact, fits the configuration, and no node holds its file. */
@@ -96,11 +99,11 @@ function canOpen(findings: readonly Finding[]): boolean {
 async function* checkContent(
   config: Config,
   env: ConfigSources["env"],
-  version?: string,
+  { listsNodes, version }: { readonly listsNodes: boolean; readonly version: string | undefined },
 ): Findings {
-  const store = await openConfiguredStore({ config, log: () => {} }, undefined);
+  const store = await openConfiguredStore({ config, log: () => {}, onlyReads: true }, undefined);
   try {
-    if (isShared(config.store)) yield* about("nodes", checkNodes(store, Deno.hostname()));
+    if (listsNodes) yield* about("nodes", checkNodes(store, Deno.hostname()));
     yield* about("cluster.name", checkName(store, config));
     yield* checkRecords(store);
     yield* checkQueueOverrides(store, config);

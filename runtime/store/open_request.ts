@@ -21,6 +21,8 @@ export interface OpenStoreOptions {
   readonly groups?: number;
   /** Called with problems that don't keep the store from working. */
   readonly warn?: (message: string) => void;
+  /** The store exists and is only read, so its schema stays that of the version which uses it. */
+  readonly onlyReads?: boolean;
   /** Largest size of a SQLite file in pages of 4 KiB; at the bound writes fail as `full`. */
   readonly pagesMax?: number;
   /** How long a call to MongoDB may take, ms. Nodes keep the default, on which the handover of shards relies. */

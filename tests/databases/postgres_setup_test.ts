@@ -3,6 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { examine } from "../../node/doctor/examine.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { CredentialFiles, StoreSettings } from "../../runtime/store/kind.ts";
 import { examineStore } from "../../runtime/store/open_driver.ts";
@@ -15,8 +16,11 @@ import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { APP_PASSWORD, HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
+import { Workspace } from "../support/workspace.ts";
 import { Application } from "./application.ts";
 import { openPostgres } from "./postgres_store.ts";
+
+const COPY_STORE = import.meta.resolve("../../node/copy/main.ts");
 
 async function opens(url: string, credentials: CredentialFiles = {}): Promise<void> {
   await (await openPostgres(url, { credentials })).close();
@@ -148,6 +152,40 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
     assert.equal((await server.sql("select from migrated.session")).length, 1);
     await migrateWith(url, [...later, { parts: [], isRequired: true }]);
     await assertRefused(url, /a newer version of Orrery/);
+  });
+
+  await test.step("doctor and copy-store leave an earlier version's schema as it is", async () => {
+    await using workspace = await Workspace.create({ config: { shards: SHARDS } });
+    const config = ["--config", workspace.path("cluster.json")];
+    for (const count of [2, 5, MIGRATIONS.length - 1]) {
+      const url = `${server.url}?schema=old${count}`;
+      await migrateWith(url, MIGRATIONS.slice(0, count));
+      await using application = await Application.connect(server.url);
+      const done = () => application.value(`select migrations from old${count}.store_format`);
+      await application.run(`select old${count}.submit('a')`);
+      const args = [...config, "--store", url];
+      const sources = {
+        args: [...args, "--http", "127.0.0.1:0"],
+        env: {},
+        readFile: (path: string) => Deno.readTextFileSync(path),
+      };
+      for (const rollback of [false, true]) {
+        const all = await Array.fromAsync(examine(sources, { rollback }));
+        assert.deepEqual(all.filter(({ level }) => level === "error"), []);
+        assert.ok(all.some(({ subject }) => subject === "records"));
+      }
+      assert.equal(await done(), count);
+      const to = `sqlite:${workspace.path(`copy${count}.db`)}`;
+      const { code, stderr } = await new Deno.Command(Deno.execPath(), {
+        args: ["run", "-A", COPY_STORE, ...args, "--to", to],
+      }).output();
+      const err = new TextDecoder().decode(stderr);
+      assert.deepEqual(
+        [code, /is migrated first/.test(err), await done()],
+        count < 5 ? [0, true, MIGRATIONS.length] : [0, false, count],
+        err,
+      );
+    }
   });
 
   await test.step("a migration lets the application's calls pass, and keeps the owner", async () => {

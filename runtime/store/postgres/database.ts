@@ -9,7 +9,7 @@ import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row, type Statement } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
-import { migrate } from "./schema.ts";
+import { checkSchema, migrate } from "./schema.ts";
 
 /**
  * What a connection is for. `commits`: commits, and the reads that must see them in order (store.S5). `sessions`:
@@ -48,14 +48,18 @@ export class Database {
   }
 
   /** Connects, and creates or migrates the schema; rejects with a `Fault` (`store.open`). */
-  static async open({ url, credentials, warn, shards }: OpenRequest): Promise<Database> {
+  static async open(request: OpenRequest): Promise<Database> {
+    const { url, credentials, warn, shards, onlyReads } = request;
     const server = new Server(url, credentials, warn);
     const database = new Database(server);
     const { commits, sessions, searches } = database.#links;
     try {
       const { facts } = await commits.open();
-      await migrate(commits, { server, facts, shards });
-      await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
+      if (onlyReads) await checkSchema(commits, { server, facts, shards });
+      else {
+        await migrate(commits, { server, facts, shards });
+        await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
+      }
       await Promise.all([sessions.open(), searches.open()]);
       // Some hosted servers refuse the question.
       const rows = await searches.run({ op: "open", text: PRIMARY_FOR_MS, writes: false }).catch(

@@ -3,7 +3,15 @@
  * distance and clock. Writes nothing.
  * @module
  */
-import { error, type Findings, mebibytes, NO_STORE, ok, warning } from "../../finding.ts";
+import {
+  error,
+  type Findings,
+  mebibytes,
+  NO_STORE,
+  ok,
+  OLD_SCHEMA,
+  warning,
+} from "../../finding.ts";
 import type { ExamineRequest } from "../open_request.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 import { durabilityWarnings } from "./database.ts";
@@ -16,6 +24,8 @@ import HEALTH from "./sql/health.sql" with { type: "text" };
 const OLD_SECONDS = 60;
 /** Those of two nodes, as during a deploy. */
 const FREE_CONNECTIONS_MIN = 6;
+/** So many migrations give sessions the form in which they are read. */
+const SESSIONS_MIGRATIONS = 5;
 
 /** The answer of sql/health.sql. */
 interface Health {
@@ -52,8 +62,9 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
     yield* checkUpkeep(health);
     const serverMs = async () => 1_000 * Number(await read("select extract(epoch from now())"));
     yield* checkServerClock({ title: "PostgreSQL", serverMs, wallMs });
-    const { hasRows } = await checkSchema(link, { server, facts, shards });
+    const { hasRows, done } = await checkSchema(link, { server, facts, shards });
     if (!hasRows) return yield NO_STORE;
+    if (done < SESSIONS_MIGRATIONS) yield OLD_SCHEMA;
     const { holder, bytes } = health;
     if (holder !== null) {
       const estimate = `select ${server.schema}.store_seconds_since($1)`;

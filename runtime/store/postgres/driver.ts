@@ -115,7 +115,7 @@ export class PostgresStore implements Store {
   /** Connects, and creates or migrates the store; rejects with a `Fault` (`store.open`). */
   static async open(request: OpenRequest): Promise<PostgresStore> {
     const store = new PostgresStore(await Database.open(request), request);
-    await store.fold();
+    if (!request.onlyReads) await store.fold();
     return store;
   }
 

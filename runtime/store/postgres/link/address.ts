@@ -42,6 +42,8 @@ export interface Address {
   readonly connectMs: number;
   /** After how much silence TCP asks whether the server is still there; null: never. */
   readonly keepAliveMs: number | null;
+  /** About libpq's variables that would have changed the connection. */
+  readonly warnings: readonly string[];
 }
 
 const URL_PARTS =
@@ -85,6 +87,14 @@ const UNMET_VARIABLES: Readonly<Record<string, RegExp>> = {
   PGGSSENCMODE: /^require$/,
   PGSSLMINPROTOCOLVERSION: /^TLSv1\.3$/i,
 };
+
+/** libpq's variables that a node doesn't read, each with the parameter that overrides it, and what to do. */
+const IGNORED_VARIABLES = [
+  ["PGHOSTADDR", "hostaddr", "make that address the host of store.url"],
+  ["PGSERVICE", "service", "write the service's settings into store.url"],
+  ["PGAPPNAME", "application_name", "add application_name to store.url"],
+  ["PGCONNECT_TIMEOUT", "connect_timeout", "add connect_timeout to store.url"],
+] as const;
 
 /** Throws a `mismatch` Fault (`store.open`). `variable` reads the environment. */
 export function parseAddress(url: string, variable: (name: string) => string | undefined): Address {
@@ -145,6 +155,11 @@ export function parseAddress(url: string, variable: (name: string) => string | u
     keepAliveMs: given.get("keepalives") === "0"
       ? null
       : msOf("keepalives_idle", 32_767) || KEEP_ALIVE_MS,
+    warnings: IGNORED_VARIABLES
+      .filter(([name, parameter]) => variable(name) !== undefined && !given.has(parameter))
+      .map(([name, , advice]) =>
+        `${name} has no effect on the store's connections: ${advice}, or unset it for the node`
+      ),
   };
 }
 

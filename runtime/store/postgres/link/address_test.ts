@@ -79,3 +79,12 @@ Deno.test("parseAddress() says what is wrong with a URL, and never quotes its pa
     });
   }
 });
+
+Deno.test("parseAddress() warns of libpq's variables that it doesn't read, unless the URL overrides them", () => {
+  for (const name of ["PGHOSTADDR", "PGSERVICE", "PGAPPNAME", "PGCONNECT_TIMEOUT"]) {
+    const { warnings } = parse("postgres://h/db", { [name]: "7" });
+    assert.match(warnings.join(), new RegExp(`^${name} has no effect.*store\\.url`));
+  }
+  const read = { PGAPPNAME: "a", PGHOST: "b", PGSSLMODE: "require" };
+  assert.deepEqual(parse("postgres://h/db?application_name=c", read).warnings, []);
+});

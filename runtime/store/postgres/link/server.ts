@@ -59,6 +59,7 @@ export class Server {
     this.address = parseAddress(url, (name) => Deno.env.get(name) || undefined);
     this.#credentials = credentialsOf(this.address, files, warn);
     if (this.address.schema === "public") warn(IN_PUBLIC);
+    for (const message of this.address.warnings) warn(message);
   }
 
   /** The schema's name as it is written in a statement. */
