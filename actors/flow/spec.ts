@@ -77,6 +77,8 @@ export interface FlowFire {
   readonly nominalAtMs: number;
   /** No job runs before. */
   readonly dueAtMs: number;
+  /** The time of its first jobs that have deadlines; absent: they count from their creation. */
+  readonly fromMs?: number;
   /** When the flow must have completed; null: no deadline. */
   readonly succeedByMs: number | null;
 }

@@ -22,7 +22,7 @@ import { exponentialBackoff } from "../../runtime/backoff.ts";
 import type { AtomicWrites, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import { draftsOfJob } from "../deadline/job_drafts.ts";
+import { draftCountOf, draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
@@ -322,10 +322,9 @@ export class FlowTransition {
       this.#effects.push({ kind: "retry", run, node, jobId, parents, ...terms });
       return true;
     }
-    const { job } = this.#state.spec.nodes[node]!;
     const results = parents !== "" && { parents };
     const drafts = this.#drafts(jobId, {
-      ...this.#read(job),
+      ...this.#specOf(node),
       ...results,
       observer: this.context.id,
     });
@@ -355,9 +354,20 @@ export class FlowTransition {
     return draftsOfJob({ ...spec, retention, flowId: this.#id }, { id, nowMs });
   }
 
-  #read(job: Parameters<typeof readFlowJob>[0]): JobSpec {
+  /** The deadlines of a scheduled flow's first jobs count from the fire, like those of a scheduled job. */
+  #specOf(node: number): JobSpec {
+    const { run, graph, spec: { nodes, fire } } = this.#state;
+    const { job } = nodes[node]!;
+    const spec = this.#read(job);
+    const isFirst = run === 1 && graph.edgesOf(node).length === 0;
+    return isFirst && fire?.fromMs !== undefined && draftCountOf(spec) > 1
+      ? this.#read(job, fire.fromMs)
+      : spec;
+  }
+
+  #read(job: Parameters<typeof readFlowJob>[0], fromMs = this.context.nowMs): JobSpec {
     const { createdAtMs, spec: { fire } } = this.#state;
-    const nowMs = Math.max(this.context.nowMs, fire?.dueAtMs ?? 0);
+    const nowMs = Math.max(fromMs, fire?.dueAtMs ?? 0);
     const spec = readFlowJob(job, { createdAtMs, nowMs });
     return fire === undefined ? spec : { ...spec, nominalAtMs: fire.nominalAtMs };
   }

@@ -130,17 +130,20 @@ function blockedProblem(
 }
 
 function undeclaredProblem(
-  { spec: { job } }: ScheduleState,
+  { spec: { job, overlap } }: ScheduleState,
   { cause, sinceMs }: Undeclared,
 ): ScheduleProblem {
   const [why, advice] = cause === "removed"
     ? [
       `the handler ${job.name} no longer declares it`,
-      "delete or pause the schedule, or declare it again",
+      "delete or pause the schedule, or declare it again; " +
+      'the setting schedules.pauseUndeclared: "removed" pauses such schedules',
     ]
     : [
-      `no node or connected worker has its handler ${job.name}`,
-      "start the handler's workers, or delete the schedule if the handler was removed",
+      `no node or connected worker has its handler ${job.name}` +
+      (overlap === "allow" ? ", so its jobs pile up" : ""),
+      "start the handler's workers, or delete the schedule if the handler was removed; " +
+      'the setting schedules.pauseUndeclared: "always" pauses such schedules',
     ];
   return { kind: "undeclared", sinceMs, message: `it is still active, but ${why}`, advice };
 }

@@ -25,7 +25,7 @@ import type { JobWaits } from "../../actors/job/waits/state.ts";
 import { hasAnyBurst } from "../../actors/limiter/limits.ts";
 import { isQueuePattern } from "../../actors/queue/pauses.ts";
 import type { QueueState } from "../../actors/queue/state.ts";
-import { SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { recurrenceOf, type RecurrenceSpec } from "../../actors/schedule/recurrence/recurrence.ts";
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
@@ -258,12 +258,19 @@ const TABLE = {
   "fresh-idempotency-keys": {
     since: "0.8.0",
     title: "jobs.freshIdempotencyKeys",
-    stored: { [JOB_KIND]: hasIncarnation, [FLOW_KIND]: givesIncarnation },
+    // Earlier versions would give such a job other idempotency keys.
+    stored: storedJobsWith(({ incarnation }) => incarnation !== undefined),
   },
   "strict-signal-keys": {
     since: "0.8.0",
     title: "jobs.strictSignalKeys",
     stored: { [JOB_KIND]: hasStrictKeylessSignal },
+  },
+  // Without `job`, so that a handler which declares it keeps getting jobs during an upgrade.
+  "max-postponements": {
+    since: "0.8.0",
+    title: "maxPostponements",
+    stored: storedJobsWith(({ maxPostponements }) => maxPostponements !== undefined),
   },
   "signal-keys": {
     since: "0.6.0",
@@ -420,16 +427,18 @@ function repairsFanOut({ head }: Snapshot): boolean {
   return open.some(({ fanOut }) => fanOut?.repair);
 }
 
-/** Earlier versions would give such a job other idempotency keys. */
-function hasIncarnation({ body, createdAtMs, index }: Snapshot): boolean {
-  return !index.labels.includes(label.state("completed")) &&
-    decodeBody(body, createdAtMs).incarnation !== undefined;
-}
-
-function givesIncarnation(snapshot: Snapshot): boolean {
-  const { endedAtMs, spec, createdAtMs } = decodeFlow(snapshot);
-  return endedAtMs === null &&
-    spec.nodes.some(({ job }) => decodeBody(job.text, createdAtMs).incarnation !== undefined);
+/** Finds such jobs among those that may still run, and those that flows and schedules will create. */
+function storedJobsWith(uses: (job: Partial<JobSpec>) => boolean): NonNullable<Feature["stored"]> {
+  return {
+    [JOB_KIND]: ({ body, createdAtMs, index }) =>
+      !index.labels.includes(label.state("completed")) && uses(decodeBody(body, createdAtMs)),
+    [FLOW_KIND]: (snapshot) => {
+      const { endedAtMs, spec: { nodes, callback }, createdAtMs } = decodeFlow(snapshot);
+      return endedAtMs === null && [...nodes.map(({ job }) => job), callback]
+        .some((job) => job !== null && uses(decodeBody(job.text, createdAtMs)));
+    },
+    [SCHEDULE_KIND]: (snapshot) => jobsOf(decodeSchedule(snapshot).spec).some(uses),
+  };
 }
 
 /** Earlier versions would give that signal to a wait with a key. */

@@ -18,7 +18,7 @@ const NEW_FEATURES = [
   ["0.5.0", ["workflows-3", "named-pauses", "metadata", "rate-burst"]],
   ["0.6.0", ["from-step", "signal-keys", "inherited-keys", "inherited-retry", "large-values"]],
   ["0.7.0", ["timed-pauses", "upfront-flows", "from-step-2", "skip-unstarted"]],
-  ["0.8.0", ["only-failed", "fresh-idempotency-keys", "strict-signal-keys"]],
+  ["0.8.0", ["only-failed", "fresh-idempotency-keys", "strict-signal-keys", "max-postponements"]],
 ] as const;
 
 for (const [version, features] of NEW_FEATURES) {

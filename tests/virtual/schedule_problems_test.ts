@@ -267,3 +267,14 @@ Deno.test("pauseUndeclared: beside a node of 0.5.0, the schedule is only reporte
   other.version = "0.6.0";
   assert.equal(await stateAfter(20), "paused");
 });
+
+Deno.test("a schedule whose handler is gone says whether its jobs pile up, and names the setting that pauses it", async () => {
+  for (const overlap of ["allow", "skip"]) {
+    const { ask, start, wait } = await setup({ defaults: "0.9" });
+    await (await start({ name: "report", schedule: { cron: "0 3 * * *", overlap } }))();
+    await wait(360);
+    const problems = JSON.stringify((await ask<Schedule>("GET /schedule/report")).problems);
+    assert.match(problems, /pauseUndeclared: \\"always/);
+    assert.equal(/pile up/.test(problems), overlap === "allow");
+  }
+});

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { checkRollback } from "../../node/doctor/rollback.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const NOW = "2027-01-10T12:00:00Z";
@@ -134,6 +135,38 @@ for (const [kind, run] of Object.entries(RUNS)) {
     assert.deepEqual(await incidents(), ["schedule.failing firing", "schedule.paused firing"]);
   });
 
+  Deno.test(`a scheduled ${kind} doesn't run if it has expired during an outage`, async () => {
+    for (const [backAt, isRun] of [["02:30", true], ["03:30", false]] as const) {
+      const { ask, pass, runs, world } = virtualNode(NOW);
+      await ask("PUT /schedule/report", { cron: NIGHTLY, ...run({ expires: "1h" }) });
+      world.clock.skipTo(Date.parse(`2027-01-11T${backAt}:00Z`));
+      world.system.capacityFreed();
+      await pass("1m");
+      assert.equal(runs.some(({ id }) => !/callback/.test(id)), isRun, backAt);
+      const { jobs } = await ask<{ jobs: { error: { name: string } }[] }>(
+        "GET /jobs?state=cancelled",
+      );
+      assert.deepEqual(jobs.map(({ error }) => error.name), isRun ? [] : ["JobExpired"]);
+    }
+  });
+
+  Deno.test(`the doctor names a scheduled ${kind} with maxPostponements before a rollback`, async () => {
+    const { ask, pass, world } = virtualNode(NOW);
+    const inTheWay = async (version: string) =>
+      (await Array.fromAsync(checkRollback(world.store, version)))
+        .flatMap(({ message }) => /maxPostponements; .*?these (\w+)/.exec(message)?.[1] ?? []);
+    await ask("PUT /schedule/report", { cron: NIGHTLY, ...run({ maxPostponements: 1 }) });
+    await ask("PUT /queue/default", { paused: true });
+    await ask("POST /schedule/report/trigger");
+    await pass("1s");
+    const kinds = kind === "flow" ? ["jobs", "flows", "schedules"] : ["jobs", "schedules"];
+    assert.deepEqual([await inTheWay("0.7.0"), await inTheWay("0.8.0")], [kinds, []]);
+    await ask("PUT /queue/default", { paused: false });
+    await ask("DELETE /schedule/report");
+    await pass("1h");
+    assert.deepEqual(await inTheWay("0.7.0"), []);
+  });
+
   Deno.test(`the deadlines of a ${kind} count from its backfill, catch-up or trigger`, async () => {
     const { ask, pass, runs, incidents, world } = nodeWithAlerts();
     const sla = { startWithin: "1m", finishWithin: "5m", succeedWithin: "10m" };
@@ -166,3 +199,14 @@ for (const [kind, run] of Object.entries(RUNS)) {
     );
   });
 }
+
+Deno.test("the later jobs of a scheduled flow don't expire while they wait for their parents", async () => {
+  const { ask, pass, runs } = virtualNode(NOW);
+  const jobs = [
+    { key: "first", job: { name: "other", delay: "2h", expires: "1h" } },
+    { key: "second", job: { name: "work", expires: "1h" }, dependsOn: ["first"] },
+  ];
+  await ask("PUT /schedule/report", { cron: NIGHTLY, flow: { jobs } });
+  await pass("1d");
+  assert.equal(runs.length, 2);
+});

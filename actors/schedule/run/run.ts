@@ -89,7 +89,8 @@ export function draftsOfRun(
   const fromMs = belated ? Math.max(dueAtMs, nowMs) : dueAtMs;
   const succeedByMs = succeedByOf(spec, fire, fromMs);
   if (flow !== undefined) {
-    const plan = { ...flow, ...trace, scheduleId, fire: { nominalAtMs, dueAtMs, succeedByMs } };
+    const times = { nominalAtMs, dueAtMs, fromMs, succeedByMs };
+    const plan = { ...flow, ...trace, scheduleId, fire: times };
     return [draftOfFlow(plan, { id: flowIdOf(id), nowMs })];
   }
   // Deadlines count from a job's time. A job without any keeps its place in the queue.
