@@ -33,6 +33,8 @@ export interface ImportTerms {
   readonly wallMs: () => number;
   /** Of all jobs from this kind of source. */
   readonly tag: string;
+  /** Of the schedules' ids, if the source is a file, which has all of them. */
+  readonly filePrefix?: string | undefined;
   /** Schedules and queue settings that differ from the source's are replaced. */
   readonly overwrites: boolean;
 }
@@ -75,6 +77,7 @@ export class Importer {
   /** Sends the rest, and notes handlers that are missing. */
   async end(): Promise<void> {
     await this.#flush();
+    await this.#noteLeftovers();
     try {
       const { handlers } = await this.client.handlers.get();
       for (const { name } of handlers) this.#handlers.delete(name);
@@ -85,6 +88,27 @@ export class Importer {
     }
     for (const name of this.#handlers) {
       this.report.note(name, ["the node has no such handler; jobs wait until it is deployed"]);
+    }
+  }
+
+  /** An entry that was edited or renamed has a new id, and would fire twice. */
+  async #noteLeftovers(): Promise<void> {
+    const { filePrefix, tag } = this.terms;
+    const { schedules } = this.report;
+    if (!filePrefix || !schedules.some(({ outcome }) => outcome === "imported")) return;
+    const ids = new Set(schedules.map(({ id }) => id));
+    const query = { search: filePrefix, state: "active" } as const;
+    let page = await this.client.schedules.list(query);
+    while (true) {
+      for (const { id, job } of page.schedules) {
+        if (ids.has(id) || !id.startsWith(filePrefix) || !job?.tags?.includes(tag)) continue;
+        this.report.note(id, [
+          "was imported earlier, isn't in this file, and keeps firing: if an edited or renamed " +
+          "entry has replaced it, delete it with orrery schedule delete ID",
+        ]);
+      }
+      if (page.cursor === null) return;
+      page = await this.client.schedules.list({ ...query, cursor: page.cursor });
     }
   }
 

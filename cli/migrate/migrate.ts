@@ -20,6 +20,8 @@ import { solidQueueEntries } from "./sources/solid_queue.ts";
 
 type Source = "crontab" | "sidekiq" | "solid-queue" | "bullmq" | "pg-boss";
 
+const FILE_SOURCES: readonly Source[] = ["crontab", "sidekiq", "solid-queue"];
+
 /** Far more than any file of schedules has. */
 const FILE_CHARS_MAX = 1024 * 1024;
 
@@ -31,6 +33,7 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
   const importer = new Importer(connect(plan, world), report, {
     wallMs: world.wallMs,
     tag: `import:${source}`,
+    filePrefix: FILE_SOURCES.includes(source) ? idPrefixOf(source, plan) : undefined,
     overwrites: values.overwrite === true,
   });
   const progress = new Progress(world);
@@ -63,13 +66,17 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
   return report.skipped.length === 0 ? EXIT.done : EXIT.refused;
 }
 
+function idPrefixOf(source: Source, { values }: Pick<ProgramPlan, "values">): string {
+  return values["id-prefix"] ?? `${source}:`;
+}
+
 async function entriesOf(
   source: Source,
   { operands: [operand = "-"], values }: ProgramPlan,
   world: World,
 ): Promise<Iterable<Entry> | AsyncIterable<Entry>> {
-  const { timezone, queue, name, prefix, user, home, "id-prefix": idPrefix = `${source}:` } =
-    values;
+  const { timezone, queue, name, prefix, user, home } = values;
+  const idPrefix = idPrefixOf(source, { values });
   const keepIds = values["keep-ids"];
   const options = { idPrefix, timezone, queue, name, prefix, keepIds, nowMs: world.wallMs() };
   const text = operand.includes("://") ? operand : await textOf(operand, world);

@@ -108,3 +108,20 @@ Deno.test("import says that a schedule differs from its source, and --overwrite 
     assert.match((await ask("GET /schedules")).text, /new/);
   }
 });
+
+Deno.test("import names the schedule that an edited or renamed entry leaves behind", async () => {
+  for (
+    const [args, first, second] of [
+      [CRONTAB, "@daily backup", "@hourly backup"],
+      [SIDEKIQ, "a: {every: 1h}", "b: {every: 1h}"],
+      [SOLID, "a: {schedule: '@daily', class: A}", "b: {schedule: '@daily', class: A}"],
+    ] as const
+  ) {
+    const { run } = importing();
+    const isNoted = async (text: string, more = "") =>
+      /imported earlier/.test((await run(text, args + more)).said);
+    assert.deepEqual([await isNoted(first), await isNoted(first)], [false, false]);
+    assert.equal(await isNoted(second, " --id-prefix other:"), false);
+    assert.deepEqual([await isNoted(second, " --dry-run"), await isNoted(second)], [true, true]);
+  }
+});
