@@ -75,7 +75,9 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
 /** The configuration's keys, read again, or the problems of its `security`. Never throws. */
 export function loadKeys(
   sources: ConfigSources,
-): { readonly keys: Config["security"]["keys"] } | { readonly problems: readonly Problem[] } {
+):
+  | { readonly keys: Config["security"]["keys"]; readonly lacksFile?: boolean }
+  | { readonly problems: readonly Problem[] } {
   const settings = [...readEnvironment(sources.env), ...parseArguments(sources.args).settings];
   const file = readConfigFile(sources, settings);
   if (file.problems.length > 0) return { problems: file.problems };
@@ -86,7 +88,7 @@ export function loadKeys(
     : [...duplicateKeys(security)];
   return security === undefined || wrong.length > 0
     ? { problems: wrong }
-    : { keys: deepFreeze(security.keys) };
+    : { keys: deepFreeze(security.keys), lacksFile: file.isMissing === true };
 }
 
 /** All problems in one message, for a terminal. */
@@ -100,6 +102,8 @@ type Section = Readonly<Record<string, unknown>>;
 
 function readConfigFile(sources: ConfigSources, settings: readonly Setting[]): {
   readonly content: Section;
+  /** No file is named, and the default one doesn't exist. */
+  readonly isMissing?: true;
   readonly problems: readonly Problem[];
   readonly warnings: readonly string[];
 } {
@@ -110,7 +114,7 @@ function readConfigFile(sources: ConfigSources, settings: readonly Setting[]): {
     const { text, warnings } = textAt(path, sources);
     if (text === undefined) {
       return named === undefined
-        ? { content: {}, problems: [], warnings }
+        ? { content: {}, isMissing: true, problems: [], warnings }
         : wrong("there is no such file");
     }
     const content: unknown = JSON.parse(text);

@@ -2,7 +2,7 @@
  * The node's authentication, authorization and audit log, as configured.
  * @module
  */
-import { describeProblems, type loadKeys } from "../config/load.ts";
+import { CONFIG_FILE_DEFAULT, describeProblems, type loadKeys } from "../config/load.ts";
 import type { Config } from "../config/schema.ts";
 import { Audit, type AuditSink } from "../gateway/audit/audit.ts";
 import { AuditFile } from "../gateway/audit/audit_file_driver.ts";
@@ -74,6 +74,17 @@ function readKeys(cache: KeyCache, { log, loadKeys }: NodeSecurityOptions): void
     );
   }
   const { added, changed, removed } = cache.setFileKeys(entriesOf(read.keys));
+  if (read.lacksFile && removed.length > 0) {
+    log(
+      "warn",
+      `${CONFIG_FILE_DEFAULT} is missing, so its keys are revoked: ${
+        removed.join(", ")
+      }. Restore ` +
+        "the file and send SIGHUP again. A node that is started with --config FILE keeps its " +
+        "keys while that file is missing",
+      { event: "config.warning" },
+    );
+  }
   const count = read.keys.length;
   log("info", `reloaded ${count} ${count === 1 ? "key" : "keys"} from the configuration`, {
     event: "keys.read",

@@ -39,7 +39,8 @@ export const KEY_COMMANDS: Commands = {
       show: ({ keys, usesSince }) => {
         const rows = (keys as Answer[]).map(row);
         if (rows.length === 0) return "There are no keys.";
-        return `${table(rows, COLUMNS)}\n\nKey usage has been tracked since ${usesSince}.`;
+        return `${table(rows, COLUMNS)}\n\nKey usage has been tracked since ${usesSince}. ` +
+          "Uses on a node that has stopped are forgotten.";
       },
     }),
   },

@@ -55,7 +55,14 @@ export function keysPage(page) {
   const load = async () => {
     try {
       const { keys, usesSince } = await get("/keys", {}, page.signal);
-      show(since, keys.length === 0 ? "" : ["Usage tracked since ", moment(usesSince), "."]);
+      show(
+        since,
+        keys.length === 0 ? "" : [
+          "Usage tracked since ",
+          moment(usesSince),
+          ". Uses on a node that has stopped are forgotten.",
+        ],
+      );
       const nobody = await isOpen()
         ? empty(
           "Authentication is off",

@@ -119,6 +119,8 @@ export interface Publisher {
 export interface Incoming {
   /** The same for a redelivery (broker.B2), in characters that job ids allow; null: the broker gives none. */
   readonly identity: string | null;
+  /** The broker has never delivered it before, so a job of its identity is that of another message. */
+  readonly isFirstDelivery?: boolean;
   /** Where it came from, in the broker's terms. */
   readonly origin: Readonly<Record<string, string | number>>;
   /** Kafka's key, or SQS's message group. */

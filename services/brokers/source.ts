@@ -38,6 +38,7 @@ export interface SourceOptions {
 }
 
 const LARGE_BATCH_MESSAGES = 200;
+const REPEAT_WARNING_EVERY_MS = 3_600_000;
 /** The pauses while the store or a quota refuses jobs, ms. */
 const SUBMIT_RETRY = { minTimeout: 100, maxTimeout: 2_000 } as const;
 
@@ -52,6 +53,7 @@ export class Source {
   readonly #backlog: Backlog;
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
+  #warnedAtMs = -Infinity;
 
   constructor(readonly options: SourceOptions) {
     this.health = new Health({ kind: "source", name: options.rules.name }, options);
@@ -138,15 +140,21 @@ export class Source {
     const { rules, template, clock, submit } = this.options;
     const context = { rules, template: template(), nowMs: clock.wallMs() };
     let left: readonly MessageJob[] = messages.map((one) => jobOfMessage(one, context));
+    let isFirstTry = true;
     await this.#persistently(async () => {
       const errors = new Map<MessageJob, unknown>();
-      await Promise.all(left.map((job) =>
+      await Promise.all(left.map((job, at) =>
         // (broker.B7)
         submit(job.spec, job.naming, job.traceparent).then(
-          (outcome) => this.#count(job, outcome),
+          (outcome) => {
+            this.#count(job, outcome);
+            // A later try may find the job that an earlier one has stored.
+            if (isFirstTry && outcome.kind !== "accepted") this.#warnIfNew(messages[at]!);
+          },
           (error) => errors.set(job, error),
         )
       ));
+      isFirstTry = false;
       left = left.filter((job) => errors.has(job));
       if (left[0] !== undefined) throw errors.get(left[0]);
     }, signal);
@@ -156,6 +164,20 @@ export class Source {
     if (kind !== "accepted") return void this.counts.redelivered++;
     this.counts[isUnreadable ? "unreadable" : "accepted"]++;
     this.#backlog.added();
+  }
+
+  #warnIfNew({ isFirstDelivery, origin }: Incoming): void {
+    const { clock, log, rules: { name } } = this.options;
+    const nowMs = clock.monotonicMs();
+    if (!isFirstDelivery || nowMs < this.#warnedAtMs + REPEAT_WARNING_EVERY_MS) return;
+    this.#warnedAtMs = nowMs;
+    log(
+      "warn",
+      `the source ${name} made no job of the message ${origin["messageId"]}, because an equal ` +
+        "message with that messageId was published before. If such messages are not duplicates, " +
+        "give each its own messageId. This is logged at most once an hour",
+      { event: "broker.duplicate" },
+    );
   }
 
   /** Repeats `work` until the store does it. The source shows the reason meanwhile. */

@@ -9,7 +9,7 @@ import type { Consumer, Incoming } from "./port.ts";
 import { Source } from "./source.ts";
 
 /** A source whose broker holds messages such as `a1`, whose key is `a`. */
-function setup(names: readonly string[], { waitingMax = 100 } = {}) {
+function setup(names: readonly string[], { waitingMax = 100, isFirstDelivery = false } = {}) {
   const clock = new VirtualClock();
   const encode = (text: string) => new TextEncoder().encode(text);
   const world = {
@@ -17,13 +17,15 @@ function setup(names: readonly string[], { waitingMax = 100 } = {}) {
     deliveries: 0,
     lagError: undefined as Error | undefined,
     stored: [] as string[],
+    logged: [] as string[],
     running: 0,
     refuses: (_name: string): Error | undefined => undefined,
     inbox: new Inbox(),
   };
   const messages = names.map((name): Incoming => ({
     identity: name,
-    origin: {},
+    isFirstDelivery,
+    origin: { messageId: name },
     key: encode(name.charAt(0)),
     headers: {},
     body: encode(`"${name}"`),
@@ -75,7 +77,7 @@ function setup(names: readonly string[], { waitingMax = 100 } = {}) {
         return { kind } as SubmitOutcome;
       }),
     clock,
-    log: () => {},
+    log: (_level, message) => void world.logged.push(message),
   });
   const pass = async (ms: number) => {
     for (let left = ms; left >= 0; left -= 250) {
@@ -163,4 +165,22 @@ Deno.test("a source stops although the store refuses its jobs, and leaves their 
   await pass(1_000);
   await source.stop();
   assert.equal(world.acknowledged, 0);
+});
+
+Deno.test("a source warns once of new messages that repeat an identity, and never of redeliveries", async () => {
+  const warned = async (names: string[], { isFirstDelivery = true, losesAnswer = false } = {}) => {
+    const { world, source, pass } = setup(names, { isFirstDelivery });
+    world.refuses = (name) =>
+      losesAnswer && !world.stored.includes(name) && world.stored.push(name) > 0
+        ? new Error("no answer")
+        : undefined;
+    source.start();
+    await pass(2_000);
+    await source.stop();
+    assert.equal(world.acknowledged, names.length);
+    return world.logged.flatMap((line) => /no job of the message (\w+)/.exec(line)?.[1] ?? []);
+  };
+  assert.deepEqual(await warned(["a1", "b1", "b1", "a1"]), ["b1"]);
+  assert.deepEqual(await warned(["a1", "a1"], { isFirstDelivery: false }), []);
+  assert.deepEqual(await warned(["a1", "b1"], { losesAnswer: true }), []);
 });

@@ -88,9 +88,11 @@ export class Keys {
     const { cache, system, gateways } = this.deps;
     const asked = (gateways?.others() ?? []).map(({ boot }) => this.#channel?.ask(boot, null));
     const [answers] = await Promise.all([Promise.allSettled(asked), cache.stored.load(system)]);
+    // A gateway that doesn't answer may have seen any key until now.
+    const unknown: Uses = { sinceMs: this.deps.clock.wallMs(), usedAtMs: [] };
     const uses = [
       this.#uses(),
-      ...answers.flatMap((one) => one.status === "fulfilled" ? [one.value as Uses] : []),
+      ...answers.map((one) => one.status === "fulfilled" ? one.value as Uses : unknown),
     ];
     const usedAtMs = new Map<string, number>();
     for (const [name, atMs] of uses.flatMap((one) => one.usedAtMs)) {

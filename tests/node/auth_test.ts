@@ -99,6 +99,13 @@ Deno.test("after SIGHUP a node continues in a new audit file, and with the confi
   assert.equal((await asked(client, leaked.key, "/jobs")).status, 401);
   const { removed } = await node.line(({ event }) => event === "keys.read", { what: "the keys" });
   assert.deepEqual(removed, ["leaked"]);
+
+  const isWarning = ({ message }: { message?: unknown }) => /json is missing/.test(`${message}`);
+  assert.deepEqual(node.lines.filter(isWarning), []);
+  await Deno.remove(workspace.path("cluster.json"));
+  node.signal("SIGHUP");
+  const { message } = await node.line(isWarning, { what: "a warning about the missing file" });
+  assert.match(`${message}`, /revoked: ci\. .*--config/);
 });
 
 Deno.test("with required keys, the log is the default audit log", async () => {

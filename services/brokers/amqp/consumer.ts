@@ -99,6 +99,7 @@ function incomingOf(delivery: Message, queue: string): AmqpMessage {
     .filter(([, value]) => value !== undefined);
   return {
     identity: identityOf(delivery, queue),
+    isFirstDelivery: !delivery.fields.redelivered,
     origin: { queue, exchange, routingKey, ...Object.fromEntries(named) },
     key: null,
     headers: properties.headers ?? {},
