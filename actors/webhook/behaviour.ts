@@ -57,7 +57,8 @@ export function webhookBehaviour(
     receive: (state, message, context) => {
       if (message.kind === "reseal") return resealed(state, message);
       if (state.deletedAtMs !== null) return revived(state, message, context);
-      const step = receive(state, message, { context, pauseAfterMs: options.pauseAfterMs });
+      const { pauseAfterMs } = options;
+      const step = withLoss(state, receive(state, message, { context, pauseAfterMs }));
       const event = alertOf({ before: state, after: step.state }, context);
       if (event === undefined) return step;
       const inserts = [...step.carries?.inserts ?? [], ...options.report(event, context)];
@@ -98,6 +99,12 @@ function receive(
     default:
       return unreachable(message);
   }
+}
+
+function withLoss(before: WebhookState, step: WebhookStep): WebhookStep {
+  const { lost, spec: { name } } = step.state;
+  if (lost === before.lost) return step;
+  return { ...step, effects: [...step.effects, { kind: "lost", name, lost }] };
 }
 
 /** Earlier failures delay nothing any more. */

@@ -73,7 +73,7 @@ Deno.test("the cursor passes what was taken without a gap; what was taken beyond
   hook.sent({ done: [1, 4], failure: FAILURE });
   assert.deepEqual(placeOf(hook.state).slice(0, 3), [2, 6, [4]]);
   const { effects } = hook.receive({ kind: "wake" });
-  assert.deepEqual(effects[0]?.sequences, [2, 3, 5]);
+  assert.deepEqual(effects.map((one) => "sequences" in one && one.sequences), [[2, 3, 5]]);
   hook.sent({ done: [3, 2, 5] });
   assert.deepEqual(placeOf(hook.state), [6, 6, [], null]);
 });

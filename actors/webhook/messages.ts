@@ -67,8 +67,14 @@ export type WebhookReply =
   /** It was deleted, or has other settings than a `reseal` names. */
   | { readonly kind: "missing" };
 
-/** What it asks of the world: send these events, then answer with `sent`. */
-export interface WebhookEffect {
+/** What it asks of the world. */
+export type WebhookEffect =
+  | Delivery
+  /** Tell that it has given up events, `lost` in all by now. */
+  | { readonly kind: "lost"; readonly name: string; readonly lost: number };
+
+/** Send these events, then answer with `sent`. */
+export interface Delivery {
   readonly kind: "deliver";
   readonly spec: WebhookSpec;
   readonly turn: number;

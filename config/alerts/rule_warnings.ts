@@ -33,7 +33,11 @@ const MATCHABLE: Readonly<Record<AlertKind, readonly Matchable[]>> = {
 interface RuleParts {
   readonly on: readonly AlertKind[];
   readonly match: { readonly [Name in Matchable]?: readonly string[] };
-  readonly threshold: { readonly depth: number | null; readonly ageMs: number | null };
+  readonly threshold: {
+    readonly count: number;
+    readonly depth: number | null;
+    readonly ageMs: number | null;
+  };
 }
 
 /** Each warning begins with the path of its field in the rule. */
@@ -57,6 +61,12 @@ export function ruleWarnings(
     warnings.push(
       "threshold.age: it applies only to queue.backlog, which this rule lacks. Remove it, or add " +
         "queue.backlog to on",
+    );
+  }
+  if (on.includes("store.down") && threshold.count > 1) {
+    warnings.push(
+      "threshold.count: events can't be counted while the store is down, so this rule reports " +
+        "store.down only after the outage. Give store.down a rule without threshold.count",
     );
   }
   return warnings;

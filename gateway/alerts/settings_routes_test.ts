@@ -91,6 +91,8 @@ Deno.test("a rule is stored with a warning for each part that can have no effect
     [{ on: ["failure-rate"], match: { name: "fail" } }, /^match\.name: events of failure-rate /],
     [{ on: ["job.failed", "node.lost"], match: { queue: "mail" } }, /events of node\.lost have no/],
     [{ on: ["source.backlog"], threshold: { age: "5m" } }, /^threshold\.depth: .*,threshold\.age/],
+    [{ on: ["store.down"], threshold: { count: 3 } }, /^threshold\.count: .* after the outage/],
+    [{ on: ["store.down"] }, /^undefined$/],
     [{ on: ["job.failed"], match: { name: "fail", tag: "eu" } }, /^undefined$/],
     [{ on: ["queue.backlog"], match: { queue: "mail" }, threshold: { age: "5m" } }, /^undefined$/],
   ];

@@ -14,6 +14,7 @@ import type { MemoryBudget } from "../../runtime/memory/budget.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { type ExposedMetrics, Exposition } from "../../runtime/telemetry/exposition.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 import type { Metric } from "../../runtime/telemetry/meters.ts";
 import { exportToOtel } from "../../runtime/telemetry/otel_metrics.ts";
 import { VERSION } from "../../runtime/version.ts";
@@ -41,6 +42,7 @@ export interface MetricsOptions extends Build {
 export interface MetricsParts extends Omit<ReadParts, "shards"> {
   readonly slots: Pick<Slots, "total" | "running" | "taken" | "takenIn">;
   readonly config: Pick<Config, "shards">;
+  readonly log: Log;
   readonly store: Store;
   readonly memory: MemoryBudget;
   readonly dispatcher: Pick<Dispatcher, "isMissing">;
@@ -116,6 +118,7 @@ export class Metrics {
     const registry = this.#registry;
     const readings = new QueueMetrics({
       clock,
+      log: parts.log,
       store,
       registry,
       isPaused: (queue) => queues.isPausedByOperator(queue),

@@ -56,6 +56,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
       return [{ name: "events", type: "kafka", ...health, published, sources }];
     },
     config: { shards: SHARDS },
+    log: () => {},
     store,
     slots,
     system: {

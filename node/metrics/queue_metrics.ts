@@ -14,15 +14,17 @@ import type { JobStateName } from "../../actors/job/state.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Store } from "../../runtime/store/port.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
 import { DueJobs } from "../../services/backlogs/due_jobs.ts";
 import { withZeros } from "./job_metrics.ts";
 import type { JobSeriesRegistry } from "./job_series.ts";
-import { DUE_COUNT_WAIT_MS, HANDLER_LANES_COUNTED_MAX } from "./limits.ts";
+import { DUE_COUNT_WAIT_MS, HANDLER_LANES_COUNTED_MAX, OTHER, QUEUES_SHOWN_MAX } from "./limits.ts";
 import { sharedReading } from "./shared_reading.ts";
 
 export interface QueueMetricsOptions {
   readonly clock: Clock;
+  readonly log: Log;
   readonly store: DueReader & Pick<Store, "tallies" | "labelCounts">;
   readonly registry: JobSeriesRegistry;
   /** Alerts leave out paused queues, so a cooldown, which jobs can renew for ever, must not count. */
@@ -50,6 +52,7 @@ export class QueueMetrics {
   readonly #due: DueJobs;
   /** The latest reading, or a new one (node.QM1, node.QM2). */
   readonly #read: () => Promise<Reading>;
+  #hasWarned = false;
 
   constructor(options: QueueMetricsOptions) {
     this.#options = options;
@@ -145,10 +148,20 @@ export class QueueMetrics {
     const query = { tallies, nowMs: atMs, isWanted, patienceMs: DUE_COUNT_WAIT_MS };
     for (const [queue, due] of await this.#due.read(query)) {
       const shown = registry.queueOf(queue);
+      if (shown !== queue && due.count > 0) this.#warnOfUnlabelled(queue);
       depths.set(shown, (depths.get(shown) ?? 0) + due.count);
       oldestMs.set(shown, Math.min(due.oldestMs, oldestMs.get(shown) ?? Infinity));
     }
     return { counts, atMs, depths, oldestMs, withoutHandler: await this.#withoutHandler() };
+  }
+
+  #warnOfUnlabelled(queue: string): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const message = `only ${QUEUES_SHOWN_MAX} queues have metrics of their own; this one and ` +
+      `further ones count as "${OTHER}", whose depth and age can be too low. Name the queues that ` +
+      "you monitor under queues in the configuration, or use an alert rule on queue.backlog";
+    this.#options.log("warn", message, { event: "metrics.unlabelled", queue });
   }
 
   async #withoutHandler(): Promise<ReadonlyMap<string, number>> {

@@ -19,8 +19,10 @@ function setup(configured: readonly string[] = ["default"]) {
   const memory = new MemoryStore(clock, { shards: 1 });
   const calls = { tallies: 0, dueInLane: 0 };
   const faults = { away: false, hangs: false };
+  const logged: unknown[] = [];
   const metrics = new QueueMetrics({
     clock,
+    log: (_level, _message, fields) => void logged.push(fields?.["event"]),
     store: {
       tallies: (kind) => {
         calls.tallies++;
@@ -48,6 +50,7 @@ function setup(configured: readonly string[] = ["default"]) {
   return {
     clock,
     calls,
+    logged,
     faults,
     put: async (
       queue: string,
@@ -85,13 +88,18 @@ Deno.test("orrery_jobs counts the store's jobs by queue and state, zeros too", a
 });
 
 Deno.test("more queues than are shown are counted together: the sum is right", async () => {
-  const { put, read } = setup();
+  const { put, read, clock, logged } = setup();
+  await put("default", {});
+  await read();
+  assert.deepEqual(logged, []);
+  await clock.advance(READING_EVERY_MS);
   const queues = QUEUES_SHOWN_MAX + 20;
   for (let at = 0; at < queues; at++) await put(`queue-${at}`, {});
   const samples = (await read()).get("orrery_jobs")?.samples ?? [];
-  assert.equal(samples.reduce((sum, { value }) => sum + value, 0), queues);
+  assert.equal(samples.reduce((sum, { value }) => sum + value, 0), queues + 1);
   assert.equal(new Set(samples.map(({ labels }) => labels.queue)).size, QUEUES_SHOWN_MAX + 1);
   assert.ok(samples.some(({ labels, value }) => labels.queue === OTHER && value === 21));
+  assert.deepEqual(logged, ["metrics.unlabelled"]);
 });
 
 Deno.test("the age of the oldest is that of the job due for longest, and 0 where none is", async () => {

@@ -11,7 +11,7 @@ import { decodeJob, JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
-import { hasKey, type Snapshot } from "../../runtime/snapshot.ts";
+import { hasKey, isLarge, type Snapshot } from "../../runtime/snapshot.ts";
 import type { FindQuery, Store } from "../../runtime/store/port.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 
@@ -80,6 +80,7 @@ export class OverdueCounter {
     const nowMs = this.clock.wallMs();
     const agesMs: number[] = [];
     let oldestMs = Infinity;
+    let isPartial = false;
     let query: FindQuery = {
       kind: JOB_KIND,
       labels,
@@ -92,21 +93,25 @@ export class OverdueCounter {
       for (const { index: { wakeAtMs } } of snapshots) {
         if (wakeAtMs !== null && wakeAtMs <= nowMs) agesMs.push(nowMs - wakeAtMs);
       }
-      for (const dueMs of withHeld ? await this.#timesOfHeld(snapshots) : []) {
+      const held = snapshots.filter(({ index }) =>
+        withHeld && index.wakeAtMs === null && hasKey(index.lane)
+      );
+      // Large ones aren't read: a page of them could fill the memory.
+      isPartial ||= held.some(isLarge);
+      for (const dueMs of await this.#timesOfHeld(held.filter((one) => !isLarge(one)))) {
         if (dueMs > nowMs) continue;
         agesMs.push(nowMs - dueMs);
         oldestMs = Math.min(oldestMs, dueMs);
       }
-      if (cursor === null) return { agesMs, oldestMs, isPartial: false };
+      if (cursor === null) return { agesMs, oldestMs, isPartial };
       query = { ...query, cursor };
     } while (this.clock.monotonicMs() < untilMs);
     return { agesMs, oldestMs, isPartial: true };
   }
 
-  /** When those of these jobs that wait for their turn are due. Large ones are left out: a page could fill the memory. */
+  /** When those of these jobs that wait for their turn are due. */
   async #timesOfHeld(page: readonly Snapshot[]): Promise<number[]> {
-    const ids = page.filter(({ index }) => index.wakeAtMs === null && hasKey(index.lane))
-      .map(({ id }) => id);
+    const ids = page.map(({ id }) => id);
     if (ids.length === 0) return [];
     return (await this.store.load(ids, { withoutLarge: true })).flatMap((snapshot) => {
       const job = snapshot && ifReadable(() => decodeJob(snapshot));

@@ -15,6 +15,7 @@ const RULES = {
   killed: { on: ["job.failed"], match: { queue: "killed" }, group: 1_500 },
   tried: { on: ["job.failed"], match: { queue: "tried" } },
   backlog: { on: ["queue.backlog"], match: { queue: "slow" }, threshold: { depth: 10 } },
+  ordered: { on: ["queue.backlog"], match: { queue: "ordered" }, threshold: { depth: 10 } },
   rate: {
     on: ["failure-rate"],
     match: { queue: "rated" },
@@ -124,6 +125,14 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
       "firing queue.backlog 1",
       "resolved queue.backlog 1",
     ]);
+  },
+
+  async "delayed jobs behind a blocked ordered key are a backlog"({ client, receivers }) {
+    await client.send("/queue/ordered", { method: "PUT", json: { perKey: { ordered: true } } });
+    const job = { name: "noop", queue: "ordered", concurrencyKey: "acme" };
+    await client.submit({ ...job, name: "fail", retry: { attempts: 2, base: "1h" } });
+    await client.bulk(Array.from({ length: 11 }, () => ({ ...job, delay: "1s" })));
+    assert.deepEqual(told(await receivers.ordered.took(1)), ["firing queue.backlog 1"]);
   },
 
   async "too large a part of the jobs that fail is told"({ client, receivers }) {

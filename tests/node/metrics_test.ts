@@ -68,10 +68,14 @@ Deno.test("a node's metrics count events, and agree with /jobs/counts about the 
   const schedule = { every: "1d", job: { name: "noop", queue: "scheduled" } };
   await client.send("/schedule/daily", { method: "PUT", json: schedule });
   assert.equal((await client.send("/schedule/daily/trigger")).status, 202);
+  const job = { name: "noop", queue: "flowing" };
+  const flow = { jobs: [{ key: "first", job }, { key: "second", job, dependsOn: ["first"] }] };
+  await client.send("/schedule/flow", { method: "PUT", json: { every: "1d", flow } });
+  assert.equal((await client.send("/schedule/flow/trigger")).status, 202);
   await eventually(async () => {
-    const { queues: { scheduled } } = await client.counts();
-    return scheduled?.completed === 1 || undefined;
-  }, { what: "the end of the schedule's job" });
+    const { queues: { scheduled, flowing } } = await client.counts();
+    return scheduled?.completed === 1 && flowing?.completed === 2 || undefined;
+  }, { what: "the end of the schedules' jobs" });
   const { queues } = await client.counts();
   const { metrics, text } = await eventually(async () => {
     const scraped = await scrape(client);
@@ -88,6 +92,8 @@ Deno.test("a node's metrics count events, and agree with /jobs/counts about the 
   const mail = { queue: "mail", name: "noop" };
   const bad = { queue: "default", name: "fail" };
   assert.equal(value("jobs_created_total", { ...mail, origin: "request" }), GOOD + 1);
+  assert.equal(value("jobs_created_total", { ...job, origin: "schedule" }), 2);
+  assert.equal(value("jobs_created_total", { ...job, origin: "request" }), 0);
   assert.equal(value("job_transitions_total", { ...mail, state: "completed" }), GOOD);
   assert.equal(value("job_retries_total", { ...bad, cause: "error" }), BAD);
   assert.equal(value("job_failures_total", { ...bad, cause: "error" }), BAD);
@@ -105,7 +111,7 @@ Deno.test("a node's metrics count events, and agree with /jobs/counts about the 
   assert.equal(value("shards_owned"), value("shards"));
   assert.equal(value("queue_concurrency_limit", { queue: "held" }), 3);
   assert.equal(value("slots_taken", { queue: "held" }), 0);
-  assert.equal(value("schedule_occurrences_total", { decision: "triggered" }), 1);
+  assert.equal(value("schedule_occurrences_total", { decision: "triggered" }), 2);
   assert.equal(value("schedule_occurrences_total", { decision: "misfired" }), 0);
 });
 

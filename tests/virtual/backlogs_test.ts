@@ -160,6 +160,10 @@ Deno.test("delayed jobs behind a blocked ordered key are backlog once they are d
   const { due, oldestAgeMs, trend, outlook } = await backlog();
   assert.deepEqual([due, trend, Math.round(oldestAgeMs! / 10_000)], [59, "stalled", 6]);
   assert.match(outlook, /The first job waits: .*acme/);
+  assert.equal((await backlog()).partial, false);
+  await add(1, { concurrencyKey: "acme", delay: "1s", payload: "x".repeat(300_000) });
+  await pass(60_000);
+  assert.partialDeepStrictEqual(await backlog(), { due: 59, partial: true });
 });
 
 Deno.test("the outlook names the tenant with the most due jobs, not only the first", async () => {

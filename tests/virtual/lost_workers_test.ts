@@ -9,8 +9,8 @@ const LEASE_MS = 4_000;
 const DONE = { kind: "completed" };
 const outcomes = (job: Job) => job.attempts.map(({ outcome }) => outcome);
 
-async function setup() {
-  const node = await protocolNode();
+async function setup(config: Json = {}) {
+  const node = await protocolNode(config);
   let workers = 0;
   /** A library's worker with a new id. */
   const library = (declared: Json = {}) =>
@@ -288,4 +288,16 @@ Deno.test("large verdicts take turns, so that an answer fits into a message betw
     assert.ok(verdicts.every(({ verdict, ended }) => verdict === "retry" || ended?.length === 1));
     reports = reports.filter((_, at) => verdicts[at]!.verdict === "retry");
   }
+});
+
+Deno.test("a job that fails with its worker raises the alert of a failed job", async () => {
+  const channels = { ops: { type: "webhook", url: "https://ops.example/" } };
+  const silence = [{ from: "2027-01-01T00:00:00Z", to: "2028-01-01T00:00:00Z" }];
+  const rules = [{ on: ["job.failed"], channels: ["ops"], silence }];
+  const { submit, ask, pass, kill } = await setup({ alerts: { channels, rules } });
+  await submit(ONCE);
+  await kill(1, 1);
+  await pass(2_000);
+  const { alerts } = await ask<{ alerts: Json[] }>("GET /alerts");
+  assert.match(JSON.stringify(only(alerts)), /"job\.failed".*AttemptLost/);
 });

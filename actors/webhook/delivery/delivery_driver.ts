@@ -24,6 +24,7 @@ import { withSecretUrl } from "../../../runtime/http/secret_url.ts";
 import type { EgressSettings } from "../../../runtime/http/proxy.ts";
 import { decodeEvent } from "../codec.ts";
 import {
+  type Delivery,
   type DeliveryFailure,
   type DeliveryResult,
   tellsToStop,
@@ -55,6 +56,10 @@ const GONE = 410;
 const REFUSED =
   "a webhook's receiver takes other events, but not those of this job; they are retried for " +
   "three days and then dropped, so make it answer them with 2xx";
+const LOST = "a webhook has dropped events that waited for three days, or because too many " +
+  "waited; resume it if it is paused, and make its receiver answer with 2xx";
+/** While a webhook keeps dropping events, the log says so this often, ms. */
+const LOST_AGAIN_MS = 3_600_000;
 
 /** What deliveries need of their node. */
 export interface WebhookDeliveryOptions {
@@ -92,10 +97,14 @@ interface Turn {
 
 /** The sending of one node. */
 export class WebhookDeliveryDriver {
+  /** When the log last told of each webhook's losses, ms. */
+  readonly #lossToldMs = new Map<string, number>();
+
   constructor(private readonly options: WebhookDeliveryOptions) {}
 
   /** Performs what a webhook asked for (actor.B2). */
   perform(effect: WebhookEffect): void {
+    if (effect.kind === "lost") return this.#tellLoss(effect.name, effect.lost);
     const { admission, send } = this.options;
     const id = webhookActorId(effect.spec.name);
     if (!admission.begin(id)) return;
@@ -113,7 +122,17 @@ export class WebhookDeliveryDriver {
     return await this.#send(testMessage({ id, webhook: spec.name, nowMs }), spec);
   }
 
-  async #turn(effect: WebhookEffect, id: ActorId): Promise<DeliveryResult> {
+  #tellLoss(webhook: string, lost: number): void {
+    const nowMs = this.options.clock.monotonicMs();
+    for (const [name, atMs] of this.#lossToldMs) {
+      if (nowMs - atMs >= LOST_AGAIN_MS) this.#lossToldMs.delete(name);
+    }
+    if (this.#lossToldMs.has(webhook)) return;
+    this.#lossToldMs.set(webhook, nowMs);
+    this.options.log("warn", LOST, { event: "webhook.lost", webhook, lost });
+  }
+
+  async #turn(effect: Delivery, id: ActorId): Promise<DeliveryResult> {
     const { spec, turn, retried, aside, tries } = effect;
     const sequences = [...retried, ...effect.sequences];
     const found = await this.options.read(sequences.map((one) => keptEventId(id, one)));

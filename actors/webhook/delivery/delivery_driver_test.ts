@@ -8,6 +8,7 @@ import { contextOf, NOW_MS } from "../../job/testing/samples.ts";
 import { webhookBehaviour } from "../behaviour.ts";
 import { webhookActorId } from "../ids.ts";
 import type { WebhookMessage } from "../messages.ts";
+import { BACKLOG_MAX } from "../state.ts";
 import { webhookEventSample, webhookSpec, webhookState } from "../testing/samples.ts";
 import { WebhookDeliveryDriver } from "./delivery_driver.ts";
 
@@ -37,11 +38,12 @@ function setup() {
     for (const draft of carries?.inserts ?? []) {
       kept.set(draft.id, { ...draft, shard: 0 as ShardId, version: 1 });
     }
-    return effects;
+    for (const effect of effects) driver.perform(effect);
   };
   let sent = Promise.withResolvers<WebhookMessage>();
-  const driver = new WebhookDeliveryDriver({
-    clock: new VirtualClock(NOW_MS),
+  const clock = new VirtualClock(NOW_MS);
+  const driver: WebhookDeliveryDriver = new WebhookDeliveryDriver({
+    clock,
     log: (_level, _message, fields) => void hook.logged.push(fields?.["event"]),
     secrets: SECRET_STORE,
     open: (text) => text,
@@ -56,7 +58,7 @@ function setup() {
     while ((hook.state.dueAtMs ?? Infinity) <= untilMs) {
       hook.nowMs = Math.max(hook.nowMs, hook.state.dueAtMs!);
       sent = Promise.withResolvers();
-      driver.perform(receive({ kind: "wake" })[0]!);
+      receive({ kind: "wake" });
       receive(await sent.promise);
     }
     hook.nowMs = untilMs;
@@ -65,7 +67,8 @@ function setup() {
     const events = Array.from({ length }, (_, at) => webhookEventSample(prefix + at, version));
     receive({ kind: "news", events });
   };
-  return { receiver, hook, pass, news, [Symbol.asyncDispose]: () => server.shutdown() };
+  const dispose = () => server.shutdown();
+  return { receiver, hook, kept, clock, pass, news, [Symbol.asyncDispose]: dispose };
 }
 
 Deno.test("a refused event holds up only its own job, and pauses nothing (webhook.WD1)", async () => {
@@ -102,4 +105,22 @@ Deno.test("a receiver that refuses everything gets few requests, and is paused",
   await scene.pass(20 * MINUTE_MS);
   assert.deepEqual([scene.hook.state.paused, scene.hook.state.aside], ["failing", []]);
   assert.ok(scene.receiver.requests <= 8 * 12, String(scene.receiver.requests));
+});
+
+Deno.test("events that expire or find no room are told of in the log, once an hour", async () => {
+  await using scene = setup();
+  const { hook, kept, clock, news, pass } = scene;
+  news("good", 2);
+  await pass(1);
+  assert.deepEqual(hook.logged, []);
+  news("old", 2);
+  kept.clear();
+  await pass(1);
+  assert.deepEqual([hook.state.lost, hook.logged], [2, ["webhook.lost"]]);
+  hook.state = { ...hook.state, paused: "asked", next: hook.state.cursor + BACKLOG_MAX };
+  news("more", 1);
+  assert.deepEqual([hook.state.lost, hook.logged.length], [3, 1]);
+  await clock.advance(60 * MINUTE_MS);
+  news("still-more", 1);
+  assert.deepEqual(hook.logged, ["webhook.lost", "webhook.lost"]);
 });
