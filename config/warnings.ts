@@ -9,15 +9,17 @@ import type { Config } from "./schema.ts";
 
 /** The warnings for `config`, which was parsed from `written`. */
 export function warningsOf(
-  { alerts }: Pick<Config, "alerts">,
+  config: Config,
   written: Readonly<Record<string, unknown>>,
 ): readonly string[] {
+  const { alerts } = config;
   const { completed, failed } = (written["retention"] ?? {}) as Readonly<Record<string, unknown>>;
   const { timeout } = (written["handlers"] ?? {}) as Readonly<Record<string, unknown>>;
   return [
     ...unitWarnings("handlers.timeout", timeout, TIMEOUT_UNIT),
     ...unitWarnings("retention.completed", completed, RETENTION_UNIT),
     ...unitWarnings("retention.failed", failed, RETENTION_UNIT),
+    ...idleFields(config),
     ...alerts.rules.flatMap((rule, at) =>
       ruleWarnings(rule).map((text) => `alerts.rules[${at}].${text}`)
     ),
@@ -30,4 +32,21 @@ export function warningsOf(
       })
     ),
   ];
+}
+
+/** The fields that have no effect, because they need another one. */
+function* idleFields({ defaults, handlers, namespaces }: Config): Iterable<string> {
+  if (handlers.inline.length > 0 && handlers.permissionsCap === null) {
+    yield "handlers.inline has no effect without handlers.permissionsCap, so any handler may run " +
+      "inline; set a cap, or remove the list";
+  }
+  // With `defaults`, nobody may have written it.
+  if (handlers.stepsRestartTimeout && handlers.timeoutMs === null && defaults === null) {
+    yield "handlers.stepsRestartTimeout has no effect without handlers.timeout, because steps " +
+      "never restart the timeout of a handler or a job; set handlers.timeout";
+  }
+  for (const [name, { strictStorage, storageMiB }] of Object.entries(namespaces)) {
+    if (!strictStorage || storageMiB !== null) continue;
+    yield `namespaces.${name}.strictStorage has no effect without a quota; set storageMiB there`;
+  }
 }
