@@ -40,12 +40,13 @@ Deno.test("the recipe's transaction writes once", { ignore: !HAS_POSTGRES }, asy
   await worker.start();
   const balance = (id: number) => app.value("select cents from accounts where id = $1", id);
 
-  await test.step("when jobs fail after their commit", async () => {
-    await Promise.all(Array.from({ length: 30 }, async () => {
-      const job = await client.submit("credit", { id: 1, cents: 1 }, { tags: ["flaky"] });
-      assert.deepEqual((await job.ended()).attempts?.map((one) => one.outcome), ["error", "ok"]);
+  await test.step("when jobs fail after their commit, among healthy ones", async () => {
+    await Promise.all(Array.from({ length: 90 }, async (_, at) => {
+      const [tags, outcomes] = at % 3 === 0 ? [["flaky"], ["error", "ok"]] : [[], ["ok"]];
+      const job = await client.submit("credit", { id: 1, cents: 1 }, { tags });
+      assert.deepEqual((await job.ended()).attempts?.map((one) => one.outcome), outcomes);
     }));
-    assert.equal(await balance(1), 30);
+    assert.equal(await balance(1), 90);
   });
 
   await test.step("when the write fails, and the job is retried by hand", async () => {

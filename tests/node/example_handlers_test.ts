@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { ROOT } from "../support/node_process.ts";
+import { flagsOf, warningsOn, WITH_AND_WITHOUT } from "../support/warnings.ts";
 import { Workspace } from "../support/workspace.ts";
 
 /** `watch-page` is left out, because it needs the internet. */
@@ -13,10 +14,10 @@ const JOBS = [
 /** What those handlers log themselves. */
 const OWN_LINE = /^\S+ (starting|charged \S+)$/;
 
-for (const defaults of [[], ["--defaults", "0.9"]]) {
-  Deno.test(`the example handlers give no warning, with the flags [${defaults}]`, async () => {
+for (const defaults of WITH_AND_WITHOUT) {
+  Deno.test(`the example handlers give no warning, with the defaults ${defaults}`, async () => {
     await using workspace = await Workspace.create();
-    const args = ["--handlers", `${ROOT}examples/handlers`, ...defaults];
+    const args = ["--handlers", `${ROOT}examples/handlers`, ...flagsOf(defaults)];
     const node = await workspace.start({ args });
     const client = createClient({ url: node.url });
     for (const [name, payload] of JOBS) {
@@ -24,10 +25,6 @@ for (const defaults of [[], ["--defaults", "0.9"]]) {
       await job.result();
       assert.equal(job.warnings, undefined);
     }
-    for (const { id } of (await client.jobs()).jobs) {
-      for (const { text } of (await client.job(id).logs()).lines) assert.match(text, OWN_LINE);
-    }
-    const aboutJobs = node.lines.filter(({ event }) => /^(job|handler|worker)/.test(String(event)));
-    assert.deepEqual(aboutJobs.filter(({ level }) => level === "warn" || level === "error"), []);
+    assert.deepEqual(await warningsOn(node, OWN_LINE), []);
   });
 }

@@ -6,6 +6,7 @@ import { createWorker, type Worker } from "../../sdk/typescript/worker.ts";
 import type { Client as Api } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
+import { flagsOf, warningsOn, WITH_AND_WITHOUT } from "../support/warnings.ts";
 import { Workspace } from "../support/workspace.ts";
 
 type Handler = JobDefinition<never>;
@@ -15,6 +16,8 @@ interface Scene {
   readonly url: string;
   readonly client: Client<Record<string, JobDefinition>>;
   readonly api: Api;
+  /** The node's, which replace those of the recipes' workers. */
+  readonly defaults: typeof WITH_AND_WITHOUT[number];
 }
 
 const ONCE = { retry: { attempts: 1 } };
@@ -25,8 +28,12 @@ async function started(worker: Worker): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: () => worker.stop() };
 }
 
-function serve({ url }: Scene, ...handlers: Handler[]): Promise<AsyncDisposable> {
-  return started(createWorker({ url, handlers, logger }));
+function workersOf({ defaults }: Scene): typeof createWorker {
+  return (options) => createWorker({ ...options, defaults });
+}
+
+function serve({ url, defaults }: Scene, ...handlers: Handler[]): Promise<AsyncDisposable> {
+  return started(createWorker({ url, handlers, logger, defaults }));
 }
 
 async function handlerOf({ page }: Scene, name: string, scope = {}): Promise<Handler> {
@@ -35,11 +42,18 @@ async function handlerOf({ page }: Scene, name: string, scope = {}): Promise<Han
 
 /** Calls the serverless function. It takes jobs until `enough` resolves, whatever `ms` is. */
 async function invoke(
-  { page, url }: Scene,
+  scene: Scene,
   { handler, ms, enough }: { handler: Handler; ms: number; enough: Promise<unknown> },
 ): Promise<void> {
+  const { page, url } = scene;
   const setTimeout = (resume: () => void) => enough.then(resume, resume);
-  const scope = { createWorker, url, key: undefined, handlers: [handler], setTimeout };
+  const scope = {
+    createWorker: workersOf(scene),
+    url,
+    key: undefined,
+    handlers: [handler],
+    setTimeout,
+  };
   await (await page.import<{ work(ms: number): Promise<void> }>("work(ms)", { scope })).work(ms);
 }
 
@@ -158,24 +172,32 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         { name: "part", run: (_ctx, born) => ran.push(`${born} in ${RELEASE}`) },
       ];
       const process = { env: { RELEASE } };
-      const scope = { createWorker, client, url, key: undefined, handlers, process };
+      const scope = {
+        createWorker: workersOf(scene),
+        client,
+        url,
+        key: undefined,
+        handlers,
+        process,
+      };
       return page.import<{ worker: Worker; submit: typeof client.submit }>("RELEASE", { scope });
     }
     const [v1, v2] = [await deploy("v1"), await deploy("v2")];
     await using _v1 = await started(v1.worker);
     const [old, undone] = [await v1.submit("order", "v1"), await v1.submit("order", "v1")];
-    for (const { id } of [old, undone]) await api.reach(id, "scheduled");
+    const more = await Promise.all(Array.from({ length: 10 }, () => v1.submit("order", "v1")));
+    for (const { id } of [old, undone, ...more]) await api.reach(id, "scheduled");
     await v1.worker.stop();
     await using _v2 = await started(v2.worker);
-    await old.signal("go");
+    for (const job of [old, ...more]) await job.signal("go");
     await undone.cancel();
     const fresh = await v2.submit("order", "v2");
     await fresh.signal("go");
     assert.equal(await fresh.result(), "v2");
     await v1.worker.start();
-    assert.equal(await old.result(), "v1");
-    await eventually(() => ran[6], { what: "all parts" });
-    assert.deepEqual(ran.sort(), [...Array(4).fill("v1 in v1"), ...Array(3).fill("v2 in v2")]);
+    for (const job of [old, ...more]) assert.equal(await job.result(), "v1");
+    await eventually(() => ran[36], { what: "all parts" });
+    assert.deepEqual(ran.sort(), [...Array(34).fill("v1 in v1"), ...Array(3).fill("v2 in v2")]);
   },
 
   async "a function whose time is up finishes its step, and the next call goes on"(scene) {
@@ -203,11 +225,34 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.deepEqual([done, (await job.get()).state], [["welcome", "remind"], "completed"]);
   },
 
+  async "a backlog of healthy jobs runs each step once, over several calls of the function"(scene) {
+    const jobs = await Promise.all(
+      Array.from({ length: 60 }, () => scene.client.submit("backlog", null, ONCE)),
+    );
+    const done: string[] = [];
+    for (const steps of [30, 70, 120]) {
+      const { promise: enough, resolve } = Promise.withResolvers<void>();
+      const run = async (ctx: HandlerContext) => {
+        for (const name of ["a", "b"]) {
+          await ctx.step(
+            name,
+            () => void (done.push(`${ctx.jobId} ${name}`) >= steps && resolve()),
+          );
+        }
+      };
+      if (done.length < steps) {
+        await invoke(scene, { handler: { name: "backlog", run }, ms: 600_000, enough });
+      }
+    }
+    for (const job of jobs) assert.equal((await job.get()).state, "completed");
+    assert.deepEqual([done.length, new Set(done).size], [120, 120]);
+  },
+
   async "a job that fits into no call of the function fails"(scene) {
     const begun = Promise.withResolvers<void>();
     const run = ({ signal }: HandlerContext) => {
       begun.resolve();
-      return new Promise((resolve) => signal.addEventListener("abort", resolve));
+      return new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
     };
     const job = await scene.client.submit("endless", null, ONCE);
     const enough = Promise.race([begun.promise, job.ended()]);
@@ -220,7 +265,10 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const job = await scene.client.submit("killed", null, ONCE);
     const code = `
       import * as library from "${import.meta.resolve("../../sdk/typescript/worker.ts")}";
-      const createWorker = (options) => library.createWorker({ ...options, lease: "2s" });
+      const createWorker = (options) =>
+        library.createWorker({ ...options, lease: "2s", defaults: ${
+      JSON.stringify(scene.defaults)
+    } });
       const url = "${scene.url}", key = undefined;
       const handlers = [{ name: "killed", async run(ctx) {
         await ctx.step("a", () => "first call");
@@ -240,12 +288,16 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-Deno.test("the manual's recipes work on a real node", async (test) => {
-  await using workspace = await Workspace.create();
-  const { node: { url }, client: api } = await workspace.serve();
-  const page = new ManualExamples("recipes.md");
-  const scene: Scene = { page, url, api, client: createClient({ url }) };
-  for (const [title, step] of Object.entries(STEPS)) await test.step(title, () => step(scene));
-  for (const ofPostgres of ["create table", 'name: "credit"']) page.block(ofPostgres);
-  page.assertAllUsed();
-});
+for (const defaults of WITH_AND_WITHOUT) {
+  Deno.test(`the manual's recipes work on a real node, with the defaults ${defaults}`, async (test) => {
+    await using workspace = await Workspace.create();
+    const { node, client: api } = await workspace.serve({ args: flagsOf(defaults) });
+    const { url } = node;
+    const page = new ManualExamples("recipes.md");
+    const scene: Scene = { page, url, api, defaults, client: createClient({ url }) };
+    for (const [title, step] of Object.entries(STEPS)) await test.step(title, () => step(scene));
+    for (const ofPostgres of ["create table", 'name: "credit"']) page.block(ofPostgres);
+    page.assertAllUsed();
+    assert.deepEqual(await warningsOn(node, /the step "book" (is being|was) undone/), []);
+  });
+}

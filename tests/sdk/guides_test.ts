@@ -1,7 +1,10 @@
 /** The first examples of the guides for Python and the worker protocol, against a real node. */
 import assert from "node:assert/strict";
+import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
+import { ROOT } from "../support/node_process.ts";
+import { flagsOf, warningsOn, WITH_AND_WITHOUT } from "../support/warnings.ts";
 import { Workspace } from "../support/workspace.ts";
 import { LANGUAGES, PYTHON, run } from "./conformance/languages.ts";
 
@@ -24,35 +27,79 @@ http = SimpleNamespace(post=post)
 def requests(ctx, _): return sorted(posted)
 `;
 
-Deno.test("the examples of the Python guides work", needs("python"), async () => {
-  await using workspace = await Workspace.create();
-  const { url } = await workspace.start({ args: ["--defaults", "0.9"] });
-  const basics = new ManualExamples("python.md");
-  const tasks = new ManualExamples("python-tasks.md");
-  const workflows = new ManualExamples("python-workflows.md");
-  await Deno.mkdir(workspace.path("shop"));
-  await Deno.writeTextFile(workspace.path("billing.py"), basics.block("def send_invoice"));
-  await Deno.writeTextFile(workspace.path("shop/tasks.py"), tasks.block("def send_receipt"));
-  await Deno.writeTextFile(workspace.path("orders.py"), workflows.block("def fulfil"));
-  const recipe = new ManualExamples("retries.md").block("def newsletter");
-  await Deno.writeTextFile(workspace.path("mails.py"), MAIL_PROVIDER + recipe);
+for (const defaults of WITH_AND_WITHOUT) {
+  Deno.test(`the Python guides work, with the defaults ${defaults}`, needs("python"), async () => {
+    await using workspace = await Workspace.create();
+    const node = await workspace.start({ args: flagsOf(defaults) });
+    const basics = new ManualExamples("python.md");
+    const tasks = new ManualExamples("python-tasks.md");
+    const workflows = new ManualExamples("python-workflows.md");
+    await Deno.mkdir(workspace.path("shop"));
+    await Deno.writeTextFile(workspace.path("billing.py"), basics.block("def send_invoice"));
+    await Deno.writeTextFile(workspace.path("shop/tasks.py"), tasks.block("def send_receipt"));
+    await Deno.writeTextFile(workspace.path("orders.py"), workflows.block("def fulfil"));
+    const recipe = new ManualExamples("retries.md").block("def newsletter");
+    await Deno.writeTextFile(workspace.path("mails.py"), MAIL_PROVIDER + recipe);
 
-  const options = { cwd: workspace.dir, env: { ORRERY_URL: url, PYTHONPATH: `${PYTHON}/src` } };
-  const args = ["-m", "orrery", "billing", "shop.tasks", "orders", "mails", "--defaults", "0.9"];
-  await using _worker = new Deno.Command("python3", { ...options, args }).spawn();
-  const python = (code: string) => run(["python3", "-c", code], options);
-  assert.equal(await python(basics.block("from billing")), "billed c-17\n");
-  assert.equal(await python(tasks.block("from shop")), "sent the receipt for order 17\n");
-  assert.equal(await python(workflows.block("from orders")), "approved by ann\n");
-  const posted = await python(`from mails import *
+    const options = {
+      cwd: workspace.dir,
+      env: { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` },
+    };
+    const args = ["-m", "orrery", "billing", "shop.tasks", "orders", "mails", ...flagsOf(defaults)];
+    await using worker = new Deno.Command("python3", { ...options, args, stderr: "piped" }).spawn();
+    const workerLog = new Response(worker.stderr).text();
+    const python = (code: string) => run(["python3", "-c", code], options);
+    assert.equal(await python(basics.block("from billing")), "billed c-17\n");
+    assert.equal(await python(tasks.block("from shop")), "sent the receipt for order 17\n");
+    assert.equal(await python(workflows.block("from orders")), "approved by ann\n");
+    const posted = await python(`from mails import *
 orrery.Client().submit(newsletter, ["ann", "bob"]).result()
 print(*orrery.Client().submit(requests, None).result())`);
-  assert.equal(posted, "ann ann bob\n");
-  await assert.rejects(
-    python(new ManualExamples("python-values.md").block("def remind")),
-    /user_id must be int, not str/,
+    assert.equal(posted, "ann ann bob\n");
+    await assert.rejects(
+      python(new ManualExamples("python-values.md").block("def remind")),
+      /user_id must be int, not str/,
+    );
+    worker.kill();
+    assert.doesNotMatch(await workerLog, /WARNING|ERROR|Warning/);
+    assert.deepEqual(await warningsOn(node), []);
+  });
+
+  Deno.test(
+    `examples/python gives no warning, with the defaults ${defaults}`,
+    needs("python"),
+    async () => {
+      await using workspace = await Workspace.create();
+      const { node, client } = await workspace.serve({ args: flagsOf(defaults) });
+      const cwd = `${ROOT}examples/python`;
+      const env = { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` };
+      const program = await Deno.readTextFile(`${cwd}/worker.py`);
+      const args = ["-c", defaults ? program : program.replace(', defaults="0.9"', "")];
+      await using worker = new Deno.Command("python3", {
+        cwd,
+        env,
+        args,
+        stdout: "null",
+        stderr: "piped",
+      }).spawn();
+      const workerLog = new Response(worker.stderr).text();
+      await eventually(
+        async () =>
+          JSON.stringify((await client.get("/workers")).body).includes("billing") || undefined,
+        { what: "the worker" },
+      );
+      assert.match(await run(["python3", "submit.py"], { cwd, env }), /^charge: ch_\w+\n$/);
+      await client.complete(await client.list());
+      worker.kill();
+      // Its first attempt fails on purpose.
+      assert.match(
+        await workerLog,
+        /^Job .* failed in attempt 1, .*\nTraceback.*\n( .*\n)+Connection.*\n$/,
+      );
+      assert.deepEqual(await warningsOn(node, /^\S+ sent the receipt/), []);
+    },
   );
-});
+}
 
 /** Runs the recipe for a 429 on the test node, against a provider that accepts four mails a minute. */
 const RATE_LIMITED = `

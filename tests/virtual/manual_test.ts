@@ -14,6 +14,7 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import { MANUAL_URL, ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { Receiver } from "../support/receiver.ts";
+import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
 
 type Handler = JobDefinition<never>;
 type HandlerFile = Readonly<Record<string, Handler>> & { readonly default: Handler };
@@ -21,14 +22,24 @@ type HandlerFile = Readonly<Record<string, Handler>> & { readonly default: Handl
 /** A Thursday, before a Friday that is a holiday. */
 const START = "2026-12-31T12:00:00Z";
 
-function setup(handlers: readonly Handler[] = [], config: Record<string, unknown> = {}) {
-  const world = makeWorld({ handlers, config, startMs: Date.parse(START) });
+/** What the examples log themselves, and the record of an undo. */
+const OWN_LINE = /^\S+ (imported |the step "\w+" (is being|was) undone)/;
+
+function startNode(handlers: readonly Handler[] = [], config: Record<string, unknown> = {}) {
+  const logged: string[] = [];
+  const world = makeWorld({
+    handlers,
+    config,
+    startMs: Date.parse(START),
+    log: (level, message) => void (["warn", "error"].includes(level) && logged.push(message)),
+  });
   const time = new TimeKeeper(world, { patienceMs: 20_000 });
   const url = MANUAL_URL;
   const fetch: typeof globalThis.fetch = (input, init) => time.fetch(new Request(input, init));
   const client = createClient({ url, fetch, wait: (ms) => time.pause(Math.ceil(ms)) });
   return {
     client,
+    warnings: async () => [...logged, ...await linesOfJobs(client, OWN_LINE)],
     pass: (span: string) => time.pass(span),
     sh: (script: string) => runScript(script, { url, fetch }),
     /** Runs a job to its end. */
@@ -38,13 +49,23 @@ function setup(handlers: readonly Handler[] = [], config: Record<string, unknown
   };
 }
 
-/** Registers a test that must take every example of the page. */
-function testPage(name: string, test: (page: ManualExamples) => Promise<void>): void {
-  Deno.test(`the examples of docs/${name} work`, async () => {
-    const page = new ManualExamples(name);
-    await test(page);
-    page.assertAllUsed();
-  });
+/** Registers tests that must take every example of the page, and get no warning on the nodes that they set up. */
+function testPage(
+  name: string,
+  test: (page: ManualExamples, setup: typeof startNode) => Promise<void>,
+): void {
+  for (const defaults of WITH_AND_WITHOUT) {
+    Deno.test(`the examples of docs/${name} work, with the defaults ${defaults}`, async () => {
+      const page = new ManualExamples(name);
+      const nodes: ReturnType<typeof startNode>[] = [];
+      await test(page, (handlers, config) => {
+        nodes.push(startNode(handlers, { defaults, ...config }));
+        return nodes.at(-1)!;
+      });
+      page.assertAllUsed();
+      for (const node of nodes) assert.deepEqual(await node.warnings(), []);
+    });
+  }
 }
 
 /** A function that throws at its first `times` calls, and keeps the arguments of all. */
@@ -71,7 +92,7 @@ function assertAbout(seconds: readonly number[], expected: readonly number[]): v
   assert.ok(seconds.length === expected.length && seconds.every(isNear), `${seconds}`);
 }
 
-testPage("retries.md", async (page) => {
+testPage("retries.md", async (page, setup) => {
   const send = failing(Infinity);
   const mail = await page.import<HandlerFile>("send-mail", { scope: { mailer: { send } } });
   const cards = { charge: () => false };
@@ -133,7 +154,7 @@ Deno.test("docs/retries.md has the real defaults and delays", () => {
   }
 });
 
-testPage("queues.md", async (page) => {
+testPage("queues.md", async (page, setup) => {
   type Node = ReturnType<typeof setup>;
   const queueAfter = async (name: string, change: (node: Node) => Promise<unknown>) => {
     const node = setup();
@@ -166,7 +187,7 @@ testPage("queues.md", async (page) => {
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ priority }) => priority), [9]);
 });
 
-testPage("context.md", async (page) => {
+testPage("context.md", async (page, setup) => {
   const [charge, notify, mail] = [failing(0, "receipt-1"), failing(1), failing(0)];
   const imported: number[] = [];
   let interrupt = failing(1);
@@ -207,7 +228,7 @@ Deno.test("docs/context.md lists every member of ctx", async () => {
   const listed = new ManualExamples("context.md").table("ctx.")
     .flatMap(([cell = ""]) => cell.replaceAll(/\(.*?\)/g, "").match(/\w+/g) ?? []);
   const run = (ctx: HandlerContext) => Object.keys(ctx);
-  const { result } = await setup([{ name: "members", run }]).ended("members");
+  const { result } = await startNode([{ name: "members", run }]).ended("members");
   assert.deepEqual(listed.sort(), (result as string[]).sort());
 });
 
@@ -218,7 +239,7 @@ Deno.test("the handlers of docs/handlers.md work", async () => {
   const charge = await page.import<HandlerFile>('name: "charge"', { scope: { fetch } });
   const validating = await page.import<HandlerFile>("z.object");
   const several = await page.import<HandlerFile>("sendReminder", { scope: { mail } });
-  const { ended } = setup([charge.default, validating.sendInvoice!, several.sendReminder!]);
+  const { ended } = startNode([charge.default, validating.sendInvoice!, several.sendReminder!]);
   assert.deepEqual((await ended("charge", { cents: 1 })).result, { receipt: "receipt-1" });
   assert.equal((await ended("send-reminder")).result, "sent");
   const invoice = { customer: "c-17", cents: 4200, due: "2027-02-01" };
@@ -228,7 +249,7 @@ Deno.test("the handlers of docs/handlers.md work", async () => {
   assert.equal(invalid.error?.name, "InvalidPayloadError");
 });
 
-testPage("bulk-actions.md", async (page) => {
+testPage("bulk-actions.md", async (page, setup) => {
   const { client, sh, pass, jobs } = setup([{ name: "bill", run: () => assert.fail() }]);
   await client.submit("bill", { customer: { id: 17 } }, { retry: { attempts: 1 } });
   await pass("1s");
@@ -241,7 +262,7 @@ testPage("bulk-actions.md", async (page) => {
   }
 });
 
-testPage("api.md", async (page) => {
+testPage("api.md", async (page, setup) => {
   const { client, sh, jobs } = setup();
   await sh(page.block('"id": "greeting"'));
   const [read = ""] = await sh(page.block(`curl ${MANUAL_URL}/job/greeting`));
@@ -256,14 +277,14 @@ testPage("api.md", async (page) => {
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ state }) => state), ["cancelled"]);
 });
 
-testPage("unique-jobs.md", async (page) => {
+testPage("unique-jobs.md", async (page, setup) => {
   const { sh } = setup();
   const unique = page.block('"unique"');
   const [first, second] = (await sh(unique + unique)).map((text) => JSON.parse(text).id);
   assert.equal(second, first);
 });
 
-testPage("schedules.md", async (page) => {
+testPage("schedules.md", async (page, setup) => {
   const { report } = await page.import<HandlerFile>("defineJob");
   const { client, sh, pass } = setup([report!]);
   const timesOf = (text = "") => JSON.parse(text).next.map(({ local }: { local: string }) => local);
@@ -297,7 +318,7 @@ testPage("schedules.md", async (page) => {
   assert.match(ledger, /fired +nightly@2027-01-01T01:00:00Z/);
 });
 
-testPage("steps.md", async (page) => {
+testPage("steps.md", async (page, setup) => {
   const charge = failing(4, { id: "charge-1" });
   const undone: unknown[] = [];
   const scope = { trip: {}, hotels: { book: () => "booking-1" }, cards: { charge } };
@@ -336,7 +357,7 @@ testPage("steps.md", async (page) => {
   page.block("throw failure");
 });
 
-testPage("flows.md", async (page) => {
+testPage("flows.md", async (page, setup) => {
   const { client, sh, pass } = setup();
   await sh(page.block("/flow"));
   await pass("1m");
@@ -355,7 +376,7 @@ testPage("flows.md", async (page) => {
   assert.deepEqual(printed, ["completed", { eur: 20 }]);
 });
 
-testPage("tour.md", async (page) => {
+testPage("tour.md", async (page, setup) => {
   const { sh, pass, jobs } = setup();
   for (const part of ["hello", "idempotency-key", "/schedule/nightly", "/flow"]) {
     await sh(page.block(part));
@@ -367,7 +388,7 @@ testPage("tour.md", async (page) => {
 
 Deno.test("the first example of docs/alerts.md reports a failed job", async () => {
   await using slack = Receiver.start();
-  const { client, sh, pass } = setup([], { webhooks: { allowPrivate: true } });
+  const { client, sh, pass } = startNode([], { webhooks: { allowPrivate: true } });
   const script = new ManualExamples("alerts.md").block("orrery rule put");
   await sh(script.replaceAll(/https?:[^"]+/g, slack.url));
   await client.submit("fail", { message: "no such card" });
