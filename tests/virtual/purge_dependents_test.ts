@@ -311,3 +311,14 @@ Deno.test("cancelling one job warns if its retention of 0 frees its dependents",
     );
   }
 });
+
+Deno.test("a purge of queued jobs deletes those of scheduled flows, and of flows in two queues", async () => {
+  const { client, pass, apply, states } = removalNode();
+  const jobs = ["a", "b"].map((queue) => ({ key: queue, job: { name: "absent", queue } }));
+  await client.schedules.put("s", { cron: "0 0 1 6 *", flow: { jobs } });
+  await client.schedules.trigger("s");
+  await client.flows.submit({ jobs });
+  await pass("1s");
+  const { counts } = await apply("purge", { queued: true, name: "absent" });
+  assert.deepEqual([counts, await states()], [all(4), {}]);
+});

@@ -5,15 +5,15 @@
  */
 import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId, flowJobId } from "../../../actors/flow/ids.ts";
+import type { FlowMessage, FlowReply } from "../../../actors/flow/messages.ts";
 import { Statuses } from "../../../actors/flow/statuses.ts";
-import { delay } from "../../../runtime/async.ts";
-import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { refusalOfFlow } from "../purge.ts";
 
-/** The pauses between the reads of flows that are about to end, ms. */
-const PAUSES_MS = [0, 10, 40, 150, 400, 1_400];
+const CHECKS_MAX = 30;
+/** A flow that gets this reads its open jobs, as after lost messages. */
+const CHECK_JOBS: FlowMessage = { kind: "adopted" };
 
 type System = Pick<ActorSystem, "read">;
 
@@ -36,15 +36,20 @@ export async function wouldEnd(
   return nodes.allSettled;
 }
 
-/** A flow hears of a cancellation a moment after it. Returns those that still haven't ended after about two seconds. */
+/**
+ * A flow hears of a cancellation a moment after it. Returns those that still haven't ended after some checks.
+ * It waits for their answers, and not for a timer, during which a test node would skip to its next due job.
+ */
 export async function awaitEnds(
-  { system, clock }: { readonly system: System; readonly clock: Pick<Clock, "after"> },
+  system: Pick<ActorSystem, "read" | "ref">,
   flowIds: Iterable<string>,
 ): Promise<ReadonlySet<string>> {
   const left = new Set(flowIds);
-  for (const pauseMs of PAUSES_MS) {
-    if (pauseMs > 0 && left.size > 0) await delay(pauseMs, { clock });
-    for (const id of left) if (await refusalOfFlow(system, id) === undefined) left.delete(id);
+  for (let checks = 0; checks < CHECKS_MAX && left.size > 0; checks++) {
+    for (const id of left) {
+      if (await refusalOfFlow(system, id) === undefined) left.delete(id);
+      else await system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(id)).ask(CHECK_JOBS);
+    }
   }
   return left;
 }

@@ -44,7 +44,7 @@ const STILL_AWAITED =
 
 export interface RemovalDeps {
   readonly system: Pick<ActorSystem, "read" | "readAll" | "journal" | "ref" | "sweep">;
-  readonly clock: Pick<Clock, "wallMs" | "after">;
+  readonly clock: Pick<Clock, "wallMs">;
 }
 
 /** What a step will do to others if it succeeds. */
@@ -215,7 +215,7 @@ export class Removal {
     if (!dryRun) {
       await execution.cancel(steps);
       if (descendants) await this.#erase(going.filter(isDone), around, execution.unmet);
-      const late = await awaitEnds(this.deps, ending).catch(reportIfBug) ?? ending;
+      const late = await awaitEnds(this.deps.system, ending).catch(reportIfBug) ?? ending;
       for (const flowId of late) this.#keepers.add(flowId);
       if (late.size > 0) this.#log.warnings.add("keptByFlow");
       const mayDelete = ({ known }: Step) => this.#whyKept(known) !== "keptByFlow";
