@@ -432,13 +432,14 @@ export class Client<Handlers extends object = Unchecked> {
 
   /** How many jobs there are, by state, and by queue and state; of one queue, if it is named. */
   async counts(
-    { queue, waitingFor }: {
+    query: {
       readonly queue?: string | undefined;
       readonly waitingFor?: "any" | undefined;
     } = {},
   ): Promise<JobCounts> {
-    const query: Record<keyof QueryOf<"countJobs">, unknown> = { queue, waitingFor };
-    return await this.#requester.call("GET", withQuery("/jobs/counts", query));
+    const counts = await this.#requester.call<JobCounts>("GET", withQuery("/jobs/counts", query));
+    for (const warning of counts.warnings ?? []) console.warn(`orrery: ${warning}`);
+    return counts;
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */

@@ -171,8 +171,6 @@ Deno.test("a count has the jobs that a command selects", async (test) => {
   const { termsOf, client } = await scene();
   for (const command of ["retry", "purge"] as const) {
     for (const [name, terms] of termsOf(`POST /jobs/${command}`)) {
-      // How a job is rerun is no filter, although a rerun passes over jobs without the step.
-      if ("fromStep" in terms && !("stepBefore" in terms)) continue;
       await test.step(`${command} ${name}`, async () => {
         const sums = client.matching({ ...terms, dryRun: true }).progress(command);
         const { matched } = (await Array.fromAsync(sums)).at(-1)!;
@@ -215,11 +213,14 @@ Deno.test("ids and asOf narrow every count, together with other filters", async 
   assert.equal(await count({ all: true, asOf: MIDDLE }), 3);
   // For queued jobs the end of an attempt counts, and for a rerun no end does.
   assert.equal(await count({ queued: true, asOf: MIDDLE }), 1);
-  assert.equal(await count({ all: true, asOf: MIDDLE, ...STEP }), 4);
-  assert.equal(await count({ to: new Date(0), asOf: MIDDLE, ...STEP }), 0);
+  const rerun = async (filter: JobFilter) => {
+    const groups = await client.matching({ ...filter, asOf: MIDDLE, ...STEP }).priorities();
+    return groups.reduce((sum, { count }) => sum + count, 0);
+  };
+  assert.deepEqual([await rerun({ all: true }), await rerun({ to: new Date(0) })], [4, 0]);
 });
 
-Deno.test("a count that can't apply the period of a step says so", async () => {
+Deno.test("a count that can't apply a step, its period or another filter says so", async () => {
   const { fetch, client } = await scene();
   const filter = { name: "far", ...STEP, stepBefore: MIDDLE };
   const reader = createClient({
@@ -237,10 +238,19 @@ Deno.test("a count that can't apply the period of a step says so", async () => {
     assert.equal(warnings.length, 0);
     assert.equal(await reader.matching(filter).count(), 5);
     assert.equal((await client.matching(filter).tenants()).length, 1);
+    assert.equal(await reader.matching({ name: "far", ...STEP }).count(), 5);
+    assert.equal(await client.matching({ name: "far", where: [] }).count(), 5);
+    await client.counts({ name: "far" } as never);
   } finally {
     console.warn = warn;
   }
-  assert.deepEqual(warnings.map((text) => text.includes("ignores stepBefore")), [true, true]);
+  assert.deepEqual(warnings.map((text) => text.split(/, (?:which|so)|: use/)[0]), [
+    "orrery: this count ignores fromStep, stepBefore",
+    "orrery: this count ignores fromStep, stepBefore",
+    "orrery: this count ignores fromStep",
+    "orrery: where is an empty list",
+    "orrery: these counts ignore name",
+  ]);
 });
 
 Deno.test("a node that can't count by a field is named as the cause", async () => {

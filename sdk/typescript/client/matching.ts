@@ -34,10 +34,12 @@ const ONLY_OF_COMMANDS: Readonly<
   spread: true,
   descendants: true,
   cancelDependents: true,
-  // These two select jobs, but only a retry can apply them: see `count`.
   stepBefore: true,
   stepAfter: true,
 };
+
+/** Of those, the fields that select jobs. Only a retry can apply them. */
+const RETRY_FILTERS = ["fromStep", "stepBefore", "stepAfter", "resumeFlow"] as const;
 
 /** The ids of one count's URL. Even of the longest ids, so many fit the 8 KiB that proxies commonly allow. */
 const IDS_PER_URL = 12;
@@ -92,8 +94,8 @@ export class MatchingJobs {
 
   /** How many there are: the jobs that {@link apply} selects, including those that would refuse its command. */
   async count(): Promise<number> {
-    const inPeriod = this.filter.stepBefore == null ? undefined : await this.#countByDryRun();
-    if (inPeriod !== undefined) return inPeriod;
+    const retried = this.#retryFilters().length > 0 ? await this.#countByDryRun() : undefined;
+    if (retried !== undefined) return retried;
     let sum = 0;
     for await (const { total } of this.#matches()) sum += total;
     return sum;
@@ -124,6 +126,10 @@ export class MatchingJobs {
     return merged([], counts, ({ priority }) => String(priority));
   }
 
+  #retryFilters(): string[] {
+    return RETRY_FILTERS.filter((name) => (this.filter[name] ?? false) !== false);
+  }
+
   /** The jobs that a retry selects. Undefined: the node refuses that retry, or the key may only read. */
   async #countByDryRun(): Promise<number | undefined> {
     const dryRun = new MatchingJobs(this.requester, { ...this.filter, dryRun: true });
@@ -138,9 +144,16 @@ export class MatchingJobs {
   }
 
   async *#matches(by?: QueryOf<"countMatchingJobs">["by"]): AsyncGenerator<JobMatches> {
-    if ((this.filter.stepBefore ?? this.filter.stepAfter) != null) {
+    const ignored = this.#retryFilters().join(", ");
+    if (ignored !== "") {
       console.warn(
-        "orrery: this count ignores stepBefore and stepAfter; a dry run of the retry applies them",
+        `orrery: this count ignores ${ignored}, which only a retry or its dry run applies`,
+      );
+    }
+    if (Array.isArray(this.filter.where) && this.filter.where.length === 0) {
+      console.warn(
+        "orrery: where is an empty list, so this count has jobs with any payload, and commands " +
+          "refuse the filter. Give a condition, or leave where out",
       );
     }
     for (let query of countQueries(this.filter)) {
