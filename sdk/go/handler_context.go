@@ -155,6 +155,10 @@ type Parent[R any] struct {
 	State  State        `json:"state"`
 	Result R            `json:"result"`
 	Error  *ErrorReport `json:"error"`
+
+	// Omitted says that Result and Error are left out, because those of all parents are too large
+	// together. Read them from the parent's job.
+	Omitted bool `json:"omitted,omitempty"`
 }
 
 // Parents returns the jobs that this job of a flow depends on, by key. If their results differ in

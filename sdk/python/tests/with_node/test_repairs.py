@@ -4,7 +4,7 @@ import uuid
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, result_of, until_waiting
+from rig import Effects, Rig, log_of, result_of, until, until_waiting
 
 import orrery
 
@@ -90,3 +90,29 @@ def test_a_cancelled_job_can_keep_its_time_in_a_retry(rig: Rig) -> None:
     job = rig.client.submit("echo", 1, delay="1h")
     job.cancel()
     assert job.retry(keep_time=True).state == "scheduled"
+
+
+def test_an_amended_payload_is_not_logged(rig: Rig) -> None:
+    result_of(job := rig.client.submit("echo", {"password": "hunter2"}))
+    rig.client.request("POST", f"/job/{job.id}/amend", {"payload": {}})
+    assert (job.get().payload, log_of(job)) == ({}, "")
+
+
+def test_a_parent_whose_result_is_left_out_says_so(rig: Rig) -> None:
+    @orrery.handler(queue="parents")
+    def of_size(_: orrery.Context, size: int) -> str:
+        return "x" * size
+
+    @orrery.handler(queue="parents")
+    def list_omitted(ctx: orrery.Context, _: None) -> list[str]:
+        return [key for key, parent in ctx.parents.items() if parent.omitted]
+
+    sizes = {"large": 1_200_000, "larger": 1_300_000}
+    jobs: list[Any] = [
+        {"key": key, "job": {"name": of_size, "payload": size}} for key, size in sizes.items()
+    ]
+    jobs.append({"key": "last", "job": {"name": list_omitted}, "dependsOn": list(sizes)})
+    with orrery.Worker([of_size, list_omitted]):
+        flow_id = rig.client.submit_flow({"jobs": jobs})["id"]
+        until(lambda: rig.client.request("GET", f"/flow/{flow_id}")["endedAt"])
+    assert result_of(rig.client.job(f"{flow_id}/last")) == ["larger"]

@@ -19,7 +19,6 @@ from .._handler.context.base import BaseContext, Parent
 from .._handler.definition import Handler
 from .._protocol.task_results import read_any_result
 from .._values.crossing import read
-from .._values.parsing import parse
 from .._values.sameness import is_plain
 from .._values.shapes import Shape
 from .arguments import NOTES
@@ -80,8 +79,6 @@ class Inputs:
     def __init__(self, ctx: BaseContext, tasks: Mapping[str, Handler[Any, Any]]) -> None:
         self._flow_id = ctx.job_id.partition("/")[0]
         self._parents = ctx.parents
-        told = parse(ctx._data.get("parents", "{}"))
-        self._omitted = {key for key, parent in told.items() if parent.get("omitted")}
         self._tasks = tasks
         self._is_typed = True
 
@@ -134,7 +131,7 @@ class Inputs:
         return FailedRequest(job_id, source["name"]), exception, None
 
     def _parent(self, key: str) -> Parent:
-        if key not in self._omitted:
+        if not self._parents[key].omitted:
             return self._parents[key]
         job_id = f"{self._flow_id}/{key}"
         try:

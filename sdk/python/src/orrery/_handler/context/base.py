@@ -42,6 +42,17 @@ class Parent:
     result: Any
     error: Mapping[str, Any] | None
 
+    # It is no field, so that a `Parent` is still written to JSON with three members.
+    omitted = False
+    """`result` and `error` are left out, because those of all parents are too large together."""
+
+
+def _parent_of(told: Mapping[str, Any]) -> Parent:
+    parent = Parent(told["state"], told.get("result"), told.get("error"))
+    if told.get("omitted"):
+        object.__setattr__(parent, "omitted", True)
+    return parent
+
 
 class BaseContext:
     def __init__(self, attempt: Attempt) -> None:
@@ -123,10 +134,7 @@ class BaseContext:
     def parents(self) -> dict[str, Parent]:
         """In a flow: the jobs that this one depends on, by their keys."""
         parents = parse(self._data.get("parents", "{}"))
-        return {
-            key: Parent(parent["state"], parent.get("result"), parent.get("error"))
-            for key, parent in parents.items()
-        }
+        return {key: _parent_of(parent) for key, parent in parents.items()}
 
     @property
     def metadata(self) -> dict[str, str]:
