@@ -24,6 +24,10 @@ import { NEVER_MS } from "./waits/state.ts";
 
 const NEEDLESS = "this compensation is not run again, because the job before it has now completed";
 
+const CANNOT_WAIT =
+  "a job that keeps the turn of its ordered key goes on without waiting for its " +
+  "parents that run again: rerun it when they have completed";
+
 type Message<Kind> = Extract<JobMessage, { kind: Kind }>;
 
 /** `follow`: the follower is checked when this job next ends. Refused if it has ended or begun again since it was read. */
@@ -87,7 +91,10 @@ function withWait(
   context: ReducerContext,
 ): JobStep {
   const job = step.state;
-  const awaits = "awaits" in message && mayWait(job) ? message.awaits : undefined;
+  const awaits = "awaits" in message ? message.awaits : undefined;
+  if (awaits !== undefined && !mayWait(job)) {
+    return { ...step, reply: { kind: "done", warning: CANNOT_WAIT } };
+  }
   if (awaits === "parents") return waiting(step, context);
   if (awaits !== undefined) return withState(step, { ...job, upfront: waitingIn(job, awaits) });
   const { afterParentsMs, ...free } = job;

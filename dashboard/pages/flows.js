@@ -24,6 +24,7 @@ import {
   select,
   show,
   table,
+  toast,
 } from "../parts/dom.js";
 import { graph, legend } from "../parts/flow_graph.js";
 import { count, fullMoment, many, moment, span } from "../parts/format.js";
@@ -237,9 +238,13 @@ function actions(flow, load) {
     });
     if (agreed !== null) await act(() => call("DELETE", path), "Cancelled", load);
   };
+  const retry = async () => {
+    const { warnings = [] } = await post(`${path}/retry`);
+    for (const text of warnings) toast(`Warning: ${text}`, "bad");
+  };
   return [
     ["failed", "cancelled"].includes(flow.state) && !flow.upfront
-      ? button("Retry", () => act(() => post(`${path}/retry`), "The flow will run again", load), {
+      ? button("Retry", () => act(retry, "The flow will run again", load), {
         kind: "primary",
         needs: "write",
       })

@@ -5,6 +5,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
+import { compensationWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
@@ -178,7 +179,8 @@ function retryRoute(): Route {
     responses: DONE,
     handle: async ({ params: { id } }, { flows }) => {
       const outcome = await flows.retry(id);
-      return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);
+      if (!("record" in outcome)) return unmetProblem(outcome, "flow", id);
+      return shown(outcome.record, compensationWarnings(outcome.record.flow));
     },
   });
 }

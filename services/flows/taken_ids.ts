@@ -1,13 +1,15 @@
 /**
- * TakenIds: warns of the jobs that an upfront flow can neither create nor use, because jobs in other queues have their ids.
+ * TakenIds: warns of the jobs that an upfront flow finds under its ids, and can't use or can't hold back.
  * @module
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
-import { queueOfTally } from "../../actors/job/codec.ts";
+import { label, queueOfTally } from "../../actors/job/codec.ts";
+import { waitLabel } from "../../actors/job/stored/wait_labels.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readEach } from "../jobs/read_each.ts";
 
 const NAMED_MAX = 10;
+const UNFINISHED = (["scheduled", "pending", "running", "retrying"] as const).map(label.state);
 
 /** Rejects with `Fault`. */
 export async function takenIdWarnings(
@@ -15,17 +17,34 @@ export async function takenIdWarnings(
   { nodes, jobIds = [] }: FlowPlan,
   nowMs: number,
 ): Promise<string[]> {
-  const queues = new Map(jobIds.map((id, at) => [id, nodes[at]!.job.queue]));
+  const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
   const taken: string[] = [];
+  const free: string[] = [];
   for await (const { id, index } of readEach(system, jobIds, { indexOnly: true })) {
-    const isKept = (index.expireAtMs ?? Infinity) > nowMs;
-    if (isKept && queueOfTally(index.tally) !== queues.get(id)) taken.push(id);
+    if ((index.expireAtMs ?? Infinity) <= nowMs) continue;
+    const { job, edges, isExisting } = byId.get(id)!;
+    const isFree = UNFINISHED.some((one) => index.labels.includes(one)) &&
+      !index.labels.includes(waitLabel("flow"));
+    if (queueOfTally(index.tally) !== job.queue) taken.push(id);
+    else if (isFree && edges.length > 0 && !isExisting) free.push(id);
   }
-  if (taken.length === 0) return [];
-  const ids = taken.slice(0, NAMED_MAX).join(", ") +
-    (taken.length > NAMED_MAX ? " and others" : "");
   return [
-    `jobs in other queues have these ids: ${ids}. The flow counts its own jobs with these ids as ` +
-    "failed, without running them: submit it again with other ids",
+    ...naming(
+      taken,
+      (ids) =>
+        `jobs in other queues have these ids: ${ids}. The flow counts its own jobs with these ids ` +
+        "as failed, without running them: submit it again with other ids",
+    ),
+    ...naming(
+      free,
+      (ids) =>
+        `these jobs exist already, and don't wait for their parents in this flow: ${ids}. To make ` +
+        "their next attempts wait, amend them with awaitParents: true",
+    ),
   ];
+}
+
+function naming(ids: readonly string[], textOf: (ids: string) => string): string[] {
+  const more = ids.length > NAMED_MAX ? " and others" : "";
+  return ids.length === 0 ? [] : [textOf(ids.slice(0, NAMED_MAX).join(", ") + more)];
 }

@@ -13,6 +13,12 @@ import { readParentResults } from "./in_flow/parent_results.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
 
+/** With less, a child is likely to be deleted before somebody repairs its parent. */
+const SHORT_RETENTION_MS = 3_600_000;
+const SOON_DELETED =
+  "this item's retention is less than an hour. Once its job is deleted, a repair of " +
+  "the parent runs it again, even if it had completed";
+
 /** For the jobs of one request. */
 export class RetryWarnings {
   readonly #ofParents = new Map<string, readonly FanOutWithFailures[]>();
@@ -44,7 +50,8 @@ export class RetryWarnings {
     ];
   }
 
-  async #asItem(id: ActorId, { state, spec: { submittedBy } }: JobState): Promise<string[]> {
+  async #asItem(id: ActorId, { state, spec }: JobState): Promise<string[]> {
+    const { submittedBy, retention } = spec;
     const base = fanOutOfItem(id);
     if (base === undefined || submittedBy === undefined) return [];
     if (state !== "failed" && state !== "cancelled") return [];
@@ -62,6 +69,7 @@ export class RetryWarnings {
     return [
       `the parent job keeps the failure of this item of its fan-out ${name}. To give it the new ` +
       `outcome, retry the parent with ${repairOptionsOf(name)}`,
+      ...retention.completedMs < SHORT_RETENTION_MS ? [SOON_DELETED] : [],
     ];
   }
 }

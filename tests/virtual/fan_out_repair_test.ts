@@ -252,3 +252,16 @@ Deno.test("a repair says to repair the fan-outs of its items first, and that cur
   assert.equal((await node.orrery(`retry u ${REPAIR}`)).err, "");
   assert.equal(await node.stateOf("u"), "completed");
 });
+
+Deno.test("the retry of an item warns if it will be deleted before a repair can find it", async () => {
+  for (const completed of [0, "3d"]) {
+    const { start, orrery, client } = rerunNode({}, () => ({
+      main: (ctx) => ctx.callEach("mail", [1], { retention: { completed } }).then(() => null),
+      mail: () => Promise.reject(Object.assign(new Error("down"), { retryable: false })),
+    }));
+    await start();
+    const [item] = (await client.jobs({ name: "mail" })).jobs;
+    const { err } = await orrery(`retry ${item!.id}`);
+    assert.equal(/runs it again, even if it had completed/.test(err), completed === 0, err);
+  }
+});

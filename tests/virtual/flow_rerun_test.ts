@@ -196,3 +196,55 @@ Deno.test("beside an older node, a retry warns that it can't keep the order", as
   ]);
   assert.match(String(warnings), /until all nodes have version 0.9.0/);
 });
+
+Deno.test("a rerun warns of a job that keeps its turn, and so can't wait for its parent", async () => {
+  const config = { queues: { default: { perKey: { ordered: true } } } };
+  for (const keys of [{ concurrencyKey: "k" }, {}]) {
+    const { client, orrery, pass, done } = rerunNode({ config }, ({ step, after }) => ({
+      first: (ctx) => ctx.step("work", () => after(10_000)),
+      second: (ctx) => step(ctx, "work").then(() => ctx.waitFor("ok")),
+    }));
+    const jobs = [
+      { job: { name: "first" } },
+      { job: { name: "second", ...keys }, dependsOn: ["first"] },
+    ];
+    await client.flows.submit({ id: "f", jobs });
+    await pass("1m");
+    const { out, err } = await orrery("retry-all --flow f --from-step work --yes");
+    await pass("2s");
+    assert.deepEqual(
+      [/without waiting for its parents/.test(out + err), done.length],
+      "concurrencyKey" in keys ? [true, 2] : [false, 1],
+    );
+  }
+});
+
+for (const state of ["held", "cancelled"]) {
+  Deno.test(`a job that was ${state} in its sleep waits for the parent that is retried with it`, async () => {
+    const terms = { name: "old", isDown: true };
+    const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
+    const { client, orrery, pass, done } = rerunNode({}, ({ step, after }) => ({
+      first: () => terms.isDown ? fail() : after(600_000),
+      async second(ctx) {
+        await step(ctx, terms.name);
+        await ctx.sleep("1m");
+        await step(ctx, "last");
+      },
+    }));
+    const dependsOn = [{ key: "first", onFailure: "ignore" } as const];
+    const jobs = [{ job: { name: "first" } }, { job: { name: "second" }, dependsOn }];
+    await client.flows.submit({ id: "f", jobs });
+    await pass("1s");
+    if (state === "held") terms.name = "new";
+    else await client.job("f/second").cancel();
+    await pass("1m");
+    // A held job is tried again now and then.
+    while ((await client.job("f/second").get()).state === "running") await pass("1s");
+    Object.assign(terms, { name: "old", isDown: false });
+    await orrery("retry-all --flow f --yes");
+    await pass("5m");
+    assert.deepEqual(done, ["old"]);
+    await pass("10m");
+    assert.deepEqual(done, ["old", "last"]);
+  });
+}

@@ -134,9 +134,13 @@ export class Flows<Handlers = AnyHandlers> {
     return await this.#requester.call("DELETE", flow(id));
   }
 
-  /** Runs again what did not complete. */
+  /** Runs again what did not complete. Logs the node's warnings. */
   async retry(id: string): Promise<api.Flow> {
-    return await this.#requester.call("POST", `${flow(id)}/retry`);
+    const retried = await this.#requester.call<api.Flow>("POST", `${flow(id)}/retry`);
+    for (const warning of retried.warnings ?? []) {
+      console.warn(`orrery: flow ${id} was retried, but ${warning}`);
+    }
+    return retried;
   }
 }
 

@@ -1,7 +1,10 @@
 /**
- * Warnings: what the retry of a job says about its flow, in words that name nothing.
+ * Warnings: what a retry says about a flow, around words that name nothing.
  * @module
  */
+import type { FlowState } from "../../../actors/flow/state.ts";
+
+const COMPENSATIONS_NAMED_MAX = 10;
 
 /** Each warning is built around one of these. */
 export const FLOW_WARNINGS = {
@@ -27,6 +30,17 @@ export const FLOW_WARNINGS = {
   notHeld:
     "may start dependents of this job before it has completed again, because they didn't answer",
 } as const;
+
+/** Of a flow that has just been retried: its completed compensations of jobs that now run again. */
+export function compensationWarnings({ graph, nodes }: FlowState): string[] {
+  const isLeft = (node: number) =>
+    nodes[node] === "c" &&
+    graph.edgesOf(node).some(({ parent, policy }) =>
+      policy === "compensate" && nodes[parent] !== "c"
+    );
+  return graph.nodes.filter((_, node) => isLeft(node)).slice(0, COMPENSATIONS_NAMED_MAX)
+    .map(({ key }) => `the compensation ${key} ${FLOW_WARNINGS.started}`);
+}
 
 /** Those about flows, for a key that may not read. No text of `warnings` gets through (auth.WR1). */
 export function namelessFlowWarnings(warnings: readonly string[]): string[] {

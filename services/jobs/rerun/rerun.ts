@@ -94,7 +94,8 @@ export async function rerunJob(
     });
     if (outcome.kind === "done") {
       await logRerun(deps, id, wish);
-      return read.warnings.length === 0 ? outcome : { ...outcome, warnings: read.warnings };
+      const warnings = [...read.warnings, ...outcome.warnings ?? []];
+      return warnings.length === 0 ? outcome : { ...outcome, warnings };
     }
     if (outcome.kind !== "refused" || !outcome.isOutdated) return outcome;
   }
