@@ -15,6 +15,13 @@ import type { SubmissionDeps } from "./submit/needs.ts";
 import { storedKey } from "./submit/shared_key.ts";
 import { uniqueHashOf } from "./submit/unique_ids.ts";
 
+/** A job that waits for another. `isDetached`: it has called that one as a detached child, and may not await it. */
+interface Waiter {
+  readonly id: ActorId;
+  readonly job: JobState;
+  readonly isDetached?: boolean | undefined;
+}
+
 /** Undefined: the change closes no such cycle. Rejects with `Fault`. */
 export async function refusalOfMove(
   { system, queues }: Pick<SubmissionDeps, "system" | "queues">,
@@ -29,8 +36,14 @@ export async function refusalOfMove(
   // A child with the key of its caller takes no place.
   const isInherited = job.spec.keyOrigin === "caller" && concurrencyKey === job.spec.concurrencyKey;
   if (isInherited || key === keyIdOf(job.spec) || !queues.isOrdered(queue)) return undefined;
-  const waiter = await waiterOf(system, { id, job, onBehalfOf });
-  if (waiter?.job.turn === undefined || keyIdOf(waiter.job.spec) !== key) return undefined;
+  let waiter = await waiterOf(system, { id, job, onBehalfOf });
+  while (waiter !== undefined && (!waiter.job.turn || keyIdOf(waiter.job.spec) !== key)) {
+    const next: Waiter | undefined = waiter.isDetached
+      ? undefined
+      : await waiterOf(system, { ...waiter, onBehalfOf });
+    waiter = next?.isDetached ? undefined : next;
+  }
+  if (waiter === undefined) return undefined;
   const why = `the job ${waiter.id} waits for this one, and would be ahead of it in that ordered ` +
     "key, so neither would finish: move that job to another key first";
   return { kind: "refused", state: job.state, why };
@@ -40,7 +53,7 @@ export async function refusalOfMove(
 async function waiterOf(
   system: SubmissionDeps["system"],
   { id, job: { spec }, onBehalfOf }: { id: ActorId; job: JobState; onBehalfOf: OnBehalfOf },
-): Promise<{ readonly id: string; readonly job: JobState } | undefined> {
+): Promise<Waiter | undefined> {
   const hash = uniqueHashOf(id, spec);
   if (hash !== undefined) {
     const { holder, job: stored } = await storedKey(system, { hash, onBehalfOf });
@@ -48,7 +61,8 @@ async function waiterOf(
     return job && isBlockedBy(job, "unique-key") ? { id: stored!.id, job } : undefined;
   }
   if (spec.submittedBy === undefined) return undefined;
-  const job = ownJob(await system.read(actorId(spec.submittedBy)), onBehalfOf);
-  const isAwaited = childrenOf(job?.waits).some((child) => child.id === id);
-  return job && isAwaited ? { id: spec.submittedBy, job } : undefined;
+  const parentId = actorId(spec.submittedBy);
+  const job = ownJob(await system.read(parentId), onBehalfOf);
+  const child = childrenOf(job?.waits).find((one) => one.id === id);
+  return job && child && { id: parentId, job, isDetached: child.detached };
 }

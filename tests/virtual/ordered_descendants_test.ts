@@ -124,3 +124,44 @@ Deno.test("ordering a queue with unfinished jobs warns, and so does a job that t
   await pass("2h");
   assert.match(only(await log(first.id)), /runs without a place in the order of its key/);
 });
+
+for (const detachedAt of ["main", "middle"]) {
+  Deno.test(`a grandchild keeps the order of the key that it names, if ${detachedAt} makes a detached call`, async () => {
+    const done: string[] = [];
+    const { client, pass } = commandNode({
+      leaf: () => void done.push("leaf"),
+      async middle(ctx) {
+        if (detachedAt !== "middle") await ctx.call("leaf", null, ACCOUNT);
+        else void ctx.call("leaf", null, { ...ACCOUNT, detached: true });
+      },
+      async main(ctx) {
+        void ctx.call("middle", null, { queue: "plain", detached: detachedAt === "main" });
+        await ctx.sleep("1m");
+        done.push("main");
+      },
+    }, { queues: QUEUES });
+    await client.submit("main", null, ACCOUNT);
+    await pass("2m");
+    assert.deepEqual(done, ["main", "leaf"]);
+  });
+}
+
+Deno.test("a grandchild can't be moved behind the grandparent that waits for it", async () => {
+  const { client, pass } = commandNode({
+    leaf: () => {},
+    middle: (ctx) => ctx.call("leaf", null, { delay: "1h" }),
+    async main(ctx, detached: boolean) {
+      void ctx.call("middle", null, { queue: `plain-${detached}`, detached });
+      await ctx.sleep("1d");
+    },
+  }, { queues: QUEUES });
+  const move = async (detached: boolean) => {
+    const key = { ...ACCOUNT, concurrencyKey: `account-${detached}` };
+    await client.submit("main", detached, { ...key, id: `main-${detached}` });
+    await pass("1s");
+    const { jobs } = await client.jobs({ name: "leaf", queue: `plain-${detached}` });
+    return await client.job(only(jobs).id).update(key);
+  };
+  await assert.rejects(move(false), /the job main-false waits for this one/);
+  assert.equal((await move(true)).queue, "accounts");
+});

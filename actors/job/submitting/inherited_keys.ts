@@ -17,6 +17,7 @@ import type { JobEffect, JobMessage, JobReply } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withState } from "../step.ts";
+import { childrenOf } from "../waits/outbox.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 
@@ -69,21 +70,25 @@ function withKeys(
     readonly context: ReducerContext;
   },
 ): JobStep {
-  const { spec: parent, keyWarning, finishedAtMs } = step.state;
+  const { spec: parent, keyWarning, finishedAtMs, waits } = step.state;
   const { concurrencyKey, callersTurns = [] } = parent;
   if (step.carries?.inserts === undefined) return step;
   if (concurrencyKey === null && callersTurns.length === 0) return step;
   const keepsTurn = job.turn !== undefined && finishedAtMs === null;
   const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
-  const creator = { spec: parent, nowMs, turns };
+  const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
   const inserts = step.carries.inserts.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
       const isAwaited = isChildId(draft.id);
+      // No caller waits for a detached child, so it keeps the order of any key that it names.
+      const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
       const keyed = keyedJob(spec, { creator, rules, isAwaited });
       warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
-      return isAwaited && turns.length > 0 ? { ...keyed.spec, callersTurns: turns } : keyed.spec;
+      return isAwaited && creator.turns.length > 0
+        ? { ...keyed.spec, callersTurns: turns }
+        : keyed.spec;
     })
   );
   const keyed = { ...step, carries: { ...step.carries, inserts } };
