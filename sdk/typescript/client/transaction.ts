@@ -34,6 +34,14 @@ const ADAPTERS: readonly (readonly [method: string, library: string, adapter: st
   ["getQueryInterface", "Sequelize", SEQUELIZE],
 ];
 
+/** Pools, which run a statement on any of their connections: a member that tells them, and what to pass instead. */
+const POOLS: readonly (readonly [member: string, pool: string, instead: string])[] = [
+  ["idleCount", "a pool of pg", "the client of pool.connect() that has begun the transaction"],
+  ["reserve", "the pool of postgres.js", "the sql that sql.begin gives its callback"],
+  ["createQueryRunner", "a DataSource of TypeORM", "the transaction's manager"],
+];
+const warnedPools = new WeakSet<SqlTransaction>();
+
 /** Returns the job's id. Rejects with the driver's error if the database refuses the job. */
 export async function submitInTransaction(
   transaction: SqlTransaction,
@@ -41,6 +49,7 @@ export async function submitInTransaction(
   { schema = "orrery", idempotencyKey, ...options }: TransactionOptions,
 ): Promise<string> {
   checkTransaction(transaction);
+  warnOfPool(transaction);
   if (!/^[\w-]+$/.test(schema)) {
     throw new UnsendableError("schema must consist of letters, digits, _ and -");
   }
@@ -78,6 +87,16 @@ function checkTransaction(transaction: unknown): void {
   if (typeof transaction === "function" || has("query")) return;
   throw new UnsendableError(
     "submitIn needs a connection with a method `query(text, values)`, or a function for tagged templates",
+  );
+}
+
+function warnOfPool(transaction: SqlTransaction): void {
+  const [, pool, instead] = POOLS.find(([member]) => member in transaction) ?? [];
+  if (pool === undefined || warnedPools.has(transaction)) return;
+  warnedPools.add(transaction);
+  console.warn(
+    `orrery: submitIn got ${pool}, so the job is in no transaction of yours, and exists even ` +
+      `if you roll back: pass ${instead}`,
   );
 }
 

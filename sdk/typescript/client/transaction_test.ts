@@ -35,3 +35,28 @@ Deno.test("submitIn names the adapter for a transaction that it can't use", asyn
   await assert.rejects(submit({ getQueryInterface: never, query: never }), /for Sequelize/);
   await assert.rejects(submit(undefined), /^UnsendableError: submitIn needs a connection/);
 });
+
+Deno.test("submitIn() warns once for each pool, and not for a connection", async () => {
+  const client = createClient({ url: "http://localhost" });
+  const query = () => Promise.resolve([{ id: "j" }]);
+  const warnings: string[] = [];
+  const { warn } = console;
+  console.warn = (text: string) => void warnings.push(text);
+  try {
+    const given = [
+      { query },
+      Object.assign(() => query(), { savepoint() {} }),
+      { query, idleCount: 0 },
+      Object.assign(() => query(), { reserve() {} }),
+      { query, createQueryRunner() {} },
+    ];
+    for (const db of [...given, ...given]) await client.submitIn(db, "mail", null);
+  } finally {
+    console.warn = warn;
+  }
+  assert.deepEqual(warnings.map((text) => /got (.*?), so the job is in no/.exec(text)?.[1]), [
+    "a pool of pg",
+    "the pool of postgres.js",
+    "a DataSource of TypeORM",
+  ]);
+});
