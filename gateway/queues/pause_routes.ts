@@ -204,7 +204,7 @@ function workerRoute(serviceOf: ServiceOf, verb: "pause" | "resume"): Route {
       const service = serviceOf(caller);
       const outcome = await service.setWorker(id, verb === "pause", lengthIn(body));
       if (outcome.kind !== "done") return unmetProblem(outcome, "connected worker with the id", id);
-      return await view(service);
+      return { ...await view(service), ...(outcome.warning && { warnings: [outcome.warning] }) };
     },
   });
 }

@@ -30,10 +30,10 @@ import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
-import type { PauseService } from "../../services/pauses/pause_service.ts";
+import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
-import { queueResponseSchema } from "../schemas/responses.ts";
+import { queueResponseSchema, warnings } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
 import type { ServiceOf } from "./pause_routes.ts";
 import { lengthIn, pauseLength, queueSettingsSchema } from "./queue_settings.ts";
@@ -42,6 +42,7 @@ import type { JobService, QueueSettings, QueueUse } from "../../services/jobs/se
 const pausesSchema = z.strictObject({
   all: z.boolean().meta({ description: "All queues are paused." }),
   namespaces: z.array(z.string()).meta({ description: "The namespaces whose queues are paused." }),
+  warnings,
 }).meta({ id: "QueuePauses" });
 
 const pauseRequestSchema = z.strictObject({
@@ -167,13 +168,14 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
       const answer = await currentView(settings, { jobs, pauses, configured });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
-      const warnings = [
+      const texts = [
         ...isDetached ? [detachWarning(settings)] : answer.warnings ?? [],
+        ...forMs !== undefined && settings.paused ? [endlessWarning(`queue "${name}"`)] : [],
         ...settings.perKey.ordered && !now.perKey.ordered
           ? await lateOrderWarnings(name, jobs)
           : [],
       ];
-      return { ...answer, ...(warnings.length > 0 && { warnings }) };
+      return { ...answer, ...(texts.length > 0 && { warnings: texts }) };
     },
   });
 }
@@ -238,7 +240,14 @@ function pauseAllRoute(pausesOf: ServiceOf, paused: boolean): Route {
       const [pattern, forMs] = [queuePattern(body.namespace), lengthIn(body)];
       if (forMs === undefined) await jobs.setQueue({ ...defaultQueueSettings(pattern), paused });
       if (forMs !== undefined || !paused) await pauses.pauseQueues(pattern, forMs ?? 0);
-      return pausesView(pausedPatterns(await jobs.queueSettings(), pauses));
+      const known = await jobs.queueSettings();
+      const isEndless = forMs !== undefined &&
+        known.some((one) => one.name === pattern && one.paused);
+      const what = body.namespace === undefined ? "the cluster" : `namespace "${body.namespace}"`;
+      return {
+        ...pausesView(pausedPatterns(known, pauses)),
+        ...(isEndless && { warnings: [endlessWarning(what)] }),
+      };
     },
   });
 }

@@ -184,9 +184,19 @@ export class PauseService {
         `end it with orrery cooldown ${left.place} --for-key ${left.name} --for 0s`;
   }
 
-  #begin(pauses: readonly PlacedPause[], forMs: number | undefined): Promise<PauseOutcome> {
-    if (forMs === undefined) return this.#store(pauses, true);
-    return this.#setTimed(pauses.map(timedTarget), forMs);
+  async #begin(pauses: readonly PlacedPause[], forMs: number | undefined): Promise<PauseOutcome> {
+    if (forMs === undefined) return await this.#store(pauses, true);
+    const outcome = await this.#setTimed(pauses.map(timedTarget), forMs);
+    if (outcome.kind !== "done") return outcome;
+    const known = await this.deps.jobs.queueSettings();
+    const endless = pauses.find((pause) =>
+      known.find(({ name }) => name === pause.pattern)?.pauses?.some((one) =>
+        isSameTarget(one, pause)
+      )
+    );
+    return endless
+      ? { ...outcome, warning: endlessWarning(`${endless.kind} "${endless.name}"`) }
+      : outcome;
   }
 
   async #end(pauses: readonly PlacedPause[]): Promise<PauseOutcome> {
@@ -240,6 +250,12 @@ export class PauseService {
       "version manages it: try again, and upgrade all nodes";
     return { kind: "refused", why };
   }
+}
+
+/** For a pause with an end that is set beside one without. */
+export function endlessWarning(paused: string): string {
+  return `${paused} already has a pause without an end, and stays paused after this time. ` +
+    "To let the pause end by itself, resume it, and then pause it for that time";
 }
 
 function hasRoom({ pauses = [] }: QueueSettings, { kind, name }: PauseTarget): boolean {

@@ -184,3 +184,21 @@ Deno.test("holds end neither each other nor a job's cooldown (pause.TP1)", async
   await pass("1h");
   assert.deepEqual(starts(), { default: 10, other: 1 });
 });
+
+const PAUSE_REQUESTS: Readonly<Record<string, object>> = {
+  "PUT /queue/mail": { paused: true },
+  "POST /queues/pause": { namespace: "billing" },
+  "POST /handlers/pause": { name: "work" },
+  "POST /tenants/pause": { name: "acme" },
+};
+
+for (const [request, body] of Object.entries(PAUSE_REQUESTS)) {
+  Deno.test(`${request} warns if a pause without an end outlasts its time`, async () => {
+    const { ask, work } = setup();
+    await work("w", { concurrencyKey: "acme", delay: "1d" });
+    const pause = async (more: object) =>
+      (await ask<Pauses>(request, { ...body, ...more })).warnings;
+    assert.deepEqual([await pause({ for: "1h" }), await pause({})], [undefined, undefined]);
+    assert.match(only(await pause({ for: "1h" }) ?? []), /already has a pause without an end/);
+  });
+}
