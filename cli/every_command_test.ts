@@ -24,6 +24,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "submit": (id, queue) => ["mail", "--id", id, "--queue", queue],
   "update": (id) => [id, "--priority", "9"],
   "signal": (id) => [id, "approval"],
+  "drop-signals": (id) => [id, "approval"],
   "unique get": (id, queue) => [id, "--queue", queue],
   "unique cancel": (id, queue) => [id, "--queue", queue],
   "cancel-all": inQueue,

@@ -177,6 +177,7 @@ export const OPTIONS = {
   "for-key": text("KEY", "apply --concurrency, --rate and --burst to this concurrency key only"),
   "ordered": text("true|false", "run the jobs of each concurrency key one at a time, in order"),
   "inherit": text("true|false", "give child jobs in this queue their parent's concurrency key"),
+  "older-than": text("1h", "only those that came at least so long ago"),
   "reset": flag("drop the settings made through the API, and follow cluster.json again"),
   "key-rate": text("N/minute", "rate limit per concurrency key"),
   "key-burst": text("N", "how many jobs of a key may start at once under --key-rate"),

@@ -63,7 +63,7 @@ import { storeCursor } from "./waits/cursors.ts";
 import { BY_PARENT, withChildNews } from "./waits/outbox.ts";
 import { repairItems } from "./waits/repair.ts";
 import { withSignalWarningLogged } from "./waits/signal_keys.ts";
-import { receiveSignal, withUnreadLogged } from "./waits/signals.ts";
+import { dropSignals, receiveSignal, withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
 import { beginUndo, storeUndo } from "./waits/undo.ts";
 import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
@@ -287,6 +287,8 @@ function receive(
       return dropJournals(job, message.streams);
     case "signal":
       return receiveSignal(job, message, context);
+    case "drop-signals":
+      return dropSignals(job, message, context);
     case "adopted":
       return message.reindex ? reindex(job) : adopted(job, context);
     case "supervise":

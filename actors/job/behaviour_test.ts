@@ -78,6 +78,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "undoable": { kind: "undoable", token: TOKEN, step: ["book", 1, 1], child: UNDO },
   "undo-next": { kind: "undo-next", run: undefined, line: 1, child: UNDO, history: undefined },
   "signal": { kind: "signal", name: "go", body: "null" },
+  "drop-signals": { kind: "drop-signals", name: "go" },
 };
 const IGNORED = "= · done ·";
 const REFUSED = "= · refused ·";
@@ -126,6 +127,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "drop-journals": "scheduled · done ·",
     "copy-history": "scheduled · done ·",
     "signal": "scheduled · done ·",
+    "drop-signals": "= · done ·",
   },
   pending: {
     "start": "running · done · run changed",
@@ -170,6 +172,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "drop-journals": "pending · done ·",
     "copy-history": "pending · done ·",
     "signal": "pending · done ·",
+    "drop-signals": "= · done ·",
   },
   running: {
     "start": DECLINED,
@@ -214,6 +217,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "drop-journals": "running · done ·",
     "copy-history": REFUSED,
     "signal": "running · done ·",
+    "drop-signals": "= · done ·",
   },
   retrying: {
     "start": DECLINED,
@@ -258,6 +262,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "drop-journals": "retrying · done ·",
     "copy-history": "retrying · done ·",
     "signal": "retrying · done ·",
+    "drop-signals": "= · done ·",
   },
   completed: finishedRow("completed", REFUSED),
   failed: finishedRow("failed", "pending · done · changed"),
@@ -308,6 +313,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "drop-journals": `${state} · done ·`,
     "copy-history": `${state} · done ·`,
     "signal": REFUSED,
+    "drop-signals": "= · done ·",
   };
 }
 

@@ -140,6 +140,13 @@ type JobOrder =
     readonly strict?: true;
     readonly idempotency?: { readonly key: string; readonly request: string };
   }
+  /** A user drops the unread signals of this name: all, or those with this key, or of at least this age. */
+  | {
+    readonly kind: "drop-signals";
+    readonly name: string;
+    readonly waitKey?: string | undefined;
+    readonly olderThanMs?: number | undefined;
+  }
   /** The attempt `token` asks whether it is still the current one. */
   | { readonly kind: "commit-start"; readonly token: string }
   /** The progress of the attempt `token`, 0 to 100. */
@@ -291,8 +298,12 @@ export type JobReply =
     readonly repeated?: true;
     /** To `signal`: it names no key, although so many waits for it have one. */
     readonly keyedWaits?: number;
-    /** To a strict `signal`: why none of the job's waits takes it. */
+    /** To `signal`: why none of the job's waits takes it. */
     readonly notTaken?: string;
+    /** To `signal`: the warning that the mailbox is filling up. */
+    readonly crowded?: string;
+    /** To `drop-signals`: how many there were. */
+    readonly dropped?: number;
     /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */
     readonly state?: JobStateName;
     /** With `state`: why the attempt has failed. */

@@ -137,6 +137,19 @@ export const JOB_COMMANDS: Commands = {
       show: ({ id, signal }) => `${id}  signal ${signal} accepted`,
     }),
   },
+  "drop-signals": {
+    takes: "ID NAME",
+    summary: "drop a job's unread signals of this name",
+    options: ["for-key", "older-than"],
+    meanings: { "for-key": "only the signals with this key" },
+    examples: ["drop-signals account-7 paid --older-than 1h"],
+    request: ([id, name = ""], values) => ({
+      method: "DELETE",
+      path: `${job(id)}/signal/${encodeURIComponent(name)}` +
+        queryText({ key: values["for-key"], olderThan: values["older-than"] }),
+      show: ({ id, signal, dropped }) => `${id}  signal ${signal}: ${dropped} dropped`,
+    }),
+  },
   "counts": {
     summary: "count jobs by state and queue",
     options: ["queue"],

@@ -1,5 +1,5 @@
 /**
- * The routes for jobs that wait: `POST /job/{id}/signal/{name}` and `GET /job/{id}/timeline`.
+ * The routes for jobs that wait: `POST|DELETE /job/{id}/signal/{name}` and `GET /job/{id}/timeline`.
  * @module
  */
 import {
@@ -15,7 +15,7 @@ import { keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
-import { jobId } from "../schemas/fields.ts";
+import { duration, jobId } from "../schemas/fields.ts";
 import { warnings } from "../schemas/responses.ts";
 import { timelineSchema, timelineText } from "./timeline_view.ts";
 
@@ -26,8 +26,20 @@ const receiptSchema = z.strictObject({ id: jobId, signal: z.string(), warnings }
   id: "SignalReceipt",
 });
 
+const droppedSchema = z.strictObject({
+  id: jobId,
+  signal: z.string(),
+  dropped: z.int().meta({ description: "How many signals were dropped." }),
+}).meta({ id: "DroppedSignals" });
+
+const signalParams = z.strictObject({
+  id: jobId,
+  name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE),
+});
+const waitKey = z.string().min(1).max(WAIT_NAME_CHARS_MAX).optional();
+
 export function waitRoutes(bodies: BodyReader): Route[] {
-  return [signalRoute(bodies), timelineRoute()];
+  return [signalRoute(bodies), dropRoute(), timelineRoute()];
 }
 
 function signalRoute(bodies: BodyReader): Route {
@@ -41,9 +53,9 @@ function signalRoute(bodies: BodyReader): Route {
     description:
       "The body is any JSON of up to 64 KiB; without one it is null. The signal is durable when it " +
       "is acknowledged, and stays in the job's mailbox until a ctx.waitFor of this name takes it.",
-    params: z.strictObject({ id: jobId, name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE) }),
+    params: signalParams,
     query: z.object({
-      key: z.string().min(1).max(WAIT_NAME_CHARS_MAX).optional().meta({
+      key: waitKey.meta({
         description: "Only the ctx.waitFor with this key takes the signal.",
       }),
     }),
@@ -78,10 +90,9 @@ function signalRoute(bodies: BodyReader): Route {
       });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") {
-        const { keyedWaits, notTaken } = outcome;
-        const warning = keyedWaits ? keyMissing(name, keyedWaits) : notTaken;
-        const warned = warning && { warnings: [warning] };
-        return new Reply(202, { ...receipt, ...warned });
+        const { keyedWaits, warnings: others = [] } = outcome;
+        const all = keyedWaits ? [keyMissing(name, keyedWaits), ...others] : others;
+        return new Reply(202, { ...receipt, ...(all.length > 0 && { warnings: all }) });
       }
       if (outcome.kind === "repeated") return receipt;
       if (outcome.kind !== "refused" || outcome.reason === undefined) {
@@ -89,6 +100,37 @@ function signalRoute(bodies: BodyReader): Route {
       }
       if (outcome.reason === "key-reused") return keyReused();
       return new Problem("mailbox-full", outcome.why);
+    },
+  });
+}
+
+function dropRoute(): Route {
+  return route({
+    method: "DELETE",
+    path: "/job/{id}/signal/{name}",
+    access: { scope: "write", over: "queues" },
+    id: "dropSignals",
+    tag: "jobs",
+    summary: "Drop a job's unread signals of one name",
+    description: "Signals that a wait has taken stay in the job's history.",
+    params: signalParams,
+    query: z.strictObject({
+      key: waitKey.meta({ description: "Only the signals with this key." }),
+      olderThan: z.string().transform((text) => /^\d+$/.test(text) ? Number(text) : text).pipe(
+        duration(),
+      ).optional().meta({
+        description: "Only the signals that came at least so long ago, as in 1h.",
+      }),
+    }),
+    responses: {
+      200: { description: "They are gone", schema: droppedSchema },
+      409: { description: "The cluster has a node with an older version" },
+    },
+    handle: async ({ params: { id, name }, query }, { jobs }) => {
+      const choice = { name, waitKey: query.key, olderThanMs: query.olderThan };
+      const outcome = await jobs.dropSignals(id, choice);
+      if (outcome.kind !== "dropped") return unmetProblem(outcome, "job", id);
+      return { id, signal: name, dropped: outcome.count };
     },
   });
 }

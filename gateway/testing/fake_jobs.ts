@@ -259,6 +259,12 @@ export class FakeJobService implements JobService {
     return this.#reach(() => this.records.has(id) ? { kind: "accepted" } : { kind: "missing" });
   }
 
+  dropSignals(id: string): ReturnType<JobService["dropSignals"]> {
+    return this.#reach(() =>
+      this.records.has(id) ? { kind: "dropped", count: 0 } : { kind: "missing" }
+    );
+  }
+
   queue(name: string): Promise<QueueSettings> {
     return this.#reach(() => this.queues.get(name) ?? defaultQueueSettings(name));
   }

@@ -63,6 +63,7 @@ export function withWaitingIds(
     steps: (id, range) => onceTaken(id, () => jobs.steps(id, range)),
     timeline: (id) => onceTaken(id, () => jobs.timeline(id)),
     signal: (id, signal) => onceTaken(id, () => jobs.signal(id, signal)),
+    dropSignals: (id, choice) => onceTaken(id, () => jobs.dropSignals(id, choice)),
     command: (id, command, terms) => onceTaken(id, () => jobs.command(id, command, terms)),
     update: (id, changes, asked) => onceTaken(id, () => jobs.update(id, changes, asked)),
     purge: (id, asked) => onceTaken(id, () => jobs.purge(id, asked)),

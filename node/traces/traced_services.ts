@@ -64,6 +64,7 @@ function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
     steps: "passes",
     timeline: "passes",
     signal: "passes",
+    dropSignals: "passes",
     queue: "passes",
     queueSettings: "passes",
     setQueue: "passes",

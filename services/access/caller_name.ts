@@ -47,6 +47,7 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     steps: "passes",
     timeline: "passes",
     signal: "passes",
+    dropSignals: "passes",
     queue: "passes",
     queueSettings: "passes",
     setQueue: "passes",

@@ -83,6 +83,10 @@ function limitedJobs(
       await demandOf(id);
       return await jobs.signal(id, signal);
     },
+    dropSignals: async (id, choice) => {
+      await demandOf(id);
+      return await jobs.dropSignals(id, choice);
+    },
     bulk: async (request) => {
       const { command, filter } = request;
       if ((command === "retry" || command === "run") && handlers !== null) {

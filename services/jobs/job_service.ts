@@ -41,7 +41,7 @@ import type {
   RetryOptions,
   Unmet,
 } from "./requests.ts";
-import { sendSignal } from "./signal.ts";
+import { dropSignals, sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
@@ -68,11 +68,13 @@ import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.
 import type { SubmissionDeps } from "./submit/needs.ts";
 import { OrderedSubmissions } from "./submit/ordered_submissions.ts";
 import type {
+  DropOutcome,
   JobPage,
   JobService,
   JobStep,
   QueueSettings,
   QueueUse,
+  SignalChoice,
   SignalOutcome,
   SignalRequest,
   StepRange,
@@ -425,6 +427,10 @@ class Jobs implements JobService {
 
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome> {
     return sendSignal(this.#system, id, signal, this.#deps.hasStrictSignalKeys());
+  }
+
+  dropSignals(id: string, choice: SignalChoice): Promise<DropOutcome> {
+    return dropSignals(this.#system, id, choice);
   }
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {

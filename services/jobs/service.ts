@@ -24,6 +24,7 @@ import type {
   JobRecord,
   RequestedBy,
   RetryOptions,
+  Unmet,
 } from "./requests.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Readiness, ShardView } from "../../runtime/system/actor_system.ts";
@@ -128,10 +129,23 @@ export interface SignalRequest extends Pick<RequestedBy, "onBehalfOf"> {
   readonly waitKey?: string | undefined;
 }
 
+/** Which unread signals of a job to drop: all of this name, or those with this key, or of at least this age. */
+export interface SignalChoice extends Pick<RequestedBy, "onBehalfOf"> {
+  readonly name: string;
+  readonly waitKey?: string | undefined;
+  readonly olderThanMs?: number | undefined;
+}
+
+export type DropOutcome = { readonly kind: "dropped"; readonly count: number } | Unmet;
+
 /** What became of a signal. */
 export type SignalOutcome =
-  /** `keyedWaits`: it names no key, although so many waits for it have one. `notTaken`: why no wait takes it. */
-  | { readonly kind: "accepted"; readonly keyedWaits?: number; readonly notTaken?: string }
+  /** `keyedWaits`: it names no key, although so many waits for it have one. */
+  | {
+    readonly kind: "accepted";
+    readonly keyedWaits?: number;
+    readonly warnings?: readonly string[];
+  }
   | { readonly kind: "repeated" }
   | {
     readonly kind: "refused";
@@ -292,6 +306,7 @@ export interface JobService {
   timeline(id: string): Promise<Timeline | undefined>;
   /** Puts a signal into a job's mailbox. */
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome>;
+  dropSignals(id: string, choice: SignalChoice): Promise<DropOutcome>;
   queue(name: string): Promise<QueueSettings>;
   /** The queues that are configured or were ever set. With `over`, only the patterns that include that queue. */
   queueSettings(over?: string): Promise<readonly QueueSettings[]>;

@@ -1,5 +1,5 @@
 /**
- * Signal: sends a job a user's signal.
+ * Signal: sends a job a user's signal, or drops unread ones.
  * @module
  */
 import { JOB_KIND } from "../../actors/job/codec.ts";
@@ -7,7 +7,7 @@ import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { SignalOutcome, SignalRequest } from "./service.ts";
+import type { DropOutcome, SignalChoice, SignalOutcome, SignalRequest } from "./service.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
 export async function sendSignal(
@@ -31,10 +31,24 @@ export async function sendSignal(
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;
-  const { repeated, keyedWaits, notTaken } = reply.kind === "done" ? reply : {};
-  return repeated
-    ? { kind: "repeated" }
-    : { kind: "accepted", ...(keyedWaits && { keyedWaits }), ...(notTaken && { notTaken }) };
+  const { repeated, keyedWaits, notTaken, crowded } = reply.kind === "done" ? reply : {};
+  if (repeated) return { kind: "repeated" };
+  const warnings = [notTaken, crowded].filter((text) => text !== undefined);
+  return { kind: "accepted", ...(keyedWaits && { keyedWaits }), warnings };
+}
+
+export async function dropSignals(
+  system: Pick<ActorSystem, "ref">,
+  id: string,
+  choice: SignalChoice,
+): Promise<DropOutcome> {
+  if (!isJobId(id)) return { kind: "missing" };
+  const outcome = await system.ref<JobMessage, JobReply>(JOB_KIND, id)
+    .ask({ kind: "drop-signals", ...choice });
+  if (outcome.kind !== "replied") return unanswered(outcome);
+  const { reply } = outcome;
+  if (reply.kind === "refused" || reply.kind === "missing") return reply;
+  return { kind: "dropped", count: reply.kind === "done" ? reply.dropped ?? 0 : 0 };
 }
 
 /** Short, because a job keeps them in its head; it has 2,000 at most. */

@@ -344,6 +344,7 @@ const TABLE = {
     // Older nodes ignore both, but without a cooldown, jobs are only refused more often.
     stored: { [TIMED_PAUSE_KIND]: (snapshot) => !decodeTimedPause(snapshot).isCooldown },
   },
+  "drop-signals": { since: "0.9.0", title: "dropping signals" },
   "queue-reset": { since: "0.9.0", title: "resetting a queue's settings" },
   "metadata": {
     since: "0.5.0",

@@ -145,6 +145,10 @@ export function withVersionGate(
         if (signal.waitKey !== undefined) await requireFeature(deps, "signal-keys");
         return await jobs.signal(id, signal);
       },
+      dropSignals: async (id, choice) => {
+        await requireFeature(deps, "drop-signals");
+        return await jobs.dropSignals(id, choice);
+      },
       bulk: async (request) => {
         if (request.resumesFlow) await requireFeature(deps, "resume-flow");
         if (request.acceptChange) await requireFeature(deps, "workflows-3");

@@ -17,7 +17,13 @@ import type { WaitKey } from "../attempt/waits.ts";
 import type { JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobStep, transitionTo, unchanged } from "../step.ts";
-import { isForAnyKey, whyDoubtful, whyPassedOver } from "./signal_keys.ts";
+import {
+  endedSignalsWith,
+  isForAnyKey,
+  whyDoubtful,
+  whyPassedOver,
+  whyStale,
+} from "./signal_keys.ts";
 import {
   awaitedOf,
   type EndedWait,
@@ -83,6 +89,7 @@ export class WaitsChange {
       encodeEndedWait({ ...kept, ...outcome, number, endedAtMs: this.nowMs }),
     );
     this.set({ open: this.waits.open.filter((one) => one !== wait), ended: number });
+    if (wait.signal !== undefined) this.set({ endedSignals: endedSignalsWith(wait, this.waits) });
     this.hasNews ||= !dormant;
     const { undos, keptChild = wait.name } = this.waits;
     if (wait.child === undefined || outcome.error !== undefined) return;
@@ -105,15 +112,23 @@ export class WaitsChange {
         if (!isUpToDate || this.hasNews) return; // (waits.W2)
         this.set({ mailbox: this.waits.mailbox.filter((signal) => signal !== match.signal) });
         this.end(match.wait, { result: match.signal.body, strict: match.signal.strict });
-        this.#warnOnce(() => whyDoubtful(match.signal, match.wait));
+        const twin = this.waits.mailbox.find((one) => addressOf(one) === addressOf(match.signal));
+        this.warnOnce(() =>
+          whyDoubtful(match.signal, match.wait) ?? (twin && whyStale(twin, this.waits))
+        );
       } else if (due !== undefined) this.end(due);
-      else return this.#warnOnce(() => whyPassedOver(this.waits));
+      else return this.warnOnce(() => whyPassedOver(this.waits));
     }
   }
 
-  #warnOnce(warning: () => string | undefined): void {
+  /** Logs the run's first warning about a signal. */
+  warnOnce(warning: () => string | undefined): void {
     const text = this.waits.signalWarning === undefined && warning();
-    if (text) this.set({ signalWarning: `${new Date(this.nowMs).toISOString()} ${text}` });
+    if (text) this.warn(text);
+  }
+
+  warn(text: string): void {
+    this.set({ signalWarning: `${new Date(this.nowMs).toISOString()} ${text}` });
   }
 
   get carries(): AtomicWrites | undefined {

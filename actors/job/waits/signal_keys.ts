@@ -5,13 +5,18 @@
  * it returns to the mailbox, in a rerun or when its job continues as new.
  * @module
  */
-import { keyOf } from "../attempt/keys.ts";
+import { keyOf, withoutKey } from "../attempt/keys.ts";
+import { checkOf } from "../attempt/waits.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, withState } from "../step.ts";
 import { awaitedOf, type JobWaits, type OpenWait, type Signal } from "./state.ts";
 
 /** Waits that a warning names. */
 const WAITS_NAMED_MAX = 3;
+/** Ended waits that a job remembers, in its head. A repeated signal usually comes soon. */
+const ENDED_KEPT_MAX = 32;
+
+export const DROP_ADVICE = "Drop stale signals with: orrery drop-signals ID NAME --older-than TIME";
 
 /** Tells whether every wait of the signal's name can take it, whatever its key. */
 export function isForAnyKey({ key, strict }: Signal): boolean {
@@ -40,6 +45,28 @@ export function whyPassedOver(waits: JobWaits): string | undefined {
   const keyless = waits.mailbox.filter(({ strict, key }) => strict && key === undefined);
   const byName = new Map(keyless.map((signal) => [signal.name, signal]));
   return Array.from(byName.values(), (signal) => whyNotTaken(signal, waits)).find(Boolean);
+}
+
+/**
+ * The job's `endedSignals` after the end of `wait`. One with a name of its own is left out, because a wait of another
+ * name may follow for the same signal and key.
+ */
+export function endedSignalsWith(wait: OpenWait, waits: JobWaits): JobWaits["endedSignals"] {
+  const key = keyOf(wait.name);
+  if (key === undefined || withoutKey(wait.name) !== wait.signal) return waits.endedSignals;
+  return [...waits.endedSignals ?? [], checkOf(`${wait.signal} ${key}`)].slice(-ENDED_KEPT_MAX);
+}
+
+/** The warning for a signal whose wait has ended; otherwise undefined. */
+export function whyStale(signal: Signal, waits: JobWaits): string | undefined {
+  const { name, key } = signal;
+  // A retry lets the dropped waits begin again.
+  if (key === undefined || waits.dropped?.length) return undefined;
+  if (!waits.endedSignals?.includes(checkOf(`${name} ${key}`))) return undefined;
+  if (waits.open.some((wait) => isFor(signal, wait))) return undefined;
+  return `no wait takes the signal "${name}" with the key "${key}", because its wait has already ` +
+    "ended. It stays in the mailbox and takes up room, also after continueAsNew. Send repetitions " +
+    `with the same Idempotency-Key. ${DROP_ADVICE}`;
 }
 
 /** The warning for a wait with a key that takes a signal without one; otherwise undefined. */

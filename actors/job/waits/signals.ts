@@ -1,5 +1,5 @@
 /**
- * Signals: puts a signal into a job's mailbox, from where a wait takes it, now or later (change.ts).
+ * Signals: puts a signal into a job's mailbox, from where a wait takes it, now or later (change.ts), or a user drops it.
  *
  * Invariant: waits.W6. A signal with a known idempotency key is not stored again, and is acknowledged even after the
  * job's end.
@@ -13,8 +13,8 @@ import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import { isForAnyKey, whyNotTaken } from "./signal_keys.ts";
-import { awaitedOf, type JobWaits, type Signal } from "./state.ts";
+import { DROP_ADVICE, isForAnyKey, whyNotTaken, whyStale } from "./signal_keys.ts";
+import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
 const MAILBOX_SIGNALS_MAX = 1_000;
@@ -23,6 +23,8 @@ const MAILBOX_CHARS_MAX = 256 * 1024;
 const PASSED_ON_FACTOR = 4;
 /** Names of unread signals in a line of the log. */
 const NAMES_LOGGED_MAX = 10;
+const HALF_FULL = "the job's mailbox is more than half full of signals that its handler hasn't " +
+  `taken, and a full one refuses signals. Its timeline lists them. ${DROP_ADVICE}`;
 
 export function receiveSignal(
   job: JobState,
@@ -52,25 +54,51 @@ export function receiveSignal(
     ...(waitKey !== undefined && { key: waitKey }),
     ...(strict && { strict }),
   };
-  const notTaken = whyNotTaken(signal, change.waits);
+  const stale = whyStale(signal, change.waits);
+  const notTaken = stale ?? whyNotTaken(signal, change.waits);
+  change.warnOnce(() => stale);
   change.set({
     mailbox: [...mailbox, signal],
     keys: entry === undefined ? keys : [...keys, entry],
   });
   if (change.isSuspended) change.settle(true);
-  if (fillOf(change.waits.mailbox) <= 1) {
+  const fill = fillOf(change.waits.mailbox);
+  if (fill <= 1) {
+    if (fill > 0.5 && fillOf(mailbox) <= 0.5) change.warn(HALF_FULL);
     const isAmbiguous = isForAnyKey(signal) && keyedWaits > 0;
     return change.step({
       kind: "done",
       ...(isAmbiguous && { keyedWaits }),
       ...(notTaken && { notTaken }),
+      ...(fill > 0.5 && { crowded: HALF_FULL }),
     });
   }
   return refuse(
     "mailbox-full",
     `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
-      `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all`,
+      `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all. ${DROP_ADVICE}`,
   );
+}
+
+/** `drop-signals`: takes signals out of the mailbox, also that of a finished job, which a retry would find. */
+export function dropSignals(
+  job: JobState,
+  { name, waitKey, olderThanMs }: Extract<JobMessage, { kind: "drop-signals" }>,
+  { nowMs }: Pick<ReducerContext, "nowMs">,
+): JobStep {
+  const { mailbox } = job.waits ?? NO_WAITS;
+  const isMeant = (signal: Signal) =>
+    signal.name === name && (waitKey === undefined || signal.key === waitKey) &&
+    (olderThanMs === undefined || signal.atMs <= nowMs - olderThanMs);
+  const kept = mailbox.filter((signal) => !isMeant(signal));
+  const dropped = mailbox.length - kept.length;
+  const change = new WaitsChange(job, nowMs);
+  if (dropped > 0) {
+    change.set({ mailbox: kept });
+    const what = `${dropped} unread ${dropped === 1 ? "signal" : "signals"} "${name}"`;
+    change.write(LOG_STREAM, `${new Date(nowMs).toISOString()} a request has dropped ${what}`);
+  }
+  return change.step({ kind: "done", dropped });
 }
 
 /** 1 for a full mailbox. */

@@ -256,8 +256,10 @@ export interface JobWaits {
   readonly suspended?: true | undefined;
   /** Signals that no wait has taken, oldest first. */
   readonly mailbox: readonly Signal[];
-  /** The line for its log about the run's first signal that lacked a key (signal_keys.ts); empty: it is logged. */
+  /** The line for its log about the run's first doubtful signal (signal_keys.ts); empty: it is logged. */
   readonly signalWarning?: string | undefined;
+  /** Hashes of the signals and keys of the run's latest waits with a key that have ended (signal_keys.ts). */
+  readonly endedSignals?: readonly string[] | undefined;
   /** For each signal with an idempotency key: a hash of the key, a colon, and a hash of the request. */
   readonly keys: readonly string[];
   /** The calls whose children have failed or were cancelled since a wait last began. */

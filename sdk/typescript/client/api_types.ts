@@ -415,7 +415,11 @@ export interface paths {
          * @description The body is any JSON of up to 64 KiB; without one it is null. The signal is durable when it is acknowledged, and stays in the job's mailbox until a ctx.waitFor of this name takes it.
          */
         readonly post: operations["signalJob"];
-        readonly delete?: never;
+        /**
+         * Drop a job's unread signals of one name
+         * @description Signals that a wait has taken stay in the job's history.
+         */
+        readonly delete: operations["dropSignals"];
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -3243,6 +3247,12 @@ export interface components {
             readonly warnings?: readonly string[];
         };
         readonly SignalBody: unknown;
+        readonly DroppedSignals: {
+            readonly id: components["schemas"]["JobId"];
+            readonly signal: string;
+            /** @description How many signals were dropped. */
+            readonly dropped: number;
+        };
         readonly JobTimeline: {
             /** @description In the order in which the handler got them; then steps that are running or have only failed, then open waits, then undos. */
             readonly entries: readonly components["schemas"]["TimelineEntry"][];
@@ -3373,6 +3383,8 @@ export interface components {
             readonly all: boolean;
             /** @description The namespaces whose queues are paused. */
             readonly namespaces: readonly string[];
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
         };
         readonly QueueUpdate: {
             /** @description A paused queue starts no jobs. */
@@ -5812,6 +5824,7 @@ export type JobUpdate = components['schemas']['JobUpdate'];
 export type PurgedJob = components['schemas']['PurgedJob'];
 export type SignalReceipt = components['schemas']['SignalReceipt'];
 export type SignalBody = components['schemas']['SignalBody'];
+export type DroppedSignals = components['schemas']['DroppedSignals'];
 export type JobTimeline = components['schemas']['JobTimeline'];
 export type TimelineEntry = components['schemas']['TimelineEntry'];
 export type Queues = components['schemas']['Queues'];
@@ -6957,6 +6970,50 @@ export interface operations {
             };
             /** @description The Idempotency-Key was used with another body */
             readonly 422: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly dropSignals: {
+        readonly parameters: {
+            readonly query?: {
+                readonly key?: string;
+                readonly olderThan?: string;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+                readonly name: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description They are gone */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["DroppedSignals"];
+                };
+            };
+            /** @description The cluster has a node with an older version */
+            readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
                 };

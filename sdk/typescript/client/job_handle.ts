@@ -171,6 +171,22 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     }
   }
 
+  /** Drops its unread signals of this name: all, or those with `key`, or those `olderThan`. Resolves with their number. */
+  async dropSignals(
+    name: string | Signal,
+    { key, olderThan, signal }: Omit<SignalOptions, "idempotencyKey"> & {
+      readonly olderThan?: string | number | undefined;
+    } = {},
+  ): Promise<number> {
+    const path = withQuery(`${this.#path}/signal/${segment(signalName(name))}`, {
+      key,
+      olderThan,
+    });
+    // A repetition could drop signals that have come since.
+    const request = { method: "DELETE", path, repeatable: false, signal } as const;
+    return (await this.#requester.send<{ readonly dropped: number }>(request)).body.dropped;
+  }
+
   /** Runs a scheduled or retrying job now. */
   async runNow({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
     return await this.#ask({ method: "POST", path: `${this.#path}/run`, signal });

@@ -186,6 +186,14 @@ export class NamespacedJobs implements JobService {
     return await this.jobs.signal(id, { ...signal, ...this.#requestedBy });
   }
 
+  async dropSignals(
+    id: string,
+    choice: Parameters<JobService["dropSignals"]>[1],
+  ): ReturnType<JobService["dropSignals"]> {
+    if (await this.get(id) === undefined) return { kind: "missing" };
+    return await this.jobs.dropSignals(id, { ...choice, ...this.#requestedBy });
+  }
+
   async queue(name: string): Promise<QueueSettings> {
     assertInNamespaces(this.namespaces, name);
     return await this.jobs.queue(name);

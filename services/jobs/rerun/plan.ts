@@ -114,6 +114,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     notBegun: undefined,
     suspended: undefined,
     mailbox,
+    endedSignals: undefined,
     rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
     dropped: orAbsent(before.dropped?.filter((id) => kept.has(id))),
     cursors: orAbsent(before.cursors?.filter((use) => kept.has(stepId(use)))),
