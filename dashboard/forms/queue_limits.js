@@ -68,8 +68,19 @@ function limitFields(prefix = "", whose = "") {
  * @param {api.Body<"PUT", "/queue/{id}">} body
  */
 async function put(name, body) {
-  await call("PUT", `/queue/${part(name)}`, { body });
+  const { warnings = [] } = await call("PUT", `/queue/${part(name)}`, { body });
   toast(`Saved ${name}`);
+  for (const text of warnings) toast(warningText(text), "bad");
+}
+
+/**
+ * A warning about a queue, with the dashboard's button in place of the command.
+ * @param {string} text
+ */
+function warningText(text) {
+  return `Warning: ${
+    text.replace(/run: orrery queue \S+ --reset$/, "choose Reset on the page Queues")
+  }.`;
 }
 
 /**
@@ -80,7 +91,7 @@ function configurationNote({ limitsFrom, warnings = [] }) {
   const usual = limitsFrom === "store"
     ? "This queue's limits were changed through the API, so edits of cluster.json don't apply until you reset it."
     : "This queue's limits come from cluster.json. Once you set any here, edits of that file don't apply until you reset the queue.";
-  return limitsFrom && el("p", { class: "note" }, warnings[0] ? `Warning: ${warnings[0]}` : usual);
+  return limitsFrom && el("p", { class: "note" }, warnings[0] ? warningText(warnings[0]) : usual);
 }
 
 /**

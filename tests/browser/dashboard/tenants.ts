@@ -20,6 +20,7 @@ export const TENANT_STEPS: Record<string, Step> = {
     await page.getByText("This queue's limits come from cluster.json").waitFor();
     await page.getByLabel("Concurrency", { exact: true }).fill("3");
     await click("Set");
+    await page.getByText(/are now stored.*choose Reset on the page Queues/).waitFor();
     await page.getByText("overrides cluster.json").waitFor();
     await picture(page, "queue-overrides");
     await click("Limit a tenant in mail");
@@ -28,6 +29,7 @@ export const TENANT_STEPS: Record<string, Step> = {
     assert.deepEqual(await faults(page, complaints, { name: "queue-overrides" }), []);
     await click("Cancel");
     await click("Reset mail");
+    await picture(page, "queue-reset");
     await click("Reset the queue");
     await page.getByText("0 of 10 at once").waitFor();
     assert.equal(await page.getByText("overrides cluster.json").count(), 0);
