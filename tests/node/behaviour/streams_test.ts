@@ -42,6 +42,12 @@ nodeSuite("events", { handlers: ["talkative", "ledger"] }, {
     assert.deepEqual(versions, [...versions].sort((a, b) => a - b));
   },
 
+  "of a job end with the last progress from its sandbox": async ({ client, node }) => {
+    const { id } = await client.submit({ name: "talkative", payload: { ms: 0 } });
+    const events = await readEvents(`${node().url}/job/${id}/events`, { enough: ended });
+    assert.equal(events.at(-1)?.data.progress, 75);
+  },
+
   "of a job go on after its last id, over a restart": async (
     { client, node, restart, workspace },
   ) => {
