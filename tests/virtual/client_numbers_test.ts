@@ -39,19 +39,22 @@ Deno.test("a client that hasn't chosen warns once of a changed digit", async () 
     return lines.filter((line) => line.includes("bigint: true")).length;
   };
   try {
+    assert.equal(await warningsOf({}, LARGE, "result"), 1);
     assert.equal(await warningsOf({}, LARGE, "events"), 1);
     for (const bigint of [true, false]) {
-      assert.equal(await warningsOf({ bigint }, LARGE, "events"), 0);
+      assert.equal(await warningsOf({ bigint }, LARGE, "result"), 0);
     }
     for (const exact of [2n ** 53n - 1n, 10n ** 20n]) {
-      assert.equal(await warningsOf({}, exact, "events"), 0);
+      assert.equal(await warningsOf({}, exact, "result"), 0);
     }
   } finally {
     console.warn = warn;
   }
 });
 
-Deno.test("with bigint, events have all digits", async () => {
-  const job = await clientWith({ bigint: true }).submit("number", `${LARGE}`);
-  assert.deepEqual((await Array.fromAsync(job.events())).at(-1)?.status, { id: LARGE });
+Deno.test("with bigint, or after a BigInt was submitted, events have all digits", async () => {
+  for (const [options, payload] of [[{ bigint: true }, `${LARGE}`], [{}, LARGE]] as const) {
+    const job = await clientWith(options).submit("number", payload);
+    assert.deepEqual((await Array.fromAsync(job.events())).at(-1)?.status, { id: LARGE });
+  }
 });

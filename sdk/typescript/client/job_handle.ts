@@ -14,7 +14,6 @@ import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
-import { readJson } from "./json_text.ts";
 import { purgeWithOptions } from "./matching.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -114,7 +113,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** The job's changes from now on, its current state first; ends behind a final state. */
   async *events({ signal }: CallOptions = {}): AsyncGenerator<JobEvent, void> {
-    for await (const { event, data } of follow(this.#requester, { path: this.#events, signal })) {
+    const options = { path: this.#events, signal, bigint: this.#bigint };
+    for await (const { event, data } of follow(this.#requester, options)) {
       if (event !== "job") continue;
       const told = data as unknown as JobEvent;
       yield told;
@@ -298,12 +298,17 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   }
 
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {
-    const bigint = this.#submission?.bigint === true ? true : undefined;
+    const bigint = this.#bigint;
     return (await this.#requester.send<Job<Payload, Result>>({ ...request, bigint })).body;
   }
 
   #read(text: string): unknown {
-    return readJson(text, this.#submission?.bigint === true || this.#requester.bigint);
+    return this.#requester.read(text, this.#bigint);
+  }
+
+  /** Undefined: as the client reads. */
+  get #bigint(): true | undefined {
+    return this.#submission?.bigint || undefined;
   }
 
   /** What `POST /jobs/wait` says of a job that is gone, in a request that no other call shares. */
@@ -324,7 +329,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   async #endIsTold({ signal }: CallOptions): Promise<boolean> {
     try {
       for await (
-        const { event, data } of openEvents(this.#requester, { path: this.#events, signal })
+        const { event, data } of openEvents(this.#requester, {
+          path: this.#events,
+          signal,
+          bigint: this.#bigint,
+        })
       ) {
         if (event === "job" && isFinal((data as unknown as JobEvent).state)) return true;
       }

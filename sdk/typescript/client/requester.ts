@@ -151,11 +151,6 @@ export class Requester {
     this.wait = options.wait ?? waitMs;
   }
 
-  /** Whether long whole numbers are read as BigInts. */
-  get bigint(): boolean {
-    return this.#options.bigint ?? false;
-  }
-
   /** Reads JSON from the node; by default, with long whole numbers as the client's option says. */
   read(text: string, bigint = this.#options.bigint): unknown {
     if (bigint === undefined && !this.#hasRounded && losesDigits(text)) {
