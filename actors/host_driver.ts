@@ -19,6 +19,7 @@ import {
   type KindAdmission,
   WorkAdmission,
 } from "../runtime/wakeups/admission_by_kind.ts";
+import { readsOfWholeLists } from "./job/collect/whole_lists_driver.ts";
 import { JobEvents } from "./job/events.ts";
 import { outboxBehaviour, type OutboxRoute } from "./outbox/outbox.ts";
 import { OutboxDriver } from "./outbox/outbox_driver.ts";
@@ -69,7 +70,7 @@ export class ActorHost {
     const { store } = this.#commits;
     this.system = new NodeSystem({
       ...options,
-      store,
+      store: { ...store, ...readsOfWholeLists(store) },
       admission: this.#admission,
       roundTripMs: () => this.#commits.roundTripMs,
     });

@@ -100,6 +100,13 @@ export interface JobOptions {
   readonly metadata?: Readonly<Record<string, string>>;
   /** The job fails if its handler postpones it more often than this. Default: no limit. */
   readonly maxPostponements?: number;
+  /**
+   * The payload is an item for a list, which runs as one job when it has `size` items, or `wait` after its first. False:
+   * the payload is a whole list.
+   */
+  readonly collect?:
+    | { readonly key?: string; readonly wait?: DurationLike; readonly size?: number }
+    | false;
 }
 
 /**

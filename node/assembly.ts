@@ -3,6 +3,7 @@
  * executor, and serves the API.
  * @module
  */
+import { IdMaker } from "../runtime/ids.ts";
 import { failedOn04 } from "../actors/job/failure/hold.ts";
 import { behavesAs } from "../runtime/compat_driver.ts";
 import { ActorHost } from "../actors/host_driver.ts";
@@ -185,6 +186,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   const { queueOf, optionsOf } = declarations;
   const submissions = submissionsOf({
     ...parts,
+    ids: new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count))),
     isForWorkers,
     queueOf,
     optionsOf,

@@ -27,6 +27,7 @@ import type { StartingJob } from "./attempt/attempt.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
+import { collect, withListSettled } from "./collect/additions.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { type RunsAtMostOnce, withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
@@ -137,7 +138,8 @@ export function jobBehaviour(
       const timed = withParking(withRerunOrder(received, change, context), change, context);
       const warned = withSignalWarningLogged(timed, job);
       const changed = withAftermath(withChangedBy(warned, message), job, context);
-      const step = withSkipped(withState(changed, routed(changed.state, isForWorkers)), context);
+      const listed = message.kind === "collect" ? changed : withListSettled(changed, job);
+      const step = withSkipped(withState(listed, routed(listed.state, isForWorkers)), context);
       const { id, nextVersion: version, nowMs: atMs } = context;
       return events.withMessages(step, { id, version, atMs, before: job, after: step.state });
     },
@@ -146,8 +148,9 @@ export function jobBehaviour(
       (message.supervisor === undefined
         ? job.running?.token !== message.token
         : !isSupervisor(job, message)),
-    resident: (job) => job.running !== null,
-    givesWay: (job) => job.running?.worker !== undefined,
+    // A list with a tail is dear to read, and likely to get further items.
+    resident: (job) => job.running !== null || job.tail !== undefined,
+    givesWay: (job) => job.running === null || job.running.worker !== undefined,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakesOnInsert: true,
     wakes: {
@@ -254,6 +257,8 @@ function receive(
             : resume(job, context.nowMs, (woken) => start(woken, context, terms)),
       );
     }
+    case "collect":
+      return collect(job, message, context);
     case "overdue":
       return overdue(job, context);
     case "ended":

@@ -19,6 +19,7 @@ export const DEFAULT_OPTIONS = [
   "concurrencyKey",
   "metadata",
   "maxPostponements",
+  "collect",
 ] as const;
 
 /** A handler's {@link DEFAULT_OPTIONS}, as JSON in the form of a request. */

@@ -8,6 +8,9 @@ import type { Feature } from "../feature.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { kindOfObserver } from "../schedule/ids.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
+import { ITEMS_STREAM } from "./collect/additions.ts";
+import { isOpen } from "./collect/list.ts";
+import { decodeReceipt, RECEIPT_KIND } from "./collect/receipts_driver.ts";
 import { journalsOfRun } from "./continuing.ts";
 import { observersBy } from "./events.ts";
 import { LOG_STREAM } from "./state.ts";
@@ -21,6 +24,7 @@ const NEWS_AWAKE_MAX = 512;
 export const jobFeature = {
   kinds: {
     [JOB_KIND]: { read: readJob, busy: true, journals: journalsOfJob },
+    [RECEIPT_KIND]: { read: decodeReceipt, busy: true },
     ...storedEntries(CHILD_OUTBOX),
   },
   reservedIds: [
@@ -45,9 +49,10 @@ function readJob(snapshot: Snapshot): void {
 function journalsOfJob(snapshot: Snapshot): readonly string[] {
   // Whatever writes a line for a job has changed the job before, or does so in the same commit.
   if (snapshot.version === 1) return [];
-  const { run, waits } = ifReadable(() => decodeJob(snapshot)) ?? {};
+  const { run, waits, spec } = ifReadable(() => decodeJob(snapshot)) ?? {};
   return [
     LOG_STREAM,
+    ...spec && isOpen(spec) ? [ITEMS_STREAM] : [],
     ...journalsOfRun({ run, waits }),
     ...waits === undefined ? [] : fanOutJournalsOf(waits),
   ];

@@ -3,6 +3,8 @@
  * @module
  */
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
+import type { Draft } from "../../runtime/snapshot.ts";
+import type { Item } from "./collect/list.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
@@ -57,6 +59,12 @@ type JobOrder =
   | StartMessage
   /** That node counts the worker's attempt `token`, and takes it over from a supervisor that has ended. */
   | { readonly kind: "supervise"; readonly token: string; readonly node: ExecutorPlace }
+  /** Items for its list, and the receipts of those that have an id. The answer's snapshot has no items. */
+  | {
+    readonly kind: "collect";
+    readonly items: readonly Item[];
+    readonly receipts: readonly Omit<Draft, "shard">[];
+  }
   /** It is due, but had to wait for a slot: show it as pending. */
   | { readonly kind: "overdue" }
   /**
@@ -294,6 +302,8 @@ export type JobReply =
       /** A step is to be undone next. */
       readonly undoes?: true;
     };
+    /** To `collect`: how many of the first items it has taken, and whether it has the next one already. */
+    readonly list?: { readonly taken: number; readonly isNextKnown: boolean };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
     /** To `signal`: it names no key, although so many waits for it have one. */

@@ -67,6 +67,19 @@ export interface JobLimits {
   readonly waitingMax: number | null;
 }
 
+/** The list of a collected job (collect/list.ts). The rules are those of its first item. */
+export interface ItemList {
+  readonly key: string | null;
+  readonly waitMs: number;
+  /** The most items, and the most bytes of its JSON text. */
+  readonly size: number;
+  readonly bytesMax: number;
+  /** 0: this is the submission of an item, which is the payload. */
+  readonly count: number;
+  /** Present while it takes items: the ids of those that it has, and how many lines of its journal it includes. */
+  readonly open?: { readonly ids: string; readonly lines: number };
+}
+
 /** An accepted job. */
 export interface JobSpec {
   readonly name: string;
@@ -86,6 +99,8 @@ export interface JobSpec {
   readonly hasOwnDelivery?: true;
   /** How often its handler may postpone it; absent: as often as the handler declares, or without limit. */
   readonly maxPostponements?: number;
+  /** Its payload is a list of items. False: the list was submitted as a whole. */
+  readonly collect?: ItemList | false;
   /** As requested: repeated ones are dropped when the job is created. */
   readonly tags: readonly string[];
   /** How long it is kept after its end, ms; a cancelled job is kept like a failed one. */

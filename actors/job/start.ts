@@ -21,6 +21,7 @@ import type { AttemptOrder, StartingJob } from "./attempt/attempt.ts";
 import type { SubmissionScope } from "./submitting/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace, RefusedRetries, RunEffect } from "./messages.ts";
+import { hasList } from "./collect/list.ts";
 import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf, hasHandlerRules } from "./retry_policy.ts";
@@ -160,6 +161,7 @@ export function orderOf(
   if (hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
+  if (hasList(spec)) order.isList = true;
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
   if (spec.metadata !== undefined) order.metadata = spec.metadata;
   if (spec.tags.length > 0) order.tags = spec.tags;

@@ -142,6 +142,8 @@ export interface JobState {
   readonly newsVersion?: number;
   /** How often it has run from scratch, or continued as new; absent: once. */
   readonly run?: number;
+  /** Its open list has items that the stored body lacks: the lines of their journal, and the size of the stored list. */
+  readonly tail?: { readonly lines: number; readonly storedChars: number } | undefined;
   /** It was purged: its data is gone, and the row is deleted soon (purge.ts). */
   readonly purged?: true;
   /** It is failed, and a user has taken it out of the inbox. Stored in its labels only. */

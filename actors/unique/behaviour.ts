@@ -70,6 +70,8 @@ export type UniqueKeyMessage =
     readonly spec: JobSpec;
     /** No earlier try can have created the job. */
     readonly hasNewId?: boolean;
+    /** Of the items that a collected job begins with (job/collect/). */
+    readonly receipts?: readonly Omit<Draft, "shard">[];
   }
   /** The same without creating a job: it exists and is about to be retried, or the key is reserved for it. */
   | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
@@ -212,7 +214,7 @@ function admit(
   if (message.kind === "readmit") return step;
   const waiting = after === undefined ? null : "key";
   const inserts = draftsOfJob(message.spec, { id: actorId(holder.jobId), nowMs, waiting });
-  return { ...step, carries: { inserts } };
+  return { ...step, carries: { inserts: [...inserts, ...message.receipts ?? []] } };
 }
 
 /** (unique.Q8) */

@@ -29,6 +29,7 @@ const REQUEST_FIELDS = {
   retention: "copied",
   metadata: "copied",
   maxPostponements: "copied",
+  collect: "converted",
   expires: "converted",
   sla: "converted",
   // A copy is a new job, with its own id, time, key and trace.
@@ -111,6 +112,8 @@ function copyOf(job) {
   const copy = Object.fromEntries(
     Object.entries(job).filter(([name, value]) => COPIED.has(name) && value !== null),
   );
+  // Its payload is a list already, and must not become an item of another.
+  if ((job.collected ?? job.collect) !== undefined) copy.collect = false;
   if (!isDueAsAsked(job)) return copy;
   /** @param {string} iso */
   const after = (iso) => Date.parse(iso) - Date.parse(job.runAt);

@@ -2,6 +2,7 @@
  * Children: reads the jobs that `ctx.call` and `ctx.callEach` ask for, by the same rules as those of `ctx.submit`.
  * @module
  */
+import { isItem, notCollected } from "../../actors/job/collect/list.ts";
 import { batchOf, childId, childPlace } from "../../actors/job/submitting/child_ids.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import { type JobRequestCall, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
@@ -62,6 +63,9 @@ function childOf(
   }
   const step = childPlace({ kind, name, turn }, options?.name);
   const child = read({ kind: "submit", request, payload, step }, { unmetered: kind !== "call" });
+  if (isItem(child.job)) {
+    throw new SubmissionRefused(`collect: ${notCollected(child.job.name, "a call or an undo")}`);
+  }
   const id = childId(child.id);
   if (child.relay !== undefined || id.length + INDEX_CHARS > ID_CHARS_MAX) {
     throw new SubmissionRefused(

@@ -28,6 +28,7 @@ import {
   type JobDefaults,
   jobTemplate,
   type Submitter,
+  templateProblem,
 } from "../jobs/job_request.ts";
 import { mayBeDeleted } from "../http/retry_age.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
@@ -105,7 +106,7 @@ export class FlowParser {
       jobOf(job, { defaults, path: `jobs[${at}].job.`, errors })
     );
     const told = callback && jobOf(callback, { defaults, path: "callback.", errors });
-    if (errors.length > 0) return invalid(errors.slice(0, FIELD_ERRORS_MAX), "too-large");
+    if (errors.length > 0) return templateProblem(errors.slice(0, FIELD_ERRORS_MAX));
     const payload = told?.job.payload ?? "null";
     if (payload !== "null" && !payload.startsWith("{")) {
       return invalid([{ path: "callback.payload", message: "must be an object, or omitted" }]);

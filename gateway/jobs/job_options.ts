@@ -11,6 +11,7 @@ import { z } from "../../deps.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import { duration, expires, tagText, userDefinedName, whole } from "../schemas/fields.ts";
 import { type Checked, refused } from "../schemas/validate.ts";
+import { collectOption, declaredCollectOption } from "./collect_request.ts";
 
 /** Longest time-out of an attempt, ms: a week, well within one platform timer. */
 export const TIMEOUT_MS_MAX = 7 * 86_400_000;
@@ -113,6 +114,7 @@ export const jobOptionsShape = {
     description:
       "Fail the job if its handler postpones it more often than this. Defaults to no limit.",
   }),
+  collect: collectOption,
 };
 
 /** Validated: durations are ms. */
@@ -122,6 +124,7 @@ export type JobOptions = z.output<z.ZodObject<typeof jobOptionsShape>>;
 export const declaredOptionsShape = {
   ...jobOptionsShape,
   priority,
+  collect: declaredCollectOption,
   expires: expires.refine((expiry) => "afterMs" in expiry, "must be a duration, not a time")
     .optional(),
 };
@@ -136,7 +139,7 @@ export const defaultOptionsSchema = z.object(declaredOptionsShape).pick(
 
 const validated = new WeakMap<DefaultOptions, JobOptions>();
 
-/** A job's own options, and its handler's where it has none. `sla`, `retention` and `metadata` are merged by field. */
+/** A job's own options, and its handler's where it has none. `sla`, `retention`, `metadata` and `collect` are merged by field. */
 export function withDefaults<Own extends JobOptions>(
   own: Own,
   declared: DefaultOptions | undefined,
@@ -149,7 +152,7 @@ export function withDefaults<Own extends JobOptions>(
   }
   const value = { ...own };
   for (const name of DEFAULT_OPTIONS) Object.assign(value, { [name]: own[name] ?? defaults[name] });
-  for (const name of ["sla", "retention", "metadata"] as const) {
+  for (const name of ["sla", "retention", "metadata", "collect"] as const) {
     if (own[name] && defaults[name]) {
       Object.assign(value, { [name]: { ...defaults[name], ...own[name] } });
     }

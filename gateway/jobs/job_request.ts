@@ -13,6 +13,7 @@ import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { checkExpires, duration, instant, jobId, userDefinedName } from "../schemas/fields.ts";
+import { invalid, type Problem } from "../http/problem.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
@@ -20,6 +21,7 @@ import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, given, refused } from "../schemas/validate.ts";
 import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
+import { collectOf } from "./collect_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import { inheritingByDefault } from "./inherited_retry.ts";
 
@@ -207,6 +209,8 @@ export interface JobDefaults {
   readonly mayBeShown?: boolean;
   /** `limits.valueKiB`; absent: it is the job of a schedule. */
   readonly valueBytesMax?: number | undefined;
+  /** The job may be an item for a list; absent: it is created in a way that can't collect. */
+  readonly takesItems?: boolean;
   /** Who submits; absent: a caller without namespaces or a queue of its own. */
   readonly caller?: Submitter | undefined;
 }
@@ -289,6 +293,10 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   const request = merged.value;
   const payload = payloadText(request.payload ?? null, defaults.valueBytesMax);
   if (typeof payload !== "string") return payload;
+  const collect = request.collect === undefined
+    ? undefined
+    : collectOf({ name: request.name, collect: request.collect, payload }, defaults);
+  if (collect?.ok === false) return collect;
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
   const rules = own.retry && defaults.inheritsRetry
     ? inheritingByDefault(own.retry, own.metadata)
@@ -320,10 +328,17 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     concurrencyKey: request.concurrencyKey ?? null,
     ...(request.expires !== undefined && { expiry: request.expires }),
     ...(request.maxPostponements !== undefined && { maxPostponements: request.maxPostponements }),
+    ...(collect && { collect: collect.value }),
     ...(request.metadata !== undefined && { metadata: request.metadata }),
     ...(request.traceContext !== undefined && { traceContext: request.traceContext }),
   };
   return { ok: true, template };
+}
+
+/** The problem of a request that has passed its schema, and of which no job can be made. */
+export function templateProblem(errors: readonly FieldError[]): Problem {
+  const isSize = !errors.some(({ path }) => path.split(".").includes("collect"));
+  return isSize ? invalid(errors, "too-large") : invalid(errors);
 }
 
 /** A valid request as it came, without the fields in which its repetition under an Idempotency-Key may differ. */

@@ -4,7 +4,8 @@
  * Intuition: payload, result, checkpoint and status are JSON text in the store and are spliced into the
  * answer as they are: they are never parsed on the way out, however large.
  *
- * Invariants: gateway.V1. Every documented field is always present, except `maxPostponements` if the job has none.
+ * Invariants: gateway.V1. Every documented field is always present, except `maxPostponements`, `collect` and `collected` if the
+ * job has none.
  * gateway.V2. The text is valid JSON if the stored texts are.
  * gateway.V3. A scheduled job whose time has come shows as pending.
  * @module
@@ -15,7 +16,7 @@ import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { firstStartOf } from "../../actors/job/first_start.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
-import { type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
+import { type ItemList, type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
 import { awaitedFanOuts, FAN_OUTS_PER_EVENT_MAX } from "../../actors/job/waits/fan_out_counts.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
@@ -110,6 +111,9 @@ export const termsShape = {
   concurrencyKey: z.string().nullable(),
   metadata: z.record(z.string(), z.string()).nullable(),
   maxPostponements: z.int().optional(),
+  collect: z.boolean().optional().meta({
+    description: "Only ever false: its payload was submitted as a whole list.",
+  }),
 };
 
 /** The same of `job`. */
@@ -133,6 +137,7 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
     concurrencyKey: job.concurrencyKey,
     metadata: job.metadata ?? null,
     ...(job.maxPostponements !== undefined && { maxPostponements: job.maxPostponements }),
+    ...(job.collect === false && { collect: false }),
   };
 }
 
@@ -191,6 +196,14 @@ export const jobResponseSchema = z.strictObject({
   tags: z.array(z.string()),
   uniqueKey: z.string().nullable().meta({
     description: "Its `unique.key`. Null also for jobs that were submitted before 0.6.0.",
+  }),
+  collected: z.strictObject({
+    key: z.string().nullable(),
+    count: z.int().meta({ description: "The number of items in its payload." }),
+    size: z.int(),
+    open: z.boolean().meta({ description: "It still takes items." }),
+  }).optional().meta({
+    description: "Only for a job of collected items. The answer to an item has a null payload.",
   }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
@@ -345,6 +358,7 @@ function remainder(record: JobRecord) {
     sla: slaView(job),
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
+    collected: spec.collect ? listView(spec.collect) : undefined,
     scheduleId: spec.scheduleId ?? null,
     flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
     upfront: job.upfront === undefined ? null : {
@@ -368,6 +382,10 @@ function remainder(record: JobRecord) {
     ...termsView(spec),
     version: record.version,
   };
+}
+
+function listView({ key, count, size, open }: ItemList): JobView["collected"] {
+  return { key, count, size, open: open !== undefined };
 }
 
 /** The state that users see (gateway.V3). */

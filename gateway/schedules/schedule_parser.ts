@@ -15,11 +15,12 @@ import { FlowParser } from "../flows/flow_parser.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIRES_CHECKED_MAX } from "../../services/limits.ts";
 import type { z } from "../../deps.ts";
-import type {
-  JobDefaults,
-  JobRequest,
-  JobTemplateRequest,
-  Submitter,
+import {
+  type JobDefaults,
+  type JobRequest,
+  type JobTemplateRequest,
+  type Submitter,
+  templateProblem,
 } from "../jobs/job_request.ts";
 import {
   scheduleId,
@@ -122,13 +123,13 @@ export class ScheduleParser {
     }
     if (job === undefined) return { id, timing: scheduleTiming(timing), spec: null };
     const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
-    if (!made.ok) return invalid(under("job.", made.errors), "too-large");
+    if (!made.ok) return templateProblem(under("job.", made.errors));
     return { id, timing: made.spec, spec: made.spec };
   }
 
   #submission({ id, timing, job, at, caller }: Parts): ScheduleSubmission | Problem {
     const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
-    if (!made.ok) return invalid(under(at.job, made.errors), "too-large");
+    if (!made.ok) return templateProblem(under(at.job, made.errors));
     return this.#checked({ id, spec: made.spec, at: at.timing });
   }
 

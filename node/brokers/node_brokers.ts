@@ -136,6 +136,8 @@ export class NodeBrokers {
         retention: config.retention,
         retryOf: () => maker.retries.get(handler),
         optionsOf: maker.optionsOf,
+        valueBytesMax: config.limits.valueKiB * 1024,
+        takesItems: true,
       };
       const made = jobTemplate({ name: handler, priority: priority || undefined, queue }, defaults);
       invariant(made.ok, "a template without a payload is never too large");

@@ -17,6 +17,8 @@ import {
   type ReadSubmission,
   SubmissionRefused,
 } from "../../actors/job/submitting/submit_call.ts";
+import { isItem } from "../../actors/job/collect/list.ts";
+import { errorsOfItem } from "../../gateway/jobs/collect_request.ts";
 import { companionId, submittedId } from "../../actors/job/submitting/ids.ts";
 import { type Place, submittedName } from "../../actors/job/submitting/names_driver.ts";
 import { traitsOf } from "../../actors/job/submitting/pairing.ts";
@@ -71,13 +73,15 @@ const submissionSchema = z.strictObject({
 });
 
 type Origin = Parameters<ReadSubmission>[1];
-type Request = z.output<typeof submissionSchema>;
+/** `collects`: it is an item, by its own `collect` or by its handler's. */
+type Request = z.output<typeof submissionSchema> & { readonly collects: boolean };
 
 /** Reads what handlers submit; `defaults` as for requests, `quotas` by their last count. */
 export function readSubmission(
   defaults: JobDefaults,
   quotas?: Pick<QuotaCheck, "take">,
 ): ReadSubmission {
+  const withItems = { ...defaults, takesItems: true };
   return (call, origin) => {
     const checked = check(submissionSchema, JSON.parse(call.request));
     if (!checked.ok) throw refusal(checked.errors);
@@ -97,8 +101,11 @@ export function readSubmission(
     // The job inherits only if it has no metadata, so that of its handler is merged here.
     const merges = defaults.optionsOf?.(request.name, queue)?.metadata !== undefined;
     const metadata = request.metadata ?? (merges ? origin.metadata : undefined);
-    const made = jobTemplate({ ...request, concurrencyKey, metadata, queue, payload }, defaults);
+    const made = jobTemplate({ ...request, concurrencyKey, metadata, queue, payload }, withItems);
     if (!made.ok) throw refusal(made.errors);
+    const collects = isItem(made.template);
+    const errors = collects ? errorsOfItem(request) : [];
+    if (errors.length > 0) throw refusal(errors);
     const full = !origin.unmetered && quotas?.take([{
       ...made.template,
       ...(namespaces !== undefined && { namespaces }),
@@ -113,7 +120,7 @@ export function readSubmission(
         : made.template,
       runAtMs,
       delayMs,
-      ...identityOf(request, { call, origin, queue }),
+      ...identityOf({ ...request, collects }, { call, origin, queue }),
       ...(trace && { trace }),
     };
   };
@@ -152,7 +159,7 @@ function identityOf(
 
 /** The submission's id, and how it comes to it. */
 function naming(
-  { id, key, unique }: Request,
+  { id, key, unique, collects }: Request,
   { origin, queue, place }: {
     readonly origin: Origin;
     readonly queue: string;
@@ -165,6 +172,8 @@ function naming(
     id: actorId(own),
     relay: { id: companionId(parent, name), gate },
   });
+  // Its list isn't known yet, so its id is that of the relay which adds it.
+  if (collects) return relayed(companionId(parent, name));
   const why = id === undefined ? null : whyReserved(id);
   if (why !== null) throw refusal([{ path: "id", message: why }]);
   if (unique !== undefined) {

@@ -5,12 +5,13 @@
  * job with the reason as its error: it is listed with the other failures, and can be retried or dismissed.
  *
  * Invariants: sql.Q1. A row becomes one job, waiting or failed, in the commit that takes it (store.I1); or none, if it
- * repeats an idempotency key. sql.Q2. Nothing in a row keeps later rows from being admitted. sql.Q3. No job, failed or
+ * repeats an idempotency key or is an item for a list. sql.Q2. Nothing in a row keeps later rows from being admitted. sql.Q3. No job, failed or
  * not, is created outside the namespaces of the row's role.
  * @module
  */
 import { RELAYED_KEPT_MIN_MS, relayJob } from "../../actors/job/submitting/relay.ts";
 import { callOrderOf } from "../../actors/job/call_order.ts";
+import { isItem } from "../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
@@ -65,7 +66,7 @@ export class Admission {
 
   /** Has a job that exists take its place in its ordered key, before the jobs of later rows do. Inserts none. */
   async #repeat(submission: SqlSubmission, receipt?: number): Promise<false> {
-    if (submission.kind !== "job") return false;
+    if (submission.kind !== "job" || isItem(submission.spec)) return false;
     const naming = { kind: "own", id: submission.id } as const;
     await this.#submit({ ...submission, naming }, receipt).catch((error) => {
       if (isPassing(error)) throw error;
@@ -84,7 +85,8 @@ export class Admission {
     }
     try {
       const outcome = await this.#submit(submission, receipt);
-      if ("record" in outcome) return outcome.kind === "accepted";
+      // An item doesn't take its row, but has a receipt until the row is deleted.
+      if ("record" in outcome) return outcome.kind === "accepted" && !isItem(submission.spec);
       if (submission.kind === "unique") return false;
       // Also when another node has taken the row: then no failed job is inserted either (store.I1).
       const { more, detail } = submissionProblem(outcome);

@@ -3,6 +3,7 @@
  * @module
  */
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
+import { uncollected } from "../../actors/job/collect/list.ts";
 import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -39,7 +40,7 @@ export async function insertRefused(
 ): Promise<boolean> {
   const atMs = clock.wallMs();
   const error = { name: REFUSED_ERROR, message: why };
-  const before = newJob(spec, atMs);
+  const before = newJob(uncollected(spec), atMs);
   const after: JobState = { ...before, state: "failed", finishedAtMs: atMs, error };
   for (const id of ids) {
     const event = { id, version: 1, atMs, before, after };

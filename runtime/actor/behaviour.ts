@@ -41,6 +41,8 @@ export interface Step<State, Reply, Effect> {
   /** The answer to an `ask`; ignored after a `tell`. */
   readonly reply?: Reply;
   readonly effects: readonly Effect[];
+  /** The body of the snapshot that comes with the answer, if its sender doesn't need the whole; absent: the actor's own. */
+  readonly repliedBody?: string;
   /** What is committed together with `state` (store.S8); ignored when `state` does not change. */
   readonly carries?: AtomicWrites;
 }
@@ -49,6 +51,8 @@ export interface Step<State, Reply, Effect> {
 export interface AtomicWrites {
   /** The actor's body from now on; absent: it stays. */
   readonly body?: string;
+  /** In place of `body`: it isn't written, because a read makes it of the stored body and `lines`. */
+  readonly bodyInMemory?: string;
   /** Actors to insert in the actor's own shard, unless their ids exist; at most `ATOMIC_INSERTS_MAX`. */
   readonly inserts?: readonly Omit<Draft, "shard">[];
   /** Lines for one of the actor's own journals. */

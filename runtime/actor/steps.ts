@@ -35,7 +35,7 @@ export function transitionOf(
   if (nextVersion > version + 1) write.skippedVersions = nextVersion - version - 1;
   if (before.length > LARGE_HEAD_CHARS) write.replacedBytes = utf8Bytes(before);
   if (carries === undefined) return write;
-  const { inserts, ...rest } = carries;
+  const { inserts, bodyInMemory: _, ...rest } = carries;
   write.carries = inserts === undefined
     ? rest
     : { ...rest, inserts: inserts.map((draft) => ({ ...draft, shard })) };

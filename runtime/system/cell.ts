@@ -300,7 +300,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const before = this.#snapshot as Snapshot;
     const { head, index, carries } = this.#transition!;
     const { id, shard, kind, createdAtMs } = before;
-    const [version, body] = [this.#nextVersion, carries?.body ?? before.body];
+    const version = this.#nextVersion;
+    const body = carries?.body ?? this.#step!.carries?.bodyInMemory ?? before.body;
     const after: Snapshot = { id, shard, kind, version, createdAtMs, index, head, body };
     this.#snapshot = after;
     this.#blank = "tried";
@@ -333,13 +334,18 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   reply(): void {
     const { settle } = this.#envelope!;
-    const { reply } = this.#step!;
+    const { reply, repliedBody: body } = this.#step!;
+    const snapshot = this.#snapshot as Snapshot;
     this.#envelope =
       this.#readFor =
       this.#step =
       this.#transition =
         undefined;
-    settle({ kind: "handled", reply, snapshot: this.#snapshot as Snapshot });
+    settle({
+      kind: "handled",
+      reply,
+      snapshot: body === undefined ? snapshot : { ...snapshot, body },
+    });
     if (this.#status === "performing") this.#status = "ready";
     this.#goOn();
   }

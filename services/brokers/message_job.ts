@@ -8,6 +8,7 @@
  * Invariant: broker.B5. Every message becomes a job, whatever its bytes are.
  * @module
  */
+import { uncollected } from "../../actors/job/collect/list.ts";
 import { type JobSpec, type JobTemplate, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
@@ -73,7 +74,7 @@ export function jobOfMessage(
       retry: { ...RETRY_DEFAULT, attempts: 1 },
       tags: ["unreadable-message"],
     };
-    return { spec: { ...spec, ...failure }, naming, traceparent, isUnreadable: true };
+    return { spec: { ...uncollected(spec), ...failure }, naming, traceparent, isUnreadable: true };
   }
 }
 

@@ -161,9 +161,9 @@ export class Source {
   }
 
   #count({ isUnreadable }: MessageJob, { kind }: SubmitOutcome): void {
-    if (kind !== "accepted") return void this.counts.redelivered++;
+    if (kind !== "accepted" && kind !== "merged") return void this.counts.redelivered++;
     this.counts[isUnreadable ? "unreadable" : "accepted"]++;
-    this.#backlog.added();
+    if (kind === "accepted") this.#backlog.added();
   }
 
   #warnIfNew({ isFirstDelivery, origin }: Incoming): void {

@@ -49,6 +49,7 @@ const REQUEST_FIELDS: {
   concurrencyKey: "copied",
   metadata: "copied",
   maxPostponements: "copied",
+  collect: "converted",
   timeout: "converted",
   retention: "converted",
   expires: "converted",
@@ -89,6 +90,8 @@ export function jobRequestOf(job: Document): Document | string {
   return {
     ...Object.fromEntries(copied.map((name) => [name, job[name]])),
     ...withUnits(job),
+    // Its payload is a list already, and must not become an item of another.
+    ...((job["collected"] ?? job["collect"]) !== undefined && { collect: false }),
     ...(expiresAt !== null && { expires: expiresAt }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };

@@ -30,6 +30,7 @@ export const JOB_FIELDS = {
   "retention.failed": "text",
   "concurrencyKey": "text",
   "maxPostponements": "number",
+  "collect": "json",
   "id": "text",
   "runAt": "time",
   "delay": "text",

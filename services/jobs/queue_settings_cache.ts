@@ -9,6 +9,7 @@
  * Not here: how settings are kept (actors/queue), who obeys them (the dispatcher).
  * @module
  */
+import { RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import {
   decodeQueue,
   LABEL_SETTINGS,
@@ -150,7 +151,7 @@ export class QueueSettingsCache {
 
   /** Whether new jobs of the queue take a place in the order of their key. */
   isOrdered(name: string): boolean {
-    return this.#settings.get(name)?.perKey.ordered === true;
+    return name === RELAY_QUEUE || this.#settings.get(name)?.perKey.ordered === true;
   }
 
   /** Whether jobs that handlers create in the queue get their parent's key. */

@@ -108,11 +108,11 @@ export type SubmitOutcome =
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */
   | { readonly kind: "kept"; readonly record: JobRecord; readonly warning?: string }
-  /** The job that had the key, and had not started, is this one now. */
+  /** The job that had the key, and had not started, is this one now, or has collected it. */
   | {
     readonly kind: "merged";
     readonly record: JobRecord;
-    readonly how: "replaced" | "debounced" | "throttled";
+    readonly how: "replaced" | "debounced" | "throttled" | "collected";
     readonly warning?: string;
   }
   /** Another job has the key. */

@@ -19,6 +19,7 @@ import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
+import { isOpen } from "../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
@@ -346,6 +347,11 @@ const TABLE = {
   },
   "drop-signals": { since: "0.9.0", title: "dropping signals" },
   "queue-reset": { since: "0.9.0", title: "resetting a queue's settings" },
+  "collect": {
+    since: "0.9.0",
+    title: "collect (an open list, or collect: false)",
+    job: (job) => job.collect === false || isOpen(job),
+  },
   "metadata": {
     since: "0.5.0",
     title: "a job's metadata",

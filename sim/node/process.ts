@@ -36,7 +36,7 @@ import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { type ActorId, actorId, IdMaker } from "../../runtime/ids.ts";
 import { CheckedClock } from "../../runtime/roster/checked_clock.ts";
 import { baseLane } from "../../runtime/snapshot.ts";
 import type { Claimant, Store } from "../../runtime/store/port.ts";
@@ -403,6 +403,7 @@ export class SimProcess {
       ...PLAIN_SUBMISSIONS,
       system: this.system,
       clock,
+      ids: new IdMaker((count) => Uint8Array.from({ length: count }, () => random.int(0, 255))),
       feed: new BufferedFeed({ boot }),
       queues: new QueueSettingsCache(),
     });

@@ -13,7 +13,10 @@ import { fatal } from "../support/workflow_node.ts";
 type Name = keyof typeof jobOptionsShape;
 const NAMES = Object.keys(jobOptionsShape) as Name[];
 
-/** The compiler asks for each option of the schema here, and for each of the handlers' type. */
+/**
+ * The compiler asks for each option of the schema here, and for each of the handlers' type. `collect` changes the payload,
+ * and some places refuse it: see collect_test.ts.
+ */
 const ALL = {
   queue: "mail",
   priority: 7,
@@ -28,13 +31,17 @@ const ALL = {
   concurrencyKey: "acme",
   metadata: { origin: "beat" },
   maxPostponements: 4,
-} as const satisfies Record<Name, unknown> satisfies Required<JobOptions>;
+} as const satisfies Record<Exclude<Name, "collect">, unknown> satisfies Required<
+  Omit<JobOptions, "collect">
+>;
 
 /** The options that a job has, in the form of {@link ALL}. */
-function optionsOf(job: Job): Record<Name, unknown> {
+function optionsOf(job: Job): Record<keyof typeof ALL, unknown> {
   const dueMs = Date.parse(job.runAt);
   return {
-    ...Object.fromEntries(NAMES.map((name) => [name, job[name as keyof Job]])) as typeof ALL,
+    ...Object.fromEntries(
+      Object.keys(ALL).map((name) => [name, job[name as keyof Job]]),
+    ) as typeof ALL,
     retry: { attempts: job.retry?.attempts },
     expires: Date.parse(job.expiresAt ?? "") - dueMs,
     sla: { finishWithin: Date.parse(job.sla?.finishBy ?? "") - dueMs },
@@ -176,7 +183,13 @@ Deno.test("the other places have every option, or a reason", async () => {
       ) ?? []
     );
   const inSource = (name: Name) =>
-    sources.safeParse({ s: { connection: "c", from: "t", job: { name: "a", [name]: ALL[name] } } })
+    sources.safeParse({
+      s: {
+        connection: "c",
+        from: "t",
+        job: { name: "a", [name]: { ...ALL, collect: { wait: 1 } }[name] },
+      },
+    })
       .error?.issues.every(({ path }) => path[1] !== "job") ?? true;
   const sql = "runtime/store/postgres/sql";
   const knownToAll: Record<string, Name[]> = { "every node knows it": ["queue"] };

@@ -102,6 +102,8 @@ export interface AttemptOrder {
   readonly name: string;
   /** JSON text; absent payloads are `null`. */
   readonly payload: string;
+  /** The payload is a list of items. Otherwise a handler that collects gets it as the one item of a list. */
+  readonly isList?: true | undefined;
   /** The job's own time-out, ms; null: the handler's, if it has one. */
   readonly timeoutMs: number | null;
   /** The handler must not be called before this time (ms, wall clock). */

@@ -10,7 +10,7 @@
  */
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
-import type { Expiry, JobLimits, JobSpec, NamedTexts, RetryPolicy } from "../spec.ts";
+import type { Expiry, ItemList, JobLimits, JobSpec, NamedTexts, RetryPolicy } from "../spec.ts";
 import { QUEUE_DEFAULT, RETENTION_DEFAULT, RETRY_DEFAULT, RETRY_RULES } from "../spec.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { corrupt, Fields } from "./fields.ts";
@@ -23,13 +23,13 @@ const WHAT = "job body";
  * c concurrency key · x trace id · f fingerprint · e schedule · d first run after its nominal time, ms ·
  * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
- * L limits of the key that asked for it [waiting jobs, handlers].
+ * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
- * w ordered keys of its callers · k incarnation.
+ * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation.
  */
-const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjL_");
+const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLO_");
 /**
  * a attempts · b base ms · f factor · m max ms · j jitter · x fixed · o on · n not on · h not the job's own.
  * An empty one is the default, as the job's own.
@@ -65,7 +65,10 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   if (spec.expiry !== undefined) Object.assign(options, encodeExpiry(spec.expiry));
   if (spec.submittedBy !== undefined) options.b = spec.submittedBy;
   if (spec.limits !== undefined) options.L = [spec.limits.waitingMax, spec.limits.handlers];
+  const { collect } = spec;
+  if (collect && collect.open) options.O = [collect.open.ids, collect.open.lines];
   const annotated = annotate(JSON.stringify(options), {
+    C: collect && [collect.key, collect.waitMs, collect.size, collect.bytesMax, collect.count],
     m: spec.namespaces,
     j: spec.submitter,
     h: retry.asked === false ? 1 : undefined,
@@ -144,8 +147,25 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (callOrder !== undefined) spec.callOrder = callOrder;
   if (incarnation !== undefined) spec.incarnation = incarnation;
   if (maxPostponements !== undefined) spec.maxPostponements = maxPostponements;
+  if (annotations.raw("C") !== undefined) spec.collect = decodeList(annotations, fields);
   if (annotations.number("o", 0) === 1) spec.hasOwnDelivery = true;
   return spec;
+}
+
+function decodeList(annotations: Fields, fields: Fields): ItemList | false {
+  if (annotations.raw("C") === false) return false;
+  const [key, ...numbers] = annotations.list("C");
+  const isRead = (key === null || typeof key === "string") && numbers.length === 4 &&
+    numbers.every((one) => typeof one === "number");
+  if (!isRead) throw annotations.wrong("C", "key and four numbers");
+  const [waitMs, size, bytesMax, count] = numbers as [number, number, number, number];
+  const list = { key, waitMs, size, bytesMax, count };
+  if (fields.raw("O") === undefined) return list;
+  const [ids, lines] = fields.list("O");
+  if (typeof ids === "string" && typeof lines === "number") {
+    return { ...list, open: { ids, lines } };
+  }
+  throw fields.wrong("O", "text and number");
 }
 
 function namespacesIn(fields: Fields): readonly string[] | undefined {

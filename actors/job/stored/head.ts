@@ -49,7 +49,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * p progress · k checkpoint · v result · e error (error.ts) ·
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
- * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts) · F its upfront flows.
+ * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts) · F its upfront flows ·
+ * T the tail of its list [lines, stored characters].
  * Annotations: P the time of a job that waits for the rerun of its parents · F its followers ·
  * e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
@@ -57,7 +58,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · q cooldowns.
  */
-const KNOWN = new Set("yoswclmbfrhpkveaxngzuidF_");
+const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
 const WAITS: readonly JobState["waiting"][] = ["handler", "key"];
 
@@ -85,6 +86,7 @@ export function encodeHead(job: JobState): string {
   if (job.submitted !== undefined) head.u = job.submitted;
   if (job.waits !== undefined) head.y = job.waits;
   if (job.upfront !== undefined) head.F = job.upfront;
+  if (job.tail !== undefined) head.T = [job.tail.lines, job.tail.storedChars];
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
   const details = job.attempts.map(({ error }) => encodeDetails(error));
   const workers = job.attempts.map(({ worker }) => worker);
@@ -170,6 +172,7 @@ export function decodeHead(
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
   if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
   if (fields.raw("F") !== undefined) job.upfront = decodeUpfront(fields.raw("F"));
+  if (fields.raw("T") !== undefined) job.tail = decodeTail(fields.list("T"));
   if (lastJoin !== null) job.lastJoin = lastJoin;
   if (checkpointNote !== null) job.checkpointNote = checkpointNote;
   if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
@@ -193,6 +196,11 @@ export function decodeHead(
     job.submittedTraits = annotations.list("u").map(decodeTraits);
   }
   return job;
+}
+
+function decodeTail([lines, storedChars]: readonly unknown[]): JobState["tail"] {
+  if (typeof lines === "number" && typeof storedChars === "number") return { lines, storedChars };
+  throw corrupt(WHAT, 'field "T" is not the tail of a list');
 }
 
 function decodeUpfront(value: unknown): UpfrontState {

@@ -29,6 +29,9 @@ const JOB_LANES = "job";
  */
 export const LABEL_WAITS_FOR_HANDLER = "waiting=handler";
 
+/** The label of a job whose stored body lacks items of its list (collect/additions.ts). */
+export const LABEL_TAIL = "list=tail";
+
 /** The prefix of {@link label.handlerLane}. */
 export const HANDLER_LANE_LABELS = "#handler=";
 
@@ -330,6 +333,7 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   if (flowId !== undefined) labels.push(label.flow(flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
   if (largeInputChars(spec) + largeChars(job.result) > 0) labels.push(LARGE_LABEL);
+  if (job.tail !== undefined) labels.push(LABEL_TAIL);
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {

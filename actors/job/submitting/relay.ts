@@ -7,7 +7,8 @@
  * Not here: how it is made (services/jobs/submit/relay_handler.ts).
  * @module
  */
-import type { ActorId } from "../../../runtime/ids.ts";
+import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
+import { isItem } from "../collect/list.ts";
 import type { DedupRule } from "../../unique/spec.ts";
 import { type JobSpec, RETENTION_DEFAULT, type RetryPolicy } from "../spec.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
@@ -77,7 +78,8 @@ export function relayJob(
     tags: [],
     // It has a copy of what is submitted: once that is made, nobody needs it.
     retention: { ...RETENTION_DEFAULT, completedMs: 0 },
-    concurrencyKey: null,
+    // The relays' queue is ordered, so the items of one job keep their order (collect.C3).
+    concurrencyKey: isItem(spec) ? `items-${fnv1a(spec.submittedBy ?? "") >>> 0}` : null,
     traceId: spec.traceId,
     fingerprint: null,
     ...(spec.parentSpanId !== undefined && { parentSpanId: spec.parentSpanId }),

@@ -1,8 +1,10 @@
 /**
- * KeyStops: the ordered keys of one bulk request that take no more of its jobs, because an earlier one was turned away
+ * KeyStops: the ordered keys and lists of one bulk request that take no more of its jobs, because an earlier one was turned away
  * for the time being. The sender can then repeat that job and those behind it in their order.
  * @module
  */
+import { isItem } from "../../../actors/job/collect/list.ts";
+import { listKeyHash } from "../../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobService } from "../../../services/jobs/service.ts";
 import { Problem } from "../../http/problem.ts";
@@ -23,7 +25,7 @@ export class KeyStops {
     if (!this.#stopped.has(name) && this.#stopped.size < STOPPED_KEYS_MAX) return null;
     return new Problem(
       "unavailable",
-      "not accepted, because an earlier job of its ordered key was not; send both again in their order",
+      "not accepted, because an earlier job of its ordered key or list was not; send both again in their order",
     );
   }
 
@@ -34,7 +36,9 @@ export class KeyStops {
     return problem;
   }
 
-  #nameOf({ queue, concurrencyKey: key }: JobSpec): string | null {
+  #nameOf(spec: JobSpec): string | null {
+    if (isItem(spec)) return listKeyHash(spec);
+    const { queue, concurrencyKey: key } = spec;
     return key !== null && this.jobs.isOrdered(queue) ? `${queue}/${key}` : null;
   }
 }

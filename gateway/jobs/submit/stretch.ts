@@ -5,6 +5,7 @@
  * overtakes another.
  * @module
  */
+import { isItem } from "../../../actors/job/collect/list.ts";
 import type { JobService, Submission } from "../../../services/jobs/service.ts";
 import { namedId } from "../../../services/jobs/submit/submission.ts";
 
@@ -15,11 +16,12 @@ export class Stretch {
   constructor(private readonly jobs: Pick<JobService, "isOrdered">) {}
 
   /** Adds the next submission; false: it must begin a new stretch. The first is always taken. */
-  takes({ spec: { queue, concurrencyKey }, naming }: Submission): boolean {
+  takes({ spec, naming }: Submission): boolean {
+    const { queue, concurrencyKey } = spec;
     const gate = naming.kind === "gated" ? naming.gate : undefined;
     const id = naming.kind === "gated" ? naming.id : namedId(naming);
     const isOrdered = concurrencyKey !== null && this.jobs.isOrdered(queue);
-    const way = `${gate?.mode} ${id !== undefined} ${isOrdered}`;
+    const way = `${gate?.mode} ${id !== undefined} ${isOrdered} ${isItem(spec)}`;
     const names: string[] = [];
     if (gate !== undefined) names.push(`key ${gate.key}`);
     if (id !== undefined) names.push(`id ${id}`);

@@ -4,6 +4,9 @@
  * Not here: reading bodies and writing answers (routes/), the durable part (service.ts).
  * @module
  */
+import { isItem } from "../../../actors/job/collect/list.ts";
+import { receiptKeptMs } from "../../../actors/job/collect/receipts_driver.ts";
+import { errorsOfItem } from "../collect_request.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
@@ -19,6 +22,7 @@ import {
   type JobRequest,
   jobSpec,
   type Submitter,
+  templateProblem,
 } from "../job_request.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 
@@ -90,12 +94,22 @@ export class SubmissionParser {
       valueBytesMax: this.defaults.valueBytesMax,
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
+      takesItems: true,
       caller,
       traceId,
       fingerprint: prints?.exact ?? null,
     });
-    if (!made.ok) return invalid(made.errors, "too-large");
+    if (!made.ok) return templateProblem(made.errors);
     const { spec } = made;
+    if (isItem(spec)) {
+      const errors = errorsOfItem(request);
+      if (errors.length > 0) return invalid(errors);
+      const keptMs = receiptKeptMs(spec, id);
+      const naming = namingOf(id, idempotencyKey, prints);
+      return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
+        ? { spec, naming: { ...naming, mayBeDeleted: true } }
+        : { spec, naming };
+    }
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {
       token,

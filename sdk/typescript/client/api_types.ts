@@ -2135,6 +2135,15 @@ export interface components {
             readonly tags: readonly string[];
             /** @description Its `unique.key`. Null also for jobs that were submitted before 0.6.0. */
             readonly uniqueKey: string | null;
+            /** @description Only for a job of collected items. The answer to an item has a null payload. */
+            readonly collected?: {
+                readonly key: string | null;
+                /** @description The number of items in its payload. */
+                readonly count: number;
+                readonly size: number;
+                /** @description It still takes items. */
+                readonly open: boolean;
+            };
             readonly scheduleId: string | null;
             readonly flowId: string | null;
             /** @description Only for a job of upfront flows. */
@@ -2215,6 +2224,8 @@ export interface components {
                 readonly [key: string]: string;
             } | null;
             readonly maxPostponements?: number;
+            /** @description Only ever false: its payload was submitted as a whole list. */
+            readonly collect?: boolean;
             /** @description Increases with every change. */
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */
@@ -2460,6 +2471,8 @@ export interface components {
                 readonly [key: string]: string;
             };
             readonly maxPostponements?: number;
+            /** @description Only ever false: its payload was submitted as a whole list. */
+            readonly collect?: boolean;
             /**
              * Format: int64
              * @description Milliseconds.
@@ -2530,6 +2543,15 @@ export interface components {
             };
             /** @description Fail the job if its handler postpones it more often than this. Defaults to no limit. */
             readonly maxPostponements?: number;
+            /** @description Adds the payload as an item to a list, which runs as one job. What is left out comes from the handler's `collect`. With false, the payload is a whole list for a handler that collects. */
+            readonly collect?: {
+                /** @description Only items with the same key share a list, such as those of one user. */
+                readonly key?: string;
+                /** @description The list is due this long after its first item. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly wait?: number | string;
+                /** @description A list with so many items is due at once. Defaults to 1000. */
+                readonly size?: number;
+            } | false;
             /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
             readonly traceContext?: {
                 readonly [key: string]: string;
@@ -2758,7 +2780,7 @@ export interface components {
                 /** @description The job, with status 200 or 202. */
                 readonly id?: components["schemas"]["JobId"];
                 /** @enum {string} */
-                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled";
+                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled" | "collected";
                 /** @description Warnings about settings that may not behave as you expect. */
                 readonly warnings?: readonly string[];
                 readonly problem?: components["schemas"]["Problem"];
@@ -3609,6 +3631,15 @@ export interface components {
             };
             /** @description Fail the job if its handler postpones it more often than this. Defaults to no limit. */
             readonly maxPostponements?: number;
+            /** @description Adds the payload as an item to a list, which runs as one job. What is left out comes from the handler's `collect`. With false, the payload is a whole list for a handler that collects. */
+            readonly collect?: {
+                /** @description Only items with the same key share a list, such as those of one user. */
+                readonly key?: string;
+                /** @description The list is due this long after its first item. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly wait?: number | string;
+                /** @description A list with so many items is due at once. Defaults to 1000. */
+                readonly size?: number;
+            } | false;
             /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
             readonly traceContext?: {
                 readonly [key: string]: string;
@@ -3960,6 +3991,15 @@ export interface components {
             };
             /** @description Fail the job if its handler postpones it more often than this. Defaults to no limit. */
             readonly maxPostponements?: number;
+            /** @description Adds the payload as an item to a list, which runs as one job. What is left out comes from the handler's `collect`. With false, the payload is a whole list for a handler that collects. */
+            readonly collect?: {
+                /** @description Only items with the same key share a list, such as those of one user. */
+                readonly key?: string;
+                /** @description The list is due this long after its first item. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                readonly wait?: number | string;
+                /** @description A list with so many items is due at once. Defaults to 1000. */
+                readonly size?: number;
+            } | false;
             /** @description Tracing headers for the job's worker, such as `traceparent` and `baggage`. */
             readonly traceContext?: {
                 readonly [key: string]: string;
@@ -5006,6 +5046,12 @@ export interface components {
                 };
                 /** @description Fail the job if its handler postpones it more often than this. Defaults to no limit. */
                 readonly maxPostponements?: number;
+                readonly collect?: {
+                    /** @description The list is due this long after its first item. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
+                    readonly wait: number | string;
+                    /** @description A list with so many items is due at once. Defaults to 1000. */
+                    readonly size?: number;
+                };
                 /** @description The time to clean up after a stop order. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 3600000 ms. */
                 readonly grace?: number | string;
                 readonly schedule?: unknown;

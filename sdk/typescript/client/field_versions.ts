@@ -30,6 +30,7 @@ const FIELD_VERSIONS: Readonly<Record<string, string>> = {
   concurrencyKey: "0.6.0",
   metadata: "0.6.0",
   maxPostponements: "0.8.0",
+  collect: "0.9.0",
   ids: "0.9.0",
   asOf: "0.9.0",
 } satisfies Record<DeclaredOption | "fallback" | "ids" | "asOf", string>;

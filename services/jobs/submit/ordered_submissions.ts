@@ -12,6 +12,7 @@
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { isItem } from "../../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
@@ -26,6 +27,7 @@ import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { Refused } from "../../refused.ts";
 import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
+import { Collector } from "./collector.ts";
 import { LateJoins } from "./late_joins.ts";
 import { layer, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -54,6 +56,7 @@ export class OrderedSubmissions {
   /** Keys that failed a moment ago: calls that were on their way here are behind the failure, too. */
   readonly #failures = new Map<ActorId, Error>();
   readonly #lateJoins = new LateJoins();
+  readonly #collector = new Collector();
   #rounds = 0;
 
   /** As `JobService.submitAll`; a job of an ordered key also takes its place (submit.OS1). */
@@ -64,6 +67,7 @@ export class OrderedSubmissions {
   ): void {
     const step = (submission: Submission) => {
       const { spec } = submission;
+      if (isItem(spec)) return this.#collector.submit(deps, spec, submission.naming);
       const isOrdered = takesPlace(spec) && deps.queues.isOrdered(spec.queue);
       return isOrdered ? this.#enqueue(deps, submission) : submission;
     };

@@ -5,6 +5,8 @@
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { isItem } from "../../../actors/job/collect/list.ts";
+import { invariant } from "../../../runtime/fault.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -17,7 +19,7 @@ import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** What relays need of the node. */
-export interface RelayDeps extends Omit<SubmissionDeps, "ids"> {
+export interface RelayDeps extends SubmissionDeps {
   readonly system: SubmissionDeps["system"] & Pick<ActorSystem, "append">;
 }
 
@@ -31,6 +33,7 @@ export function relayHandler(
   const submissions = new OrderedSubmissions();
   return async (_ctx, payload) => {
     const errand = readRelayTask(payload);
+    if (isItem(errand.spec)) return await collectRelayed(deps, errand, submissions);
     if (await isMade(deps, errand)) return { id: errand.id, made: true };
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
@@ -38,6 +41,18 @@ export function relayHandler(
     if (!made) await logExistingJob(deps, errand, { there: id, outcome });
     return { id, made };
   };
+}
+
+/** The item's receipt tells a repetition (submit.RH1). */
+async function collectRelayed(
+  deps: RelayDeps,
+  { id, spec }: RelayTask,
+  submissions: OrderedSubmissions,
+): Promise<{ readonly id: string; readonly made: boolean }> {
+  const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
+  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
+  invariant("record" in outcome, "an item with an id of its own is never refused for that id");
+  return { id: outcome.record.id, made: outcome.kind === "accepted" };
 }
 
 /** (submit.RH1) */

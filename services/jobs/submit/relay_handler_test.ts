@@ -41,7 +41,7 @@ function setup() {
     feed: new BufferedFeed({ boot: "b" }),
     queues: new QueueSettingsCache(),
   };
-  const handler = relayHandler({ ...deps, system });
+  const handler = relayHandler({ ...deps, system, ids: { next: () => actorId("unused") } });
   const relay = (id: string, gate: DedupRule | null = null, atMs = fake.nowMs) => {
     const { payload } = relayJob(spec, { id: actorId(id), gate, nowMs: atMs });
     return handler(null, JSON.parse(payload));

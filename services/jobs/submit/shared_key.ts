@@ -128,7 +128,7 @@ export async function storedKey(
 /** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */
 export async function askForKey(
   { system, clock }: SharedKeyDeps,
-  { hash, found }: { readonly hash: string; readonly found: SharedKeyState },
+  { hash, found }: { readonly hash: string; readonly found: Pick<SharedKeyState, "exists"> },
   message: Extract<UniqueKeyMessage, ReadHolder>,
 ): Promise<AskOutcome<UniqueKeyReply>> {
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));

@@ -1,0 +1,138 @@
+/**
+ * Additions: how a job takes items, and how its list closes.
+ *
+ * Intuition: writing the whole list for each item would cost n² bytes. So an addition is one line of the job's journal
+ * `items`, and the body is written only when the list has doubled, and when it closes. The lines that the stored body
+ * lacks are its tail. Whoever reads the job gets the body with its tail (whole_lists_driver.ts).
+ *
+ * Invariants: collect.A1. An addition and the start are commits of the same job, so an item is either in the list that
+ * the handler gets, or refused. collect.A2. The receipts of items are committed with them. collect.A3. A stored body has
+ * at least half of its list, so that the limits on what is read at once still hold roughly.
+ * @module
+ */
+import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { invariant } from "../../../runtime/fault.ts";
+import { encodeSpec } from "../codec.ts";
+import { dueWithin } from "../commands/commands.ts";
+import { withBody } from "../commands/respec.ts";
+import type { JobMessage } from "../messages.ts";
+import type { JobSpec } from "../spec.ts";
+import { isUntouched } from "../start.ts";
+import type { JobState } from "../state.ts";
+import { type JobStep, transitionTo, unchanged, withState } from "../step.ts";
+import {
+  type Addition,
+  additionOf,
+  closed,
+  hasList,
+  isOpen,
+  offer,
+  type OpenSpec,
+  withAddition,
+} from "./list.ts";
+
+/** The journal with the additions to an open list. */
+export const ITEMS_STREAM = "items";
+
+type Offered = Extract<JobMessage, { readonly kind: "collect" }>;
+
+/** `collect`: appends the first of the items, as far as the list takes them (collect.A1, collect.A2). */
+export function collect(job: JobState, message: Offered, context: ReducerContext): JobStep {
+  const { spec } = job;
+  const step = isOpen(spec)
+    ? added(job, { spec, message, nowMs: context.nowMs })
+    : unchanged(job, { kind: "done", list: { taken: 0, isNextKnown: false } });
+  return {
+    ...step,
+    repliedBody: encodeSpec({ ...step.state, spec: withoutItems(step.state.spec) }),
+  };
+}
+
+/** The spec for the answer to a sender, whose cost must not grow with the list. */
+export function withoutItems(spec: JobSpec): JobSpec {
+  const open = isOpen(spec) && { collect: { ...spec.collect, open: { ids: "", lines: 0 } } };
+  return { ...spec, ...open, payload: "null" };
+}
+
+function added(
+  job: JobState,
+  { spec, message: { items, receipts }, nowMs }: {
+    readonly spec: OpenSpec;
+    readonly message: Offered;
+    readonly nowMs: number;
+  },
+): JobStep {
+  const { lines } = spec.collect.open;
+  invariant(lines === (job.tail?.lines ?? lines), "a list was read without its tail");
+  const { taken, isNextKnown, isFull } = offer(spec, items);
+  const reply = { kind: "done", list: { taken: taken.length, isNextKnown } } as const;
+  if (taken.length === 0 && !isFull) return unchanged(job, reply);
+  const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
+  const addition = additionOf(taken);
+  const longer = taken.length === 0 ? spec : withAddition(spec, addition, lines);
+  if (isFull) {
+    const due = dueWithin(job, { nowMs, atMs: 0 });
+    const step = transitionTo(job, due, { nowMs, reply });
+    return closing({ ...step, carries: { inserts } }, longer);
+  }
+  const storedChars = job.tail?.storedChars ?? spec.payload.length;
+  const isDoubled = longer.payload.length > 2 * storedChars; // (collect.A3)
+  const tail = isDoubled ? undefined : { lines: lines + 1, storedChars };
+  const step = transitionTo(job, { tail }, { nowMs, reply });
+  const state = { ...step.state, spec: tail ? withAddition(spec, addition, tail.lines) : longer };
+  const body = encodeSpec(state);
+  const journal = { stream: ITEMS_STREAM, texts: [lineOf(addition)] };
+  const carries = tail ? { inserts, lines: journal, bodyInMemory: body } : { inserts, body };
+  return { ...withState(step, state), carries };
+}
+
+/**
+ * `step`, which any other message has made of the job `before`, with what follows for its list. It closes when the job
+ * starts or ends, or when a user changes its payload or whom it belongs to.
+ */
+export function withListSettled(step: JobStep, before: JobState): JobStep {
+  const { state } = step;
+  const { spec } = state;
+  if (!before.spec.collect) return step;
+  if (state.purged || !spec.collect) return step;
+  const isReplaced = spec.payload !== before.spec.payload;
+  const counted = isReplaced
+    ? { ...spec, collect: { ...spec.collect, count: countOf(spec) } }
+    : spec;
+  if (!isOpen(counted)) {
+    return isReplaced ? withBody(withState(step, { ...state, spec: counted })) : step;
+  }
+  const isMoved = spec.queue !== before.spec.queue ||
+    spec.concurrencyKey !== before.spec.concurrencyKey;
+  if (isReplaced || isMoved || !isUntouched(state)) return closing(step, counted);
+  return step.carries?.body === undefined ? step : withState(step, { ...state, tail: undefined });
+}
+
+function countOf(spec: JobSpec): number {
+  return hasList(spec) ? (JSON.parse(spec.payload) as unknown[]).length : 1;
+}
+
+/** `step`, in which the job gets this list for good. */
+function closing(step: JobStep, spec: OpenSpec): JobStep {
+  const whole = withBody(withState(step, { ...step.state, spec: closed(spec), tail: undefined }));
+  if (spec.collect.open.lines === 0) return whole;
+  const droppedJournals = [...whole.carries?.droppedJournals ?? [], ITEMS_STREAM];
+  return { ...whole, carries: { ...whole.carries, droppedJournals } };
+}
+
+function lineOf({ count, ids, payloads }: Addition): string {
+  return `${count} ${ids} ${payloads}`;
+}
+
+/** The additions of these lines, as one. */
+export function additionIn(lines: readonly string[]): Addition {
+  let [count, ids] = [0, ""];
+  const payloads = lines.map((line) => {
+    const first = line.indexOf(" ");
+    const second = line.indexOf(" ", first + 1);
+    count += Number(line.slice(0, first));
+    ids += line.slice(first + 1, second);
+    return line.slice(second + 1);
+  }).join();
+  return { count, ids, payloads };
+}

@@ -1,0 +1,80 @@
+/**
+ * Receipts: one small record for each item that has a name, which says what job has it. It outlasts that job, so a
+ * repetition is recognised whenever it comes, and however short the job's retention is.
+ *
+ * Lists, their key and their receipts share a shard: their ids begin with the hash of the key.
+ * @module
+ */
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import { type Draft, passiveIndexing, type Snapshot } from "../../../runtime/snapshot.ts";
+import { decoded, withFields } from "../../../runtime/unreadable.ts";
+import { RELAYED_KEPT_MIN_MS } from "../submitting/relay.ts";
+import type { OpenSpec } from "./list.ts";
+
+export const RECEIPT_KIND = "item";
+
+/** Longer than our clients repeat a call, ms. */
+const CLIENTS_KEPT_MIN_MS = 600_000;
+/** Of an item's id, in base64url: 96 bits. */
+const ID_CHARS = 16;
+/** The form of the ids that our clients give to jobs, so that they can repeat them. */
+const CLIENTS_ID = /^[0-9a-hjkmnp-tv-z]{26}$/;
+
+export interface Receipt {
+  readonly jobId: string;
+  /** As in `JobSpec`; absent: the item came without an Idempotency-Key. */
+  readonly fingerprint?: string | undefined;
+}
+
+/** Names what items must have in common to share a list. A handler can submit what its job's API key may, so that counts too. */
+export function listKeyHash(spec: OpenSpec): string {
+  const { name, queue, concurrencyKey, collect, namespaces, limits } = spec;
+  const shared = [name, queue, concurrencyKey, collect.key, namespaces, limits?.handlers];
+  return `c${sha256(JSON.stringify(shared), "base64url")}`;
+}
+
+export function isClientsId(id: string): boolean {
+  return CLIENTS_ID.test(id);
+}
+
+/** The `id` of an item with this name. */
+export function itemIdOf(name: string): string {
+  return sha256(name, "base64url").slice(0, ID_CHARS);
+}
+
+/** It has a form that users' jobs can't have. */
+export function receiptId(hash: string, itemId: string): ActorId {
+  return actorId(`${hash}@${itemId}@unique`);
+}
+
+/** How long the receipt of an item is kept, ms. `id`: the one that it was submitted with, if any. */
+export function receiptKeptMs({ collect, retention }: OpenSpec, id: string | undefined): number {
+  const minMs = id !== undefined && isClientsId(id) ? CLIENTS_KEPT_MIN_MS : RELAYED_KEPT_MIN_MS;
+  return collect.waitMs + Math.max(retention.completedMs, minMs);
+}
+
+export function draftOfReceipt(
+  { jobId, fingerprint }: Receipt,
+  { id, nowMs, keptMs }: { readonly id: ActorId; readonly nowMs: number; readonly keptMs: number },
+): Omit<Draft, "shard"> {
+  return {
+    id,
+    kind: RECEIPT_KIND,
+    createdAtMs: nowMs,
+    head: JSON.stringify({ j: jobId.slice(jobId.indexOf("@")), f: fingerprint }),
+    body: "null",
+    index: passiveIndexing(RECEIPT_KIND, { expireAtMs: nowMs + keptMs }),
+  };
+}
+
+/** Throws a `corrupt` fault. */
+export function decodeReceipt({ id, head }: Snapshot): Receipt {
+  return decoded(id, "the receipt of an item", () => {
+    const { j, f } = withFields(JSON.parse(head) as { j: string; f?: string }, {
+      j: "string",
+      f: "string?",
+    });
+    return { jobId: id.slice(0, id.indexOf("@")) + j, fingerprint: f };
+  });
+}

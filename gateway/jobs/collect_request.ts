@@ -1,0 +1,105 @@
+/**
+ * CollectRequest: the option `collect`, and what it can't be combined with.
+ * @module
+ */
+import { AS_LIST, LIST_ITEMS_MAX, notCollected } from "../../actors/job/collect/list.ts";
+import { isClientsId } from "../../actors/job/collect/receipts_driver.ts";
+import type { JobSpec } from "../../actors/job/spec.ts";
+import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
+import { z } from "../../deps.ts";
+import { exceedsBytes } from "../../runtime/json/text.ts";
+import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
+import { duration, whole } from "../schemas/fields.ts";
+import { type Checked, type FieldError, refused } from "../schemas/validate.ts";
+
+const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
+
+const rule = z.strictObject({
+  key: z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional().meta({
+    description: "Only items with the same key share a list, such as those of one user.",
+  }),
+  wait: duration({ about: "The list is due this long after its first item" }).optional(),
+  size: whole(1, LIST_ITEMS_MAX).optional().meta({
+    description: `A list with so many items is due at once. Defaults to ${LIST_ITEMS_MAX}.`,
+  }),
+});
+
+/** The option of a job. */
+export const collectOption = z.union(
+  [rule, z.literal(false)],
+  'must be false, or an object such as {"key":"user-7","wait":"5m","size":100}',
+).optional().meta({
+  description:
+    "Adds the payload as an item to a list, which runs as one job. What is left out comes from the " +
+    "handler's `collect`. With false, the payload is a whole list for a handler that collects.",
+});
+
+/** The option of a handler. Its items name their keys themselves. */
+export const declaredCollectOption = rule.omit({ key: true }).required({ wait: true }).optional();
+
+/** What a job of this request has as its `collect`. `takesItems`: as in `JobDefaults`. */
+export function collectOf(
+  { name, collect, payload }: {
+    readonly name: string;
+    readonly collect: NonNullable<z.output<typeof collectOption>>;
+    /** JSON text. */
+    readonly payload: string;
+  },
+  { takesItems, valueBytesMax: bytesMax = SMALL_VALUE_BYTES_MAX }: {
+    readonly takesItems?: boolean | undefined;
+    readonly valueBytesMax?: number | undefined;
+  },
+): Checked<NonNullable<JobSpec["collect"]>> {
+  if (collect === false) {
+    return payload.startsWith("[")
+      ? { ok: true, value: false }
+      : refused("collect", "is false, so the payload must be a list of items");
+  }
+  if (!takesItems) {
+    return refused("collect", notCollected(name, "a flow or a schedule"));
+  }
+  const { key = null, wait: waitMs, size = LIST_ITEMS_MAX } = collect;
+  if (waitMs === undefined) {
+    return refused(
+      "collect.wait",
+      `is required, because no handler ${name} that declares collect is known: give a duration such as "5m"`,
+    );
+  }
+  if (exceedsBytes(payload, bytesMax - 2)) {
+    return refused("payload", `must be at most ${bytesMax - 2} bytes of JSON, to fit into a list`);
+  }
+  return {
+    ok: true,
+    value: { key, waitMs, size, bytesMax, count: 0, open: { ids: "", lines: 0 } },
+  };
+}
+
+const INSTEAD = {
+  id: "an item has no job of its own. To make it safe to repeat, give it an idempotency key",
+  unique: "to add an item only once, give it an idempotency key",
+  debounce: "a list has all items, and is due after collect.wait",
+  throttle: "to limit how often lists run, give their queue a rate",
+  delay: "a list is due after collect.wait",
+  runAt: "a list is due after collect.wait",
+} as const;
+
+/** What is wrong with the request of an item. An id that one of our clients or `orrery.submit` has generated only names the item. */
+export function errorsOfItem(
+  request:
+    & { readonly name: string; readonly id?: string | undefined; readonly collect?: unknown }
+    & { readonly [Name in Exclude<keyof typeof INSTEAD, "id">]?: unknown },
+): FieldError[] {
+  const why = request.collect === undefined ? `, which the handler ${request.name} declares` : "";
+  return (Object.keys(INSTEAD) as (keyof typeof INSTEAD)[])
+    .filter((path) => request[path] !== undefined && !(path === "id" && isGenerated(request.id!)))
+    .map((path) => ({
+      path,
+      message: `can't be used with collect${why}: ${
+        INSTEAD[path]
+      }. For a job of its own, ${AS_LIST}`,
+    }));
+}
+
+function isGenerated(id: string): boolean {
+  return isClientsId(id) || /^s[0-9a-f]{27}$/.test(id);
+}

@@ -1,0 +1,330 @@
+/**
+ * Collector: brings items into the lists of their keys.
+ *
+ * Intuition: the items of a key go in rounds, one at a time. A round looks for their receipts, and offers the items
+ * that have none to the key's latest job. Once that has closed, the key's actor admits the next job in its place.
+ *
+ * Invariants: collect.C1. An item is answered only when it is durable. collect.C2. It is in one list, however often it is
+ * repeated, and through whichever nodes: receipts are read after it is known which lists have closed, and the open one
+ * knows its own items. collect.C3. Items keep the order of their calls. When one fails, those behind it fail too, so
+ * that they can be repeated in their order.
+ * Not here: the list itself (actors/job/collect/).
+ * @module
+ */
+import { withoutItems } from "../../../actors/job/collect/additions.ts";
+import {
+  additionOf,
+  closed,
+  isOpen,
+  type Item,
+  offer,
+  type OpenSpec,
+  withAddition,
+} from "../../../actors/job/collect/list.ts";
+import {
+  decodeReceipt,
+  draftOfReceipt,
+  itemIdOf,
+  listKeyHash,
+  type Receipt,
+  receiptId,
+  receiptKeptMs,
+} from "../../../actors/job/collect/receipts_driver.ts";
+import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
+import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
+import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
+import { VALUE_BYTES_MAX } from "../../../actors/job/value_limit.ts";
+import { joinKeys } from "../../../actors/order/join_driver.ts";
+import { takesPlace } from "../../../actors/order/turns.ts";
+import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
+import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
+import { delay } from "../../../runtime/async.ts";
+import { errorOf, Fault } from "../../../runtime/fault.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
+import type { Draft } from "../../../runtime/snapshot.ts";
+import { withResolvers } from "../../../runtime/with_resolvers.ts";
+import { jobChangeOf } from "../../events/buffered_feed.ts";
+import { Refused } from "../../refused.ts";
+import { recordOf, recordOfState } from "../record.ts";
+import type { JobRecord } from "../requests.ts";
+import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
+import type { JobNaming, SubmitOutcome } from "../service.ts";
+import { isSameRequest } from "./fingerprint.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
+
+/** The items of one round: as many as one commit has room for the receipts of. */
+const ROUND_ITEMS_MAX = SUBMITTED_ACTORS_MAX;
+
+/** An item that waits for its round. */
+interface Request extends Item {
+  readonly deps: SubmissionDeps;
+  readonly spec: OpenSpec;
+  readonly naming: JobNaming;
+  readonly answer: PromiseWithResolvers<SubmitOutcome>;
+}
+
+/** It holds nothing for a key without items under way. */
+export class Collector {
+  readonly #waiting = new Map<string, Request[]>();
+  /** Keys that failed a moment ago: calls that were on their way here are behind the failure, too. */
+  readonly #failures = new Map<string, Error>();
+  #items = 0;
+
+  /** Rejects with a `Fault`, or with `Refused`. */
+  submit(deps: SubmissionDeps, spec: OpenSpec, naming: JobNaming): Promise<SubmitOutcome> {
+    const hash = listKeyHash(spec);
+    if (this.#items >= WRITES_PENDING_MAX && !this.#failures.has(hash)) {
+      const message = `${this.#items} items are waiting for the store`;
+      this.#fail(deps, hash, new Fault("store.apply", "overloaded", { message }));
+    }
+    if (this.#failures.has(hash)) return Promise.reject(this.#failures.get(hash));
+    const answer = withResolvers<SubmitOutcome>();
+    const request = { deps, spec, naming, answer, payload: spec.payload, id: idOf(naming) };
+    this.#items++;
+    const waiting = this.#waiting.get(hash);
+    if (waiting !== undefined) waiting.push(request);
+    else void this.#work(hash, [request]);
+    return answer.promise.finally(() => this.#items--);
+  }
+
+  async #work(hash: string, waiting: Request[]): Promise<void> {
+    const [{ deps }] = waiting as [Request];
+    this.#waiting.set(hash, waiting);
+    const lists = new ListsOfKey(hash, waiting);
+    try {
+      while (waiting.length > 0) await lists.round();
+    } catch (error) {
+      const message =
+        "an earlier item of its list could not be submitted; repeat them in their order";
+      const behind = error instanceof Refused
+        ? error
+        : new Fault("job.submit", "overloaded", { message, cause: error });
+      waiting.forEach(({ answer }, at) => answer.reject(at < lists.sent ? error : behind)); // (collect.C3)
+      this.#fail(deps, hash, errorOf(behind));
+    }
+    this.#waiting.delete(hash);
+  }
+
+  #fail({ clock }: SubmissionDeps, hash: string, error: Error): void {
+    this.#failures.set(hash, error);
+    clock.after(0, () => this.#failures.delete(hash));
+  }
+}
+
+function idOf(naming: JobNaming): string | undefined {
+  if (naming.kind === "own") return itemIdOf(`id ${naming.id}`);
+  return naming.kind === "idempotent" ? itemIdOf(`key ${naming.key}`) : undefined;
+}
+
+/** What is known of a key. */
+interface Latest {
+  /** The key has a record. */
+  readonly exists: boolean;
+  /** Its latest job; null: it has had none. */
+  readonly jobId: ActorId | null;
+  /** False: that job is known to have closed, or there is none. */
+  readonly mayBeOpen: boolean;
+}
+
+/** The rounds of one key. They take the items that they answer out of `waiting`. */
+class ListsOfKey {
+  /** How many of the waiting items the present round is about. */
+  sent = 0;
+  #latest: Latest | undefined;
+  #busyMs = 0;
+
+  constructor(private readonly hash: string, private readonly waiting: Request[]) {}
+
+  async round(): Promise<void> {
+    const { deps } = this.waiting[0]!;
+    this.sent = 1;
+    const latest = this.#latest ??= await this.#readKey(deps);
+    const items = await this.#withoutRepetitions(deps, this.#nextItems()); // (collect.C2)
+    if (items.length === 0) return;
+    this.sent = items.length;
+    const isBusy = latest.mayBeOpen
+      ? await this.#offer(deps, latest.jobId!, items) === "busy"
+      : await this.#begin(deps, latest, items) === "busy";
+    this.#busyMs = isBusy ? this.#busyMs + BUSY_PAUSE_MS : 0;
+    if (this.#busyMs >= BUSY_MS_MAX) {
+      throw new Fault("job.submit", "overloaded", { message: "the list can't take items now" });
+    }
+    if (isBusy) await delay(BUSY_PAUSE_MS, { clock: deps.clock });
+  }
+
+  async #readKey({ system }: SubmissionDeps): Promise<Latest> {
+    const found = await system.read(uniqueKeyId(this.hash));
+    const holder = found && decodeUniqueKey(found).holder;
+    const jobId = holder ? actorId(holder.jobId) : null;
+    return { exists: found !== undefined, jobId, mayBeOpen: jobId !== null };
+  }
+
+  /** The first items that fit into one commit. A repetition of one of them waits for its receipt. */
+  #nextItems(): Request[] {
+    const ids = new Set<string | undefined>();
+    let chars = 0;
+    const items = this.waiting.slice(0, ROUND_ITEMS_MAX);
+    const end = items.findIndex(({ id, payload }, at) => {
+      const isRepeated = id !== undefined && ids.has(id);
+      ids.add(id);
+      return (chars += payload.length) > VALUE_BYTES_MAX && at > 0 || isRepeated;
+    });
+    return end < 0 ? items : items.slice(0, end);
+  }
+
+  /** Answers those that are in a list already, or may have been, and returns the others. */
+  async #withoutRepetitions(deps: SubmissionDeps, items: Request[]): Promise<Request[]> {
+    const named = items.filter(({ id }) => id !== undefined);
+    if (named.length === 0) return items;
+    const confirm = deps.system.beginReads?.();
+    const found = await deps.system.readAll(named.map(({ id }) => receiptId(this.hash, id!)));
+    const outcomes = new Map<Request, SubmitOutcome>();
+    const records = new Map<string, JobRecord>();
+    for (const [at, item] of named.entries()) {
+      const stored = found[at];
+      if (stored !== undefined) {
+        const receipt = decodeReceipt(stored);
+        const record = records.get(receipt.jobId) ??
+          await shownRecord(item, actorId(receipt.jobId));
+        records.set(receipt.jobId, record);
+        outcomes.set(item, repeatedOutcome(item, receipt, record));
+      } else if (item.naming.mayBeDeleted) {
+        outcomes.set(item, { kind: "untraceable", id: this.hash, hasKey: true });
+      }
+    }
+    if (outcomes.size === 0) return items;
+    await confirm?.(); // (submit.U6)
+    const others = items.filter((item) => !outcomes.has(item));
+    this.waiting.splice(0, items.length, ...others);
+    for (const [{ answer }, outcome] of outcomes) answer.resolve(outcome);
+    return others;
+  }
+
+  async #offer(deps: SubmissionDeps, jobId: ActorId, items: Request[]): Promise<"busy" | void> {
+    const { system, clock, queues, quotas } = deps;
+    const { spec } = items[0]!;
+    if (quotas?.holds(spec)) {
+      const after = { queue: spec.queue, payload: additionOf(items).payloads };
+      await reserveChange(quotas, { before: { ...after, payload: "" }, after });
+    }
+    const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId).ask({
+      kind: "collect",
+      items: items.map(({ id, payload }) => ({ id, payload })),
+      receipts: this.#receipts(items, { jobId, nowMs: clock.wallMs() }),
+    });
+    const isGone = asked.kind === "missing" || asked.kind === "crashed" && asked.unreadable;
+    if (asked.kind !== "replied" && !isGone) return unreplied(asked.kind);
+    const record = asked.kind === "replied"
+      ? recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })
+      : undefined;
+    const mayBeOpen = record !== undefined && isOpen(record.job.spec);
+    this.#latest = { exists: true, jobId, mayBeOpen };
+    if (asked.kind !== "replied" || asked.reply.kind !== "done" || record === undefined) return;
+    // The next job of the key must not get a place before this one.
+    if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
+    const { taken, isNextKnown } = asked.reply.list!;
+    this.#answer(taken, () => ({ kind: "merged", how: "collected", record }));
+    if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
+  }
+
+  /** Has the key admit a new job with the first of the items. */
+  async #begin(deps: SubmissionDeps, latest: Latest, items: Request[]): Promise<"busy" | void> {
+    const { system, clock, queues, feed } = deps;
+    const nowMs = clock.wallMs();
+    const jobId = actorId(`${this.hash}@${deps.ids.next(nowMs)}`);
+    const first = items[0]!.spec;
+    const { taken, isFull } = offer(first, items);
+    const list = withAddition({ ...first, fingerprint: null }, additionOf(taken), 0);
+    const runAtMs = isFull ? nowMs : nowMs + first.collect.waitMs;
+    const spec: JobSpec = { ...isFull ? closed(list) : list, runAtMs };
+    const asked = await createWithinQuota(deps.quotas, {
+      jobs: [spec],
+      create: async () => {
+        const asked = await askForKey(deps, { hash: this.hash, found: latest }, {
+          kind: "admit",
+          instead: latest.jobId,
+          ...(!latest.exists && { isNew: true }),
+          holder: { jobId, dueAtMs: runAtMs, untilMs: null, keptToMs: nowMs },
+          spec,
+          hasNewId: true,
+          receipts: this.#receipts(items.slice(0, taken.length), { jobId, nowMs }),
+        });
+        if (asked.kind !== "replied") return asked.kind;
+        return asked.reply.kind === "admitted"
+          ? { kind: "accepted", atMs: asked.reply.atMs } as const
+          : "outrun";
+      },
+    });
+    if (asked === "outrun" || asked === "missing") return void (this.#latest = undefined);
+    if (typeof asked === "string") return unreplied(asked);
+    this.#latest = { exists: true, jobId, mayBeOpen: !isFull };
+    const job = newJob(spec, asked.atMs);
+    feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
+    if (takesPlace(spec) && queues.isOrdered(spec.queue)) await joinKeyOf(deps, jobId);
+    const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
+    const record = recordOfState({ ...job, spec: withoutItems(spec) }, place, { nowMs, queues });
+    this.#answer(
+      taken.length,
+      (at) =>
+        at === 0 ? { kind: "accepted", record } : { kind: "merged", how: "collected", record },
+    );
+  }
+
+  /** Of those items that have an id, in their order. */
+  #receipts(
+    items: readonly Request[],
+    { jobId, nowMs }: { readonly jobId: ActorId; readonly nowMs: number },
+  ): Omit<Draft, "shard">[] {
+    return items.flatMap(({ id, spec, naming }) => {
+      if (id === undefined) return [];
+      const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming.id : undefined);
+      const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined };
+      return draftOfReceipt(receipt, { id: receiptId(this.hash, id), nowMs, keptMs });
+    });
+  }
+
+  /** (collect.C1) */
+  #answer(count: number, outcomeOf: (at: number) => SubmitOutcome): void {
+    this.waiting.splice(0, count).forEach(({ answer }, at) => answer.resolve(outcomeOf(at)));
+  }
+}
+
+/** (submit.OS1) The job is stored, so a failure leaves the outcome of its items unknown. */
+async function joinKeyOf(deps: SubmissionDeps, jobId: ActorId): Promise<void> {
+  const stored = await deps.system.read(jobId).catch((cause) => {
+    const message = "the list could not take its place in its ordered key";
+    throw new Fault("job.submit", "timeout", { message, cause });
+  });
+  await joinKeys(deps, stored ? [stored] : []);
+}
+
+/** The job as a sender sees it. One that is deleted already is shown as this item would have made it. */
+async function shownRecord({ deps, spec }: Request, id: ActorId): Promise<JobRecord> {
+  const { system, clock, queues } = deps;
+  const nowMs = clock.wallMs();
+  const found = await system.read(id);
+  const stored = found && decodeJob(found);
+  const alone = closed({ ...spec, collect: { ...spec.collect, count: 1 } });
+  const job = stored === undefined || stored.purged ? newJob(alone, nowMs) : stored;
+  const place = found ?? { id, version: 1, shard: system.shardOf(id) };
+  return recordOfState({ ...job, spec: withoutItems(job.spec) }, place, { nowMs, queues });
+}
+
+function repeatedOutcome(
+  { spec, naming }: Request,
+  receipt: Receipt,
+  record: JobRecord,
+): SubmitOutcome {
+  const isSame = naming.kind !== "idempotent" ||
+    isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded: naming.rounded });
+  return isSame ? { kind: "replayed", record } : { kind: "key-reused", id: record.id };
+}
+
+/** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */
+function unreplied(kind: AskOutcome<never>["kind"]): "busy" {
+  if (kind === "busy") return kind;
+  throw new Fault("job.submit", "timeout", { message: `could not reach the item's list: ${kind}` });
+}
