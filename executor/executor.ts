@@ -11,6 +11,7 @@
  * executor.X2. Reports are never made from within `run` or `abort`, so that callers need not be re-entrant.
  * @module
  */
+import { withList } from "../handler/attempt/list.ts";
 import type { Executor, HandlerInfo, HandlersStatus, Sandboxes } from "../dispatch/executor.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Timer } from "../runtime/clock.ts";
@@ -265,9 +266,10 @@ class NodeExecutor implements Executor {
       this.#env.began?.(order);
     }
     if (retry !== undefined) this.#retries.set(order.key, retry);
-    const ruled = retry === undefined
-      ? order
-      : { ...order, maxAttempts: maxAttemptsOf(order, retry) };
+    const ruled = withList(
+      retry === undefined ? order : { ...order, maxAttempts: maxAttemptsOf(order, retry) },
+      info?.options,
+    );
     if (inline) {
       const { run, bigint, strict, unwind } = inline;
       this.#inline.start(ruled, {

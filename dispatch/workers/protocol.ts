@@ -61,6 +61,7 @@ export interface HandedAttempt {
   readonly name: string;
   readonly queue: string;
   readonly payload: string;
+  readonly isList?: true | undefined;
   readonly attempt: number;
   readonly maxAttempts: number | undefined;
   readonly idempotencyKey: string;
@@ -106,6 +107,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     name: order.name,
     queue,
     payload: order.payload,
+    isList: order.isList,
     attempt: order.key.attempt,
     maxAttempts: maxAttemptsOf(order, handler && rulesInForce(order, handler.retry)),
     idempotencyKey: idempotencyKeyOf(order),

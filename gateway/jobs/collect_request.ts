@@ -13,6 +13,8 @@ import { duration, whole } from "../schemas/fields.ts";
 import { type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
 const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
+const DECLARED_RULE =
+  'must be an object such as {"wait":"5m","size":100}; to collect nothing, leave it out';
 
 const rule = z.strictObject({
   key: z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional().meta({
@@ -35,7 +37,17 @@ export const collectOption = z.union(
 });
 
 /** The option of a handler. Its items name their keys themselves. */
-export const declaredCollectOption = rule.omit({ key: true }).required({ wait: true }).optional();
+export const declaredCollectOption = z.strictObject({
+  ...rule.shape,
+  key: z.never("can't be declared: give it with each item, as its collect.key").optional(),
+  wait: rule.shape.wait.unwrap(),
+}, { error: ({ code }) => code === "invalid_type" ? DECLARED_RULE : undefined }).optional();
+
+/** The option of a handler's schedule. */
+export const scheduledCollectOption = z.literal(
+  false,
+  `can only be false, because a schedule's job can't be collected: ${AS_LIST}`,
+).optional();
 
 /** What a job of this request has as its `collect`. `takesItems`: as in `JobDefaults`. */
 export function collectOf(

@@ -14,6 +14,7 @@ import { JsonPart } from "../../runtime/json/part.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import type { DeclaredSchedule } from "../../services/declarations/declaration_writer.ts";
+import { scheduledCollectOption } from "../jobs/collect_request.ts";
 import { declaredOptionsShape, defaultOptionsSchema } from "../jobs/job_options.ts";
 import { type JobDefaults, jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
@@ -36,6 +37,7 @@ const handlerSchema = z.object({
     ),
     paused: z.boolean("must be true or false").optional(),
     ...optionsShape,
+    collect: scheduledCollectOption,
     ...timingShape,
   }, "must be an object").superRefine(checkTiming),
 });
@@ -84,7 +86,12 @@ function readOne(
   // Without retry rules of their own, its jobs follow the handler's.
   const defaults = { ...ofNode, retryOf: () => undefined, optionsOf: () => handler.options };
   const made = scheduleSpec({ timing: fields, job: { ...fields, name, queue, payload } }, defaults);
-  if (!made.ok) return made;
+  if (!made.ok) {
+    const errors = made.errors.map((one) =>
+      one.path === "collect" ? { ...one, path: "schedule.collect" } : one
+    );
+    return { ok: false, errors };
+  }
   try {
     recurrenceOf(made.spec, { anchorMs: 0, excluded: () => false });
   } catch (error) {

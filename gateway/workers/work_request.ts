@@ -88,11 +88,13 @@ const handlerSchema = z.strictObject({
     (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
     `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
   ),
-}).superRefine(({ name, schedule, retry }, context) => {
+}).superRefine(({ name, schedule, retry, collect }, context) => {
   if (retry?.inherit !== undefined) {
     context.addIssue({ code: "custom", path: ["retry", "inherit"], message: "is only for jobs" });
   }
-  for (const { path, message } of declaredScheduleErrors({ name, schedule })) {
+  // Only whether it collects matters to its schedule, and its own `collect` may be invalid.
+  const options = collect && { options: { collect: { wait: 0 } } };
+  for (const { path, message } of declaredScheduleErrors({ name, schedule, ...options })) {
     // The name has its own check.
     if (path !== "name") context.addIssue({ code: "custom", path: path.split("."), message });
   }

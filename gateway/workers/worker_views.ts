@@ -48,6 +48,10 @@ export const workAnswerSchema = z.object({
     name: z.string(),
     queue: z.string(),
     payload: jsonText,
+    isList: z.literal(true).optional().meta({
+      description:
+        "The payload is a list of items. Without this, a handler that declares `collect` gets it as the one item of a list.",
+    }),
     attempt: z.int(),
     maxAttempts: z.int().optional(),
     idempotencyKey: z.string(),

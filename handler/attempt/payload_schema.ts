@@ -10,6 +10,9 @@ import { issuesText } from "./validation_message.ts";
 /** Stands for a schema in the JSON copy of a definition. */
 export const SCHEMA_MARK = "[schema]";
 
+const OF_LIST = ". This handler collects, so its schema must describe the list, as z.array(item) " +
+  "does. Change it, and retry the job";
+
 /** Tells whether `value` is a Standard Schema. Those of some libraries are functions. */
 export function isSchema(value: unknown): value is StandardSchema {
   const standard = (value as Partial<StandardSchema> | null | undefined)?.["~standard"];
@@ -23,6 +26,7 @@ export function isSchema(value: unknown): value is StandardSchema {
 export function checkedRun<Context, Rest extends readonly unknown[]>(
   definition: {
     readonly schema?: StandardSchema | undefined;
+    readonly collect?: unknown;
     run(ctx: Context, payload: never, ...rest: Rest): unknown;
   },
 ): (ctx: Context, payload: unknown, ...rest: Rest) => unknown {
@@ -31,7 +35,8 @@ export function checkedRun<Context, Rest extends readonly unknown[]>(
     if (schema === undefined) return definition.run(ctx, payload as never, ...rest);
     return andThen(validate(schema, payload), (result) => {
       if (!result.issues) return definition.run(ctx, result.value as never, ...rest);
-      throw invalid(`invalid payload: ${issuesText(result.issues)}`);
+      const isOfList = definition.collect && result.issues.some(({ path }) => !path?.length);
+      throw invalid(`invalid payload: ${issuesText(result.issues)}${isOfList ? OF_LIST : ""}`);
     });
   };
 }

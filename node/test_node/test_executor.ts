@@ -8,6 +8,7 @@ import type { Executor, HandlerInfo, HandlersStatus } from "../../dispatch/execu
 import { Submissions } from "../../executor/submissions/submissions.ts";
 import { scheduleAsJson } from "../../handler/attempt/json.ts";
 import { MiddlewareChain } from "../../handler/attempt/middleware_chain.ts";
+import { withList } from "../../handler/attempt/list.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { echo, fail, noop } from "../../executor/builtin/simple.ts";
 import { describe, type Description } from "../../handler/description.ts";
@@ -257,7 +258,7 @@ export class TestExecutor implements Executor {
     const { run, middleware } = handler;
     const chain = middleware &&
       new MiddlewareChain(middleware, (ctx, payload) => run(ctx, payload, order.payload));
-    this.#inline.start(order, {
+    this.#inline.start(withList(order, this.#handlers.get(order.name)?.options), {
       run: chain === undefined ? run : (ctx, payload) => chain.run(ctx, payload),
       // An error of middleware after the attempt's end is an unhandled rejection, which fails the test.
       ended: (outcome) => void chain?.end(outcome),

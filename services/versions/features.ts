@@ -352,6 +352,7 @@ const TABLE = {
     title: "collect (an open list, or collect: false)",
     job: (job) => job.collect === false || isOpen(job),
   },
+  "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "metadata": {
     since: "0.5.0",
     title: "a job's metadata",

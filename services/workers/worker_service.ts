@@ -8,6 +8,7 @@ import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
 import { stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
+import type { FeatureName } from "../versions/features.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { LeasedJob } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
@@ -162,7 +163,7 @@ export class WorkerService {
     }
     // An older node that joins later must not cost running attempts their leases.
     const isRunning = reports.length > 0 || heartbeat !== undefined;
-    const feature = worker.fallback ? "worker-fallback" : "workers";
+    const feature = newestFeatureOf(worker);
     const mayPoll = versions.allows(feature);
     if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
     links.called(worker, request.slowRequest);
@@ -384,4 +385,10 @@ function kindsOf({ recent }: Pick<WorkerLoad, "recent">): readonly KindCounts[] 
   if (recent === undefined) return [];
   return recent.kinds ??
     [{ name: "", key: null, attempts: recent.attempts, failed: recent.failed }];
+}
+
+/** An older node would hand a list over without `isList`, and a handler that collects would take it for one item. */
+function newestFeatureOf({ handlers, fallback }: WorkerInfo): FeatureName {
+  if (handlers.some(({ options }) => options?.collect !== undefined)) return "worker-collect";
+  return fallback ? "worker-fallback" : "workers";
 }

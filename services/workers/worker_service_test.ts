@@ -12,7 +12,11 @@ function pollBeside(version: string, worker: object): Promise<unknown> {
     versions,
     workers: { standby: {} },
   } as unknown as WorkerServiceDeps;
-  const request = { worker, reports: [], poll: { number: 1, free: 1, waitMs: 0 } };
+  const request = {
+    worker: { handlers: [], ...worker },
+    reports: [],
+    poll: { number: 1, free: 1, waitMs: 0 },
+  };
   return new WorkerService(deps).exchange(request as unknown as WorkRequest);
 }
 
@@ -24,5 +28,10 @@ Deno.test("WorkerService refuses a poll while an older node is in the cluster, a
   await assert.rejects(pollBeside("0.5.0", { fallback: true }), {
     reason: "older-nodes",
     message: /any name needs version 0\.6\.0 on every node.* b \(0\.5\.0\)/,
+  });
+  const handlers = [{ name: "greet" }, { name: "digest", options: { collect: { wait: "5m" } } }];
+  await assert.rejects(pollBeside("0.8.0", { handlers }), {
+    reason: "older-nodes",
+    message: /declares collect needs version 0\.9\.0 on every node.* b \(0\.8\.0\)/,
   });
 });

@@ -4842,6 +4842,11 @@ export interface components {
                 readonly queue: string;
                 /** @description JSON text. */
                 readonly payload: string;
+                /**
+                 * @description The payload is a list of items. Without this, a handler that declares `collect` gets it as the one item of a list.
+                 * @constant
+                 */
+                readonly isList?: true;
                 readonly attempt: number;
                 readonly maxAttempts?: number;
                 readonly idempotencyKey: string;
@@ -5047,6 +5052,7 @@ export interface components {
                 /** @description Fail the job if its handler postpones it more often than this. Defaults to no limit. */
                 readonly maxPostponements?: number;
                 readonly collect?: {
+                    readonly key?: never;
                     /** @description The list is due this long after its first item. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                     readonly wait: number | string;
                     /** @description A list with so many items is due at once. Defaults to 1000. */
@@ -5500,6 +5506,11 @@ export interface components {
                 readonly queue: string;
                 /** @description JSON text. */
                 readonly payload: string;
+                /**
+                 * @description The payload is a list of items. Without this, a handler that declares `collect` gets it as the one item of a list.
+                 * @constant
+                 */
+                readonly isList?: true;
                 readonly attempt: number;
                 readonly maxAttempts?: number;
                 readonly idempotencyKey: string;

@@ -2,6 +2,7 @@
  * A trial replay of handlers in this process, for workers and test nodes.
  * @module
  */
+import { withList } from "../../../handler/attempt/list.ts";
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
 import type { AnyJob } from "../../../handler/define.ts";
@@ -26,7 +27,7 @@ export async function replayInline(
   const start: TrialCode["start"] = (order) => {
     const definition = byName.get(order.name)!;
     const chain = new MiddlewareChain(middleware, checkedRun(definition));
-    runner.start(order, {
+    runner.start(withList(order, definition), {
       run: (ctx, payload) => chain.run(ctx, payload),
       around,
       // What middleware throws after an attempt's end has no effect on its job.

@@ -31,6 +31,7 @@ import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";
 import { HandlerCall } from "./handler_call.ts";
+import { withList } from "../../../handler/attempt/list.ts";
 import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
 import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
@@ -121,7 +122,7 @@ export class Attempts {
     this.#warnOfQueue(attempt, handler?.description.queue);
     const onStray = (reason: unknown) =>
       events.problem("it left a rejected promise unhandled", reason, attempt);
-    this.#runner.start(orderOf(attempt), {
+    this.#runner.start(withList(orderOf(attempt), handler?.definition), {
       run: (ctx, payload) => call.run(ctx, payload),
       around: (begin) => inSentryScope(attempt, () => owningRejections(onStray, begin)),
       ended(outcome, ending) {

@@ -13,6 +13,7 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     key: { jobId, attempt: attempt.attempt, token },
     name,
     payload,
+    isList: attempt.isList,
     timeoutMs: attempt.timeoutMs ?? null,
     notBeforeMs: 0,
     scheduledForMs,

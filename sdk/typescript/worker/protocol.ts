@@ -58,6 +58,7 @@ export interface Attempt {
   readonly name: string;
   readonly queue: string;
   readonly payload: string;
+  readonly isList?: true;
   readonly attempt: number;
   readonly maxAttempts?: number;
   readonly idempotencyKey: string;
