@@ -148,9 +148,10 @@ export function jobBehaviour(
       (message.supervisor === undefined
         ? job.running?.token !== message.token
         : !isSupervisor(job, message)),
+    resident: (job) => job.running !== null,
+    givesWay: (job) => job.running?.worker !== undefined,
     // A list with a tail is dear to read, and likely to get further items.
-    resident: (job) => job.running !== null || job.tail !== undefined,
-    givesWay: (job) => job.running === null || job.running.worker !== undefined,
+    isCached: (job) => job.tail !== undefined,
     wakesSoon: (job) => job.waiting === "handler" && job.state === "pending",
     wakesOnInsert: true,
     wakes: {

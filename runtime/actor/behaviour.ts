@@ -109,6 +109,8 @@ export interface Behaviour<State, Message, Reply, Effect> {
   givesWay?(state: State): boolean;
   /** Its state is dear to read, and is kept between messages while there is room; absent: it is read each time. */
   readonly cached?: true;
+  /** The same for some states only. Unlike a resident actor, such a one is found in the due index (wakeups.IR1). */
+  isCached?(state: State): boolean;
   /**
    * The messages that wait for it are committed together, so that a sender doesn't wait for a commit of each other one.
    * They get the same context, and its steps must have no `carries`.

@@ -389,7 +389,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const state = this.#state as State;
     if (this.behaviour.resident?.(state) && !this.#mustGiveWay(state)) return;
     if (this.behaviour.wakesSoon?.(state)) this.host.keep(this.#snapshot!);
-    this.#leave(this.behaviour.cached && { snapshot: this.#snapshot!, state });
+    const isCached = this.behaviour.cached ?? this.behaviour.isCached?.(state);
+    this.#leave(isCached ? { snapshot: this.#snapshot!, state } : undefined);
   }
 
   #mustGiveWay(state: State): boolean {
@@ -432,11 +433,14 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   /** Finds out whether a write of unknown outcome was applied, then continues from there (system.C3). */
   #recover(envelope: Envelope<Message, Reply>): void {
-    const { expectedVersion, head } = this.#transition!;
+    const { expectedVersion, head, carries } = this.#transition!;
+    const body = carries?.body ?? this.#step!.carries?.bodyInMemory;
     this.#status = "recovering";
     this.host.readBehindFence(this.id, this.shard, (snapshot) => {
       if (this.#status !== "recovering") return envelope.settle({ kind: "unknown" });
-      if (snapshot?.version === this.#nextVersion && snapshot.head === head) {
+      // A later owner may have made the same head with another body, such as by adding another item to a list.
+      const isSame = snapshot?.head === head && snapshot.body === (body ?? snapshot.body);
+      if (isSame && snapshot.version === this.#nextVersion) {
         this.#status = "committing";
         return this.host.rounds.applied([this]);
       }

@@ -176,6 +176,19 @@ Deno.test("an unknown outcome is read behind a new fence; it was not applied (sy
   assert.deepEqual(settled, ["add handled 1"]);
 });
 
+Deno.test("an unknown outcome was not applied if the same head has another body (system.C3)", () => {
+  for (const carries of [{ body: '"mine"' }, { bodyInMemory: '"mine"' }]) {
+    const { send, answer, loaded, settled, repairs, commits } = setup();
+    send({ kind: "add", by: 1, carries });
+    loaded();
+    const { head } = commits[0]!.transition;
+    answer(fault("timeout"));
+    repairs[0]!({ ...SNAPSHOT, version: 2, head, body: '"theirs"' });
+    assert.deepEqual(settled, []);
+    assert.equal(commits[0]!.transition.expectedVersion, 2);
+  }
+});
+
 Deno.test("an unknown outcome that another write has replaced stays unknown; system messages are handled again (system.C3)", () => {
   for (const [lane, wanted] of [["user", "add unknown"], ["system", "add handled 1"]] as const) {
     const { send, answer, loaded, settled, repairs, commits } = setup();
