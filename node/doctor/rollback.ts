@@ -5,7 +5,7 @@
 import { SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
 import { INTRODUCED, STORED_KINDS } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
-import { JOB_KIND } from "../../actors/job/codec.ts";
+import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import { decodeTimedPause, TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
@@ -46,35 +46,50 @@ const ADVICE: Readonly<Record<string, string>> = {
   ),
 };
 
+/** The records of one kind that need the same advice. */
+interface Obstacles {
+  readonly titles: Set<string>;
+  count: number;
+  readonly shown: string[];
+}
+
 /** Reads the whole store, which must exist. */
 export async function* checkRollback(store: Store, version: string): Findings {
   const features = ALL_FEATURES.filter(({ since }) => isOlder(version, since));
   const kinds = features.flatMap(({ stored = {} }) => Object.keys(stored));
   for (const kind of new Set([JOB_KIND, FLOW_KIND, SCHEDULE_KIND, QUEUE_KIND, ...kinds])) {
-    const [shown, titles] = [[] as string[], new Set<string>()];
-    let [all, found] = [0, 0];
+    const usual = ADVICE[kind] ?? `replace or delete each ${kind}`;
+    const byAdvice = new Map<string, Obstacles>();
+    let all = 0;
     for await (const snapshot of everyActor(store, kind)) {
       all++;
       // What can't be read is named by another check.
       const used = faultOf(STORED_KINDS, snapshot) === null ? featuresIn(snapshot, features) : [];
-      for (const { title } of used) titles.add(title);
-      if (used.length > 0 && ++found <= IDS_SHOWN) shown.push(snapshot.id);
+      for (const [advice, some] of Map.groupBy(used, ({ passing }) => passing?.advice ?? usual)) {
+        const found = byAdvice.get(advice) ?? { titles: new Set(), count: 0, shown: [] };
+        byAdvice.set(advice, found);
+        for (const { title } of some) found.titles.add(title);
+        if (++found.count <= IDS_SHOWN) found.shown.push(snapshot.id);
+      }
     }
-    const advice = ADVICE[kind] ?? `replace or delete each ${kind}`;
-    const problem = `${version} does not support ${[...titles].join(", nor ")}`;
-    if (found > 0) {
-      yield error("rollback", `${problem}; ${advice} (${found}): ${shown.join(", ")}`);
-    } else {yield ok(
-        "rollback",
-        `no stored ${kind} (${all} checked) prevents a rollback to ${version}`,
-      );}
+    for (const [advice, { titles, count, shown }] of byAdvice) {
+      const problem = `${version} does not support ${[...titles].join(", nor ")}`;
+      yield error("rollback", `${problem}; ${advice} (${count}): ${shown.join(", ")}`);
+    }
+    if (byAdvice.size > 0) continue;
+    yield ok("rollback", `no stored ${kind} (${all} checked) prevents a rollback to ${version}`);
   }
 }
 
 function featuresIn(snapshot: Snapshot, features: readonly Feature[]): Feature[] {
   const uses = testOf(snapshot);
   if (uses === null) return [];
-  return features.filter((feature) => uses(feature) || feature.stored?.[snapshot.kind]?.(snapshot));
+  const job = snapshot.kind === JOB_KIND ? decodeJob(snapshot) : undefined;
+  return features.filter((feature) =>
+    feature.passing
+      ? job !== undefined && feature.passing.job(job)
+      : uses(feature) || feature.stored?.[snapshot.kind]?.(snapshot)
+  );
 }
 
 /** Applies the tests of a feature that requests get, too. Null: the actor has ended and is not in the way. */

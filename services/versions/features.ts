@@ -21,6 +21,8 @@ import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import { isOpen } from "../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
+import type { JobState } from "../../actors/job/state.ts";
+import { relayTaskOf } from "../../actors/job/submitting/relay.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
 import { hasAnyBurst } from "../../actors/limiter/limits.ts";
@@ -51,6 +53,8 @@ export interface Feature {
   readonly queue?: (settings: QueueState) => boolean;
   /** By kind of actor, for what the other tests don't see. Only the doctor uses these. */
   readonly stored?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
+  /** For a feature whose jobs older versions can't read only for a while. The doctor then uses no other test. */
+  readonly passing?: { readonly job: (job: JobState) => boolean; readonly advice: string };
 }
 
 const TABLE = {
@@ -349,8 +353,15 @@ const TABLE = {
   "queue-reset": { since: "0.9.0", title: "resetting a queue's settings" },
   "collect": {
     since: "0.9.0",
-    title: "collect (an open list, or collect: false)",
+    title: "collect",
     job: (job) => job.collect === false || isOpen(job),
+    passing: {
+      // A relay holds an item that is on its way into a list.
+      job: ({ spec, finishedAtMs }) =>
+        finishedAtMs === null && isOpen(relayTaskOf(spec)?.spec ?? spec),
+      advice: "stop sending items, and let these jobs start, which closes their lists " +
+        "(orrery run ID starts one early)",
+    },
   },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "metadata": {
