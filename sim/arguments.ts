@@ -46,6 +46,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       fleet: { type: "boolean" },
       partial: { type: "boolean" },
       backlog: { type: "boolean" },
+      collect: { type: "boolean" },
       probation: { type: "boolean" },
       sick: { type: "boolean" },
       mutations: { type: "boolean" },

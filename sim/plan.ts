@@ -13,6 +13,7 @@ import { HANDLERS, UNWANTED_ERROR } from "./node/scripts.ts";
 import { flowPlanOf, type PlannedFlow } from "./plans/flows.ts";
 import { changePlanOf } from "./plans/changes.ts";
 import { deadlinePlanOf } from "./plans/deadlines.ts";
+import type { PlannedSender } from "./plans/items.ts";
 import { keyPlanOf, type PlannedKeyed } from "./plans/keys.ts";
 import { limitPlanOf, type PlannedLimits } from "./plans/limits.ts";
 import type { PlannedAction } from "./plans/planned_action.ts";
@@ -54,6 +55,8 @@ export interface Plan {
   readonly keyed: readonly PlannedKeyed[];
   /** Who submits the jobs of ordered keys. */
   readonly producers: readonly PlannedProducer[];
+  /** Who submits items for lists. Only `collectPlanOf` draws them. */
+  readonly senders: readonly PlannedSender[];
   /** Cluster-wide limits. */
   readonly limits: readonly PlannedLimits[];
   readonly actions: readonly PlannedAction[];
@@ -181,6 +184,7 @@ export function planOf(seed: number): Plan {
     flows: graphs.flows,
     keyed: keyPlanOf(random.fork("keys"), { healAtMs }),
     producers: ordered.producers,
+    senders: [],
     limits: limited.limits,
     actions: [
       ...recurring.actions,

@@ -17,6 +17,7 @@ import { CHECKERS } from "./checkers/all.ts";
 import type { CheckerRun } from "./checkers/checker.ts";
 import { FUTURE_MS, HEALING_MS_MAX, restless } from "./checkers/rest.ts";
 import type { PlannedAction } from "./plans/planned_action.ts";
+import { collectPlanOf } from "./collect_plan.ts";
 import { Clients } from "./world/clients.ts";
 import {
   cancelByVersion,
@@ -38,6 +39,7 @@ import { FlowClients } from "./world/flow_clients.ts";
 import { KeyClients } from "./world/key_clients.ts";
 import { Producers } from "./world/producers.ts";
 import { ScheduleClients } from "./world/schedule_clients.ts";
+import { Senders } from "./world/senders.ts";
 import { SignalClients } from "./world/signal_clients.ts";
 import { fastestOf, WallClock } from "./world/wall_clock.ts";
 import { StoreFaults } from "./world/store_faults.ts";
@@ -81,13 +83,16 @@ export interface RunOptions {
   readonly mutation?: Mutation | null;
   /** Several nodes on one store. */
   readonly cluster?: boolean;
+  /** Items for lists in place of most other work; then the seed decides about a cluster. */
+  readonly collects?: boolean;
   /** Ticks after which the run counts as a livelock. */
   readonly ticksMax?: number;
 }
 
 /** Runs `seed`, in the build of `mutation` if one is given (sim.U1). */
 export async function run(seed: number, options: RunOptions = {}): Promise<RunReport> {
-  const world = new World(options.cluster ? clusterPlanOf(seed) : planOf(seed), options);
+  const draw = options.collects ? collectPlanOf : options.cluster ? clusterPlanOf : planOf;
+  const world = new World(draw(seed), options);
   const uncaught = (event: PromiseRejectionEvent) => {
     event.preventDefault();
     world.fail("no-crash", { job: null, message: textOf(event.reason) });
@@ -121,6 +126,7 @@ class World {
   readonly #flows: FlowClients;
   readonly #keys: KeyClients;
   readonly #producers: Producers;
+  readonly #senders: Senders;
   readonly #signals: SignalClients;
   readonly #concurrentWriter: ConcurrentWriterOptions;
   readonly #watches: readonly CheckerRun[];
@@ -174,6 +180,14 @@ class World {
     this.#flows = new FlowClients(next);
     this.#keys = new KeyClients({ next, time, observe, random: random.fork("keys") });
     this.#producers = new Producers({ next, time, untilMs: plan.healAtMs });
+    this.#senders = new Senders({
+      machines: this.#machines,
+      time,
+      random: random.fork("senders"),
+      observe,
+      command: (change) => this.#clients.command(change),
+      untilMs: plan.healAtMs,
+    });
     this.#signals = new SignalClients({ next, time, healAtMs: plan.healAtMs });
     this.#watches = CHECKERS.filter(({ alone }) => !alone || plan.machines === 1)
       .map(({ name, watch }) =>
@@ -210,6 +224,7 @@ class World {
     for (const { atMs, batches } of this.#plan.producers) {
       this.#time.after(atMs, () => this.#producers.produce(batches));
     }
+    for (const one of this.#plan.senders) this.#time.after(one.atMs, () => this.#senders.send(one));
     for (const action of actions) this.#time.after(action.atMs, () => this.#perform(action));
     await this.#until(healAtMs);
     this.#heal();

@@ -4,9 +4,10 @@
  */
 import { backlogPlanOf } from "./backlog/plan.ts";
 import { partialPlanOf } from "./partial/plan.ts";
+import { collectPlanOf } from "./collect_plan.ts";
 import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
-import type { ScenarioName, Verdict } from "./verdict.ts";
+import { type ScenarioName, type Verdict, verdictOf } from "./verdict.ts";
 
 interface Scenario {
   characterOf(seed: number): string;
@@ -18,6 +19,13 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   backlog: {
     characterOf: (seed) => backlogPlanOf(seed).shape,
     run: async (seed, lines) => (await import("./backlog/run.ts")).runBacklog(seed, lines),
+  },
+  collect: {
+    characterOf: (seed) => collectPlanOf(seed).character,
+    run: async (seed, lines) => {
+      const report = await (await import("./run.ts")).run(seed, { collects: true });
+      return { ...verdictOf(report, lines), scenario: "collect" };
+    },
   },
   partial: {
     characterOf: (seed) => partialPlanOf(seed).fault,

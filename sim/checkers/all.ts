@@ -8,6 +8,7 @@ import { expiry, reruns } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 import { breaches, noted } from "./deadlines.ts";
 import { fires, overlaps, skips } from "./fires.ts";
+import { items } from "./items.ts";
 import { promised } from "./promised.ts";
 import { flowEnds, order } from "./order.ts";
 import { lateness } from "./lateness.ts";
@@ -60,6 +61,7 @@ export const CHECKERS: readonly Checker[] = [
   throttled,
   covered,
   keyOrder,
+  items,
   breaches,
   noted,
   durableReports,

@@ -41,7 +41,10 @@ export const transitions: Checker = {
         (after.job.breached.length > before.job.breached.length ||
           before.job.waiting === "key" && after.job.waiting === null ||
           before.job.turn?.isHeld === true && after.job.turn?.isHeld === false ||
+          before.job.turn?.watchedToMs !== undefined && after.job.turn?.watchedToMs === undefined ||
           !isDeepStrictEqual(before.job.waits, after.job.waits) ||
+          // It has taken items.
+          (before.job.tail?.lines ?? 0) < (after.job.tail?.lines ?? 0) ||
           // A new owner commits it as it is, if it has no group of failures.
           state === "retrying" && isDeepStrictEqual(before.job, after.job) ||
           after.job.purged === true && FINAL.includes(state));

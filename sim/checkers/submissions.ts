@@ -23,7 +23,8 @@ export const submissions: Checker = {
         }
         if (event.kind !== "inserted") return;
         const parent = event.after.job.spec.submittedBy;
-        if (parent === undefined || isChildId(event.id)) return;
+        // A list names the sender of its first item; items.ts checks those.
+        if (parent === undefined || isChildId(event.id) || event.after.job.spec.collect) return;
         const submitted = wanted.get(parent) ?? [];
         if (!submitted.some(({ id, relay }) => id === event.id || relay?.id === event.id)) {
           const state = ledger.committed(parent)?.job.state;

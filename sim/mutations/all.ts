@@ -5,6 +5,7 @@
 import { CLUSTER_MUTATIONS } from "./cluster_mutations.ts";
 import { DEADLINE_MUTATIONS } from "./deadline_mutations.ts";
 import { FLOW_MUTATIONS } from "./flow_mutations.ts";
+import { ITEM_MUTATIONS } from "./item_mutations.ts";
 import { EFFECT_MUTATIONS, REDUCER_MUTATIONS, SUBMISSION_MUTATIONS } from "./job_mutations.ts";
 import { KEY_MUTATIONS } from "./key_mutations.ts";
 import { LIMITER_MUTATIONS } from "./limiter_mutations.ts";
@@ -25,6 +26,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...LIMITER_MUTATIONS,
   ...KEY_MUTATIONS,
   ...ORDER_MUTATIONS,
+  ...ITEM_MUTATIONS,
   ...DEADLINE_MUTATIONS,
   ...SCHEDULE_MUTATIONS,
   ...FLOW_MUTATIONS,

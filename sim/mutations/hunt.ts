@@ -24,7 +24,8 @@ export async function hunt(
 ): Promise<HuntResult> {
   for (let seeds = 1; seeds <= options.seedsMax; seeds++) {
     const seed = options.seed + seeds - 1;
-    const { failure } = await run(seed, { mutation, cluster: mutation.cluster === true });
+    const { cluster = false, collects = false } = mutation;
+    const { failure } = await run(seed, { mutation, cluster, collects });
     if (failure) return { mutation, caught: { seed, seeds, failure } };
   }
   return { mutation, caught: null };

@@ -39,6 +39,8 @@ export interface Mutation {
   readonly breaks: string;
   /** True: only several nodes can reveal it. */
   readonly cluster?: boolean;
+  /** True: only the runs with items for lists can reveal it. */
+  readonly collects?: boolean;
   /** Breaks the store itself, beneath the recorder. Called once per run. */
   readonly store?: (store: Store) => Store;
   /** Breaks the runtime's view of the store. */

@@ -151,9 +151,9 @@ export class SimExecutor implements Executor {
       if (script.talks) this.#reports.log(order.key, [`${order.key.token} line 3`]);
       this.#end(live, script.outcome);
     });
-    for (const request of script.submits) {
-      const call = { kind: "submit", request: JSON.stringify(request), payload: "null" } as const;
-      void this.#reports.submit(order.key, call);
+    for (const { payload = null, ...request } of script.submits) {
+      const texts = { request: JSON.stringify(request), payload: JSON.stringify(payload) };
+      void this.#reports.submit(order.key, { kind: "submit", ...texts });
     }
     if (script.talks) void this.#talk(order);
   }

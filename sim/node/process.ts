@@ -31,7 +31,7 @@ import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
 import { UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
-import { RELAY_HANDLER } from "../../actors/job/submitting/relay.ts";
+import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
@@ -70,6 +70,8 @@ const ENTRIES_AWAKE_MAX = 4;
 /** How often a leaving process checks whether its attempts have ended, ms, and how many times at most. */
 const LEAVE_LOOK_MS = 50;
 const LEAVE_LOOKS_MAX = 60;
+
+const isOrdered = (queue: string) => queue === ORDERED_QUEUE || queue === RELAY_QUEUE;
 
 type AnyKind = HostedKind<unknown, unknown, unknown, unknown>;
 type HostedJobs = HostedKind<JobState, JobMessage, JobReply, JobEffect>;
@@ -183,11 +185,11 @@ export class SimProcess {
       keyRules: {
         inherits: () => false,
         submittedTakePlace: true,
-        isOrdered: (queue) => queue === ORDERED_QUEUE,
+        isOrdered,
         defaultKeyOf: () => undefined,
         restraintOf: () => undefined,
       },
-      isOrdered: (queue) => queue === ORDERED_QUEUE,
+      isOrdered,
       interceptSignals: (signal) => {
         this.#signal = this.#observed(signal);
         return mutation?.signal?.(this.#signal) ?? this.#signal;

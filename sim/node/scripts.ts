@@ -7,6 +7,7 @@
  */
 import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
+import { GATHERED_SIZE, GATHERER, type ItemPayload } from "../plans/planned_item.ts";
 import type { Random } from "../world/random.ts";
 
 /** The course of an attempt. */
@@ -18,7 +19,7 @@ export interface Script {
   /** It logs, reports progress, and stores a step and a checkpoint. */
   readonly talks: boolean;
   /** What it submits when it begins, as arguments of `ctx.submit`. */
-  readonly submits: readonly object[];
+  readonly submits: readonly (object & { readonly payload?: unknown })[];
 }
 
 /** How long an executor lets an aborted handler go on, ms. */
@@ -64,6 +65,11 @@ const SCRIPTS_APART: Readonly<Record<string, Write>> = {
     ),
     outcome: random.chance(0.4) ? flakyError(random) : OK,
   }),
+  [GATHERER]: (random, order) => ({
+    forMs: random.int(5, 200),
+    submits: Array.from({ length: random.int(1, 9) }, (_, at) => itemOf(order.key.token, at)),
+    outcome: random.chance(0.3) ? flakyError(random) : OK,
+  }),
   lasting: () => ({ forMs: 30_000 }),
   postponing: (random, order) => ({
     forMs: random.int(0, 300),
@@ -102,6 +108,12 @@ function submissionOf(
     ...(named < 0.2 && { id: `own-${key.token}-${at}` }),
     ...(named > 0.85 && { unique: { key: `shared-${random.int(1, 2)}` } }),
   };
+}
+
+function itemOf(sender: string, number: number): object {
+  const size = GATHERED_SIZE;
+  const payload: ItemPayload = { sender, number, group: "quick default null gathered", size };
+  return { name: "quick", collect: { key: "gathered", wait: 500, size }, payload };
 }
 
 function postponed(postponedToMs: number): AttemptOutcome {

@@ -13,6 +13,7 @@ import type { JobState } from "../../actors/job/state.ts";
 import type { ActorId, ShardId } from "../../runtime/ids.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Append, Transition } from "../../runtime/store/port.ts";
+import type { ItemPayload } from "../plans/planned_item.ts";
 import type { Observation } from "../workflows/interpreter.ts";
 
 /** One committed version of a job. */
@@ -77,6 +78,13 @@ export type SimEvent =
     readonly payload: string;
     readonly outcome: string;
     readonly job: string | null;
+  }
+  /** A node answered that this job has the item. `sentAtMs`: virtual time, ms. */
+  | {
+    readonly kind: "item-acknowledged";
+    readonly id: string;
+    readonly item: ItemPayload;
+    readonly sentAtMs: number;
   }
   /** A team sent a command to the job with this id, whoever owns it. */
   | {

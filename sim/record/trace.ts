@@ -63,6 +63,8 @@ function detailOf(event: SimEvent): string {
       return `${event.command} ${event.outcome}`;
     case "keyed":
       return `${event.gate.mode} ${event.gate.key} ${event.outcome} ${event.job}`;
+    case "item-acknowledged":
+      return `${event.item.sender} #${event.item.number}`;
     case "submitted":
       return event.outcome.kind;
     case "commanding":

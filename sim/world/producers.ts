@@ -23,9 +23,9 @@ import type { VirtualTime } from "./virtual_time.ts";
 import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 
 /** A batch that is not accepted after this time is sent again, even if the earlier try is still under way, ms. */
-const REPEAT_AFTER_MS = 700;
+export const REPEAT_AFTER_MS = 700;
 
-const QUEUES = new QueueSettingsCache([
+export const QUEUES = new QueueSettingsCache([
   { ...defaultQueueSettings(ORDERED_QUEUE), perKey: { ...UNLIMITED, ordered: true } },
 ]);
 

@@ -1,0 +1,16 @@
+/**
+ * An item of a collected job.
+ * @module
+ */
+
+/** The handler that passes items to `ctx.submit`, and the size of their lists. */
+export const GATHERER = "gatherer";
+export const GATHERED_SIZE = 6;
+
+/** The payload of an item. `group` is the same exactly for the items that may share a list. */
+export interface ItemPayload {
+  readonly sender: string;
+  readonly number: number;
+  readonly group: string;
+  readonly size: number;
+}
