@@ -177,6 +177,20 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       read: (id) => [`/job/${encodeURIComponent(id)}`],
       same: ["name"],
     },
+    "item of a list": {
+      kinds: ["item"],
+      body: object({
+        name: is("echo"),
+        queue: is(STILL),
+        // The form of the ids that the clients generate.
+        id: fc.nat().map((number) => String(number).padStart(26, "0")),
+        payload: json,
+        collect: object({ wait: is("1d") }, { key: text, size: count }),
+      }),
+      request: () => "POST /job",
+      read: (id) => [`/job/${encodeURIComponent(id)}`],
+      same: ["name"],
+    },
     "calendar": {
       kinds: ["calendar"],
       body: object({ dates: fc.uniqueArray(date, { maxLength: 6 }).map((dates) => dates.sort()) }),

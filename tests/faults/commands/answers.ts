@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Command } from "./commands.ts";
-import type { Interval, Promises } from "./promises.ts";
+import { type Interval, itemsOf, type Promises } from "./promises.ts";
 import { expect, isOpen, type Job, type Scene } from "./scene.ts";
 import type { Fault, Json } from "./site.ts";
 
@@ -69,6 +69,10 @@ export async function apply(
   const interval = await promises.check(isDone || fault ? may : []);
   if (told.done > 0 && command.delayMs) scene.times.set(targets[0]!.id, askedMs + command.delayMs);
   if (told.done > 0) checkFields(command, interval);
+  if (told.done > 0 && command.item) {
+    const isKept = scene.jobs.some((job) => itemsOf(job).includes(command.item!));
+    expect(isKept, "items", `${command.item} is in no list`);
+  }
   if (told.isUnknown) {
     const again = body?.all ? { ...command, targets: scene.jobs } : command;
     return await apply(scene, promises, { command: again });

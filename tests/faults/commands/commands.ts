@@ -17,6 +17,8 @@ export interface Command {
   readonly shows?: Json | undefined;
   /** Its job must not start for so long, ms. */
   readonly delayMs?: number;
+  /** It adds this to a list. */
+  readonly item?: string;
   /** It is meant to take the subject's parent away. */
   readonly detaches?: true;
 }

@@ -67,6 +67,7 @@ export function drawCase(seed: number): Case {
     { length: random.int(3, 8) },
     (): Maker => (scene) => drawCommand(scene, random),
   );
+  addItems(commands, random.fork("items"));
   const places = Array.from({ length: FAULTS_MAX }, () => random.int(0, commands.length));
   const calls = some(CALLS);
   return {
@@ -81,6 +82,19 @@ export function drawCase(seed: number): Case {
       for (const call of calls) await call(ctx, payload);
     },
   };
+}
+
+/** In some cases, items for lists of the subject's key come between the commands. */
+function addItems(commands: Maker[], random: Random): void {
+  if (random.chance(0.8)) return;
+  const collect = { key: "k", wait: "1h", size: random.pick([2, 9]) };
+  for (let number = random.int(3, 6); number > 0; number--) {
+    const item = `item-${number}`;
+    const id = String(number).padStart(26, "0");
+    const body = { id, name: "side", queue: QUEUE, concurrencyKey: KEY, payload: item, collect };
+    const make: Maker = () => ({ line: "POST /job", body, item, may: ["hurry"], targets: [] });
+    commands.splice(random.int(0, commands.length - 1), 0, make);
+  }
 }
 
 function drawCommand(scene: Scene, random: Random): ReturnType<Maker> {

@@ -19,6 +19,11 @@ export interface Interval {
   readonly starts: readonly Start[];
 }
 
+/** The items of a collected job; none for other jobs. */
+export function itemsOf(job: Pick<Job, "payload"> | undefined): readonly string[] {
+  return Array.isArray(job?.payload) ? job.payload : [];
+}
+
 export class Promises {
   /** The jobs' places in their ordered keys. Those of one interval are equal. */
   readonly #places = new Map<string, { readonly key: string; readonly place: number }>();
@@ -38,6 +43,7 @@ export class Promises {
     for (const start of starts) this.#checkStart(start, interval, may);
     this.#checkOrder(interval, { isSetUp, isRetry: may.includes("repeat") });
     for (const job of scene.jobs) this.#checkJob(job, before.get(job.id), may);
+    this.#checkLists(interval);
     for (const id of before.keys()) {
       this.scene.check(interval.after.has(id) || may.includes("delete"), "lost", `${id} is gone`);
     }
@@ -138,6 +144,20 @@ export class Promises {
         );
       }
     });
+  }
+
+  #checkLists({ before, after, starts }: Interval): void {
+    const { scene } = this;
+    const all = scene.jobs.flatMap(itemsOf);
+    scene.check(new Set(all).size === all.length, "items", `some are doubled: ${all}`);
+    for (const [id, job] of after) {
+      const [old, items] = [itemsOf(before.get(id)), itemsOf(job)];
+      const isKept = old.every((item, at) => items[at] === item);
+      scene.check(isKept, "items", `${id} had ${old}, and has ${items}`);
+      for (const got of starts.filter((start) => start.id === id).map(itemsOf)) {
+        scene.check(`${got}` === `${items}`, "items", `${id} got ${got}, and has ${items}`);
+      }
+    }
   }
 
   #checkJob(job: Job, old: Job | undefined, may: readonly Licence[]): void {
