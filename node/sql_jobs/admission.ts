@@ -15,7 +15,7 @@ import { isItem } from "../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
-import { allOf, insertRefused, type RefusalDeps } from "./refusal.ts";
+import { allOf, insertRefused, type RefusalDeps, refusedSpec } from "./refusal.ts";
 import { readSqlRow, refusalIdsOf, type SqlSubmission } from "./sql_submission.ts";
 import { submissionProblem } from "../../gateway/jobs/submit/submission_parser.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -59,7 +59,7 @@ export class Admission {
     const known = await allOf(all.map(async ({ row: { id }, spec }) => {
       const job = isActorId(id) ? ownJob(await this.deps.system.read(id), {}) : undefined;
       return job !== undefined && job.createdAtMs >= sinceMs &&
-        job.spec.submitter === spec.submitter && job.spec.payload === spec.payload;
+        job.spec.submitter === spec.submitter && job.spec.payload === refusedSpec(spec).payload;
     }));
     await allOf(all.map((one, at) => known[at] ? this.#repeat(one) : this.#admit(one)));
   }

@@ -3,7 +3,7 @@
  * @module
  */
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
-import { uncollected } from "../../actors/job/collect/list.ts";
+import { isItem } from "../../actors/job/collect/list.ts";
 import type { JobEvents } from "../../actors/job/events.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -33,6 +33,11 @@ interface Refusal {
   readonly receipt?: number | undefined;
 }
 
+/** The failed job of an item has a list of one, because a handler that gets lists needn't declare `collect`. */
+export function refusedSpec(spec: JobSpec): JobSpec {
+  return isItem(spec) ? { ...spec, payload: `[${spec.payload}]`, collect: false } : spec;
+}
+
 /** Tells whether it has inserted the job. Rejects with a `Fault`. */
 export async function insertRefused(
   { system, clock, events, log }: RefusalDeps,
@@ -40,7 +45,7 @@ export async function insertRefused(
 ): Promise<boolean> {
   const atMs = clock.wallMs();
   const error = { name: REFUSED_ERROR, message: why };
-  const before = newJob(uncollected(spec), atMs);
+  const before = newJob(refusedSpec(spec), atMs);
   const after: JobState = { ...before, state: "failed", finishedAtMs: atMs, error };
   for (const id of ids) {
     const event = { id, version: 1, atMs, before, after };

@@ -56,15 +56,15 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The part after the `@` of the id of a unique job. */
 const UNIQUE_NAME = /@(s[0-9a-f]{27})$/;
 
-/** See runtime/store/postgres/sql/queue_one.sql. */
+/** See runtime/store/postgres/sql/queue_one.sql and collect.sql. */
 const QUEUE_ONE_MARK = "queue-one needs 0.7.0";
+const COLLECT_MARK = "collect needs 0.9.0";
 
 /** Never throws. */
 export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   const request = parseJson(row.request, JSON_DEPTH_MAX);
-  const { [QUEUE_ONE_MARK]: _, ...fields }: Fields = request instanceof Problem
-    ? {}
-    : { ...request.value as Fields };
+  const { [QUEUE_ONE_MARK]: _, [COLLECT_MARK]: _mark, ...fields }: Fields =
+    request instanceof Problem ? {} : { ...request.value as Fields };
   const refused = (why: string) => refusal(row, { fields, why, ...context });
   const payload = parseJson(row.payload, JSON_DEPTH_MAX - 1, (text) => new JsonPart(text));
   if (payload instanceof Problem) return refused(reasonOf(payload, "payload"));
@@ -116,10 +116,15 @@ function refusal(
     defaults.queueOf?.(name, namespaces) ?? QUEUE_DEFAULT;
   const queue = covers(namespaces, asked) ? asked : namespaces?.[0] ?? QUEUE_DEFAULT; // (sql.Q3)
   const { id: _id, unique: _unique, payload: _trace, ...options } = fields;
-  const { valid, dropped } = validPartOf({ ...options, name, queue }, { row, defaults });
+  const payload = keptPayload(row.payload);
+  const { valid, dropped } = validPartOf({ ...options, name, queue }, {
+    row,
+    defaults,
+    isList: payload.startsWith("["),
+  });
   const spec: JobSpec = {
     ...valid ?? { ...SPEC_DEFAULTS, name, queue, runAtMs: nowMs },
-    payload: keptPayload(row.payload),
+    payload,
     // With its own, the failed job might be gone before anybody has seen it.
     retention: defaults.retention,
     ...callerOf(row),
@@ -132,7 +137,12 @@ function refusal(
 /** The job of a request without its invalid fields, and their names. `valid` is absent if that doesn't mend it. */
 function validPartOf(
   fields: Fields,
-  { row, defaults }: { readonly row: InboxRow; readonly defaults: JobDefaults },
+  { row, defaults, isList }: {
+    readonly row: InboxRow;
+    readonly defaults: JobDefaults;
+    /** The payload is a list, as `collect: false` demands. */
+    readonly isList: boolean;
+  },
 ): { readonly valid?: JobSpec; readonly dropped: readonly string[] } {
   const parser = new SubmissionParser({ wallMs: () => row.atMs }, defaults);
   const context = { idempotencyKey: null, traceId: null, caller: { namespaces: row.namespaces } };
@@ -140,7 +150,10 @@ function validPartOf(
   const dropped: string[] = [];
   for (;;) {
     const kept = Object.entries(fields).filter(([name]) => !dropped.includes(name));
-    const parsed = parser.parse(Object.fromEntries(kept), context);
+    const parsed = parser.parse(
+      { ...Object.fromEntries(kept), payload: isList ? [] : null },
+      context,
+    );
     if (!(parsed instanceof Problem)) return { valid: parsed.spec, dropped };
     const named = (parsed.more.errors ?? []).map(({ path }) => path.split(/[.[]/)[0]);
     const wrong = optional.filter((name) => named.includes(name) && !dropped.includes(name));

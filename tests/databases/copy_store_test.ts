@@ -177,9 +177,11 @@ Deno.test("orrery copy-store", {
     const ids = await app.value<string[]>(
       "select array_agg(orrery.submit('payload', n) order by n) from generate_series(1, 600) n",
     );
+    await app.run(`select orrery.submit('payload', n, queue => 'lists',
+      options => '{"collect": {"wait": "1h", "size": 600}}') from generate_series(1, 600) n`);
     const refused = await app.submit(`'payload', options => '{"expires": "never"}'`);
-    assert.equal((await copy(workspace, stores)).sqlSubmissions, 601);
-    assert.equal(await app.value("select count(*)::int from orrery.inbox"), 601);
+    assert.equal((await copy(workspace, stores)).sqlSubmissions, 1_201);
+    assert.equal(await app.value("select count(*)::int from orrery.inbox"), 1_201);
     const { client } = await workspace.serve();
     await eventually(
       async () => (await client.get(`/job/${refused}`)).status === 200 || undefined,
@@ -191,6 +193,8 @@ Deno.test("orrery copy-store", {
     for (const n of [1, 600]) {
       assert.equal((await client.reach(ids[n - 1]!, "completed")).result, n);
     }
+    const lists = await client.complete(await client.list("queue=lists"));
+    assert.deepEqual(lists.map(({ result }) => result), [ids.map((_, at) => at + 1)]);
   });
 
   await test.step("a source that doesn't exist is not created, and no password is printed", async () => {

@@ -12,6 +12,7 @@ import { Fault } from "../../fault.ts";
 import { MIGRATION_MS } from "./limits.ts";
 import type { Link } from "./link/link.ts";
 import type { Server, ServerFacts } from "./link/server.ts";
+import COLLECT from "./sql/collect.sql" with { type: "text" };
 import CONTACTS from "./sql/contacts.sql" with { type: "text" };
 import CREATE from "./sql/create.sql" with { type: "text" };
 import DUE from "./sql/due.sql" with { type: "text" };
@@ -60,6 +61,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [QUEUE_ONE], isRequired: false },
   { parts: [KEYED, LOAD_SMALL], isRequired: false },
   { parts: [POSTPONEMENTS, TAKEN_ROWS], isRequired: false },
+  { parts: [COLLECT], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];
