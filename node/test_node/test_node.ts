@@ -24,6 +24,7 @@ import type { Log } from "../../runtime/telemetry/log.ts";
 import { VERSION } from "../../runtime/version.ts";
 import { assemble, gatewayOptionsOf } from "../assembly.ts";
 import { useHandlers } from "../executor/handlers.ts";
+import type { JobService } from "../../services/jobs/service.ts";
 import { servicesOf } from "../services.ts";
 import { watchForRealTimes, watchForTimeouts } from "./clock_advice.ts";
 import { TestClock } from "./test_clock.ts";
@@ -59,6 +60,8 @@ export interface TestWorld {
   readonly store: MemoryStore;
   readonly system: NodeSystem;
   readonly gateway: Gateway;
+  /** The service behind the gateway. */
+  readonly jobs: JobService;
   readonly memory: MemoryBudget;
   /** Begins to watch the queues for alerts. */
   readonly startMonitors: () => void;
@@ -127,11 +130,9 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   }, attempts);
   node.dispatcher.here.join(executor);
   useHandlers(executor.handlers(), node);
+  const services = servicesOf({ ...node, executor });
   const gateway = createGateway(
-    {
-      ...servicesOf({ ...node, executor }),
-      node: nodeService(config, { system, slots, executor }),
-    },
+    { ...services, node: nodeService(config, { system, slots, executor }) },
     { ...gatewayOptionsOf(node), pages: false },
   );
   if (parts.boot === undefined) system.start();
@@ -148,6 +149,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     system,
     memory,
     gateway: hasSchedules ? { ...gateway, fetch } : gateway,
+    jobs: services.jobs,
     startMonitors: () => alerts.start(),
     working: () => executor.running,
     endless: () => executor.endless,

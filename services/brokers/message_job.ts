@@ -8,7 +8,7 @@
  * Invariant: broker.B5. Every message becomes a job, whatever its bytes are.
  * @module
  */
-import { uncollected } from "../../actors/job/collect/list.ts";
+import { isItem, uncollected } from "../../actors/job/collect/list.ts";
 import { type JobSpec, type JobTemplate, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
@@ -63,7 +63,7 @@ export function jobOfMessage(
   const traceparent = traceparentOf(message);
   const spec = { ...template, runAtMs: nowMs, traceId: null, fingerprint: null };
   try {
-    spec.payload = payloadOf(message, rules);
+    spec.payload = payloadOf(message, rules, payloadBytesMax(template));
     if (rules.keyAsConcurrencyKey && key !== null) spec.concurrencyKey = concurrencyKeyOf(key);
     return { spec, naming, traceparent, isUnreadable: false };
   } catch (error) {
@@ -78,12 +78,18 @@ export function jobOfMessage(
   }
 }
 
+/** An item leaves room for the brackets of its list (collect.L2). */
+function payloadBytesMax(template: JobTemplate): number {
+  const room = isItem(template) ? template.collect.bytesMax - 2 : Infinity;
+  return Math.min(SMALL_VALUE_BYTES_MAX, room);
+}
+
 /** Throws an error that says why there is none. */
-function payloadOf(message: Incoming, rules: MessageRules): string {
+function payloadOf(message: Incoming, rules: MessageRules, bytesMax: number): string {
   const bytes = rules.format === "base64" ? message.body : unpacked(message, BODY_BYTES_MAX);
   const body = bodyOf(bytes, rules.format);
   const payload = rules.payload === "body" ? body : envelopeOf(message, body);
-  if (exceedsBytes(payload, SMALL_VALUE_BYTES_MAX)) throw tooLarge(bytes);
+  if (exceedsBytes(payload, bytesMax)) throw tooLarge(bytes, bytesMax);
   // Nesting takes two characters a level.
   if (payload.length > 2 * JSON_DEPTH_MAX && scanJson(payload).depth > JSON_DEPTH_MAX) {
     throw new Error(`it is nested more than ${JSON_DEPTH_MAX} levels deep`);
@@ -110,10 +116,10 @@ function bodyOf(body: Uint8Array | null, format: MessageRules["format"]): string
   return inOneLine(json);
 }
 
-function tooLarge(body: Uint8Array | null): Error {
+function tooLarge(body: Uint8Array | null, bytesMax = SMALL_VALUE_BYTES_MAX): Error {
   return new Error(
     `its body has ${body?.length ?? 0} bytes, and a payload can have at most ` +
-      `${SMALL_VALUE_BYTES_MAX} bytes of JSON`,
+      `${bytesMax} bytes of JSON`,
   );
 }
 

@@ -149,7 +149,7 @@ export class Source {
           (outcome) => {
             this.#count(job, outcome);
             // A later try may find the job that an earlier one has stored.
-            if (isFirstTry && outcome.kind !== "accepted") this.#warnIfNew(messages[at]!);
+            if (isFirstTry && isRepetition(outcome)) this.#warnIfNew(messages[at]!);
           },
           (error) => errors.set(job, error),
         )
@@ -160,10 +160,10 @@ export class Source {
     }, signal);
   }
 
-  #count({ isUnreadable }: MessageJob, { kind }: SubmitOutcome): void {
-    if (kind !== "accepted" && kind !== "merged") return void this.counts.redelivered++;
+  #count({ isUnreadable }: MessageJob, outcome: SubmitOutcome): void {
+    if (isRepetition(outcome)) return void this.counts.redelivered++;
     this.counts[isUnreadable ? "unreadable" : "accepted"]++;
-    if (kind === "accepted") this.#backlog.added();
+    if (outcome.kind === "accepted") this.#backlog.added();
   }
 
   #warnIfNew({ isFirstDelivery, origin }: Incoming): void {
@@ -191,4 +191,9 @@ export class Source {
     // The first attempt is made even while stopping, so that received messages need no redelivery.
     return noting().catch(() => retry(noting, { ...SUBMIT_RETRY, clock, signal }));
   }
+}
+
+/** A new message has made a job, or has joined the list of one. */
+function isRepetition({ kind }: SubmitOutcome): boolean {
+  return kind !== "accepted" && kind !== "merged";
 }

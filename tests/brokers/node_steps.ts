@@ -37,6 +37,11 @@ export function untilCount(
   }, { what: () => `${count} ${state} jobs in ${queue}; there are ${JSON.stringify(seen)}` });
 }
 
+/** A handler whose lists are due only when they are full. */
+const INDEX =
+  `export default { name: "index", isolation: "inline", collect: { wait: "1h", size: 5 },
+  run: (_ctx, items) => items };`;
+
 const MESSAGES = 10_000;
 /** The jobs that a node runs at once: so many may be published twice by one fault. */
 const SLOTS = 100;
@@ -182,6 +187,54 @@ export const NODE_STEPS: Steps = {
     assert.equal(node.errors, "");
   },
 
+  "a handler that collects gets the messages of each key as lists": async (server) => {
+    const place = await server.create("lists", { isOrdered: true });
+    const hasKeys = server.type !== "amqp";
+    const source = { connection: "main", job: { name: "index" }, keyAsConcurrencyKey: hasKeys };
+    await using workspace = await Workspace.create({
+      config: {
+        connections: { main: server.connection },
+        sources: { lists: { ...source, ...place.source, waitingMax: 2 } },
+      },
+    });
+    await workspace.writeHandler("index", INDEX);
+    const { node, client } = await workspace.serve({ env: server.env });
+    await client.queue("default", { paused: true });
+    const numbers = Array.from({ length: 60 }, (_, at) => at);
+    const keyOf = (n: number) => n % 2 === 0 ? "even" : "odd";
+    const messages = numbers.map((n) =>
+      messageOf(place.address(keyOf(n)), { id: `${n}`, body: `${n}` })
+    );
+    const unreadable = messageOf(place.address("odd"), { id: "bad", body: "not json" });
+    await publishAll(server, messages.toSpliced(45, 0, unreadable));
+
+    // Lists count as jobs, so more messages than `waitingMax` have been taken.
+    const { messages: taken } = await eventually(
+      async () => (await statusOf(client, "main")).sources.find(({ state }) => state === "paused"),
+      { what: "the source's pause" },
+    );
+    assert.ok(taken.accepted >= 10, `${taken.accepted}`);
+    await client.queue("default", { paused: false });
+    await untilCount(client, { queue: "default", state: "completed", count: 12 });
+    await untilCount(client, { queue: "default", state: "failed", count: 1 });
+    const lists = await client.list("name=index&order=oldest") as (JobView & {
+      readonly concurrencyKey: string | null;
+    })[];
+    for (const key of hasKeys ? ["even", "odd"] : [null]) {
+      assert.deepEqual(
+        lists.filter(({ concurrencyKey }) => concurrencyKey === key).flatMap(({ result }) =>
+          result
+        ),
+        numbers.filter((n) => key === null || keyOf(n) === key),
+      );
+    }
+    const [failed] = await client.list("tag=unreadable-message");
+    assert.match(`${failed?.error?.message}`, /it is not JSON/);
+    const counts = (await statusOf(client, "main")).sources[0]?.messages;
+    assert.deepEqual([counts?.accepted, counts?.unreadable], [60, 1]);
+    assert.deepEqual(await node.end(), { code: 0, signal: null });
+  },
+
   "10,000 messages survive a killed node and a killed broker, which is down at the next start":
     async (server) => {
       const place = await server.create("faults");
@@ -274,7 +327,7 @@ interface ConnectionStatus extends Status {
   readonly sources: readonly (Status & {
     lag: number | null;
     pausedBecause: string | null;
-    messages: { accepted: number };
+    messages: { accepted: number; unreadable: number };
   })[];
 }
 

@@ -195,7 +195,7 @@ Deno.test("the other places have every option, or a reason", async () => {
   const knownToAll: Record<string, Name[]> = { "every node knows it": ["queue"] };
   const places: Record<string, { has: readonly string[]; lacks?: Record<string, Name[]> }> = {
     "GraphQL": { has: await inputFields("JobInput") },
-    "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/postponements.sql`) },
+    "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/postponements.sql`, `${sql}/collect.sql`) },
     "Go": { has: namesIn("sdk/go/options.go") },
     "Go's versions of nodes": { has: namesIn("sdk/go/field_versions.go"), lacks: knownToAll },
     "Python's versions of nodes": {
@@ -211,7 +211,7 @@ Deno.test("the other places have every option, or a reason", async () => {
       lacks: {
         "all its jobs have one handler, which declares these": [
           ...["retry", "timeout", "expires", "sla", "delivery", "tags", "retention"] as const,
-          ...["concurrencyKey", "metadata", "maxPostponements"] as const,
+          ...["concurrencyKey", "metadata", "maxPostponements", "collect"] as const,
         ],
       },
     },
