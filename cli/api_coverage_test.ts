@@ -13,7 +13,7 @@ import { shellWords } from "./testing/planned.ts";
 
 /** Operations of commands that are more than one request, or pass on a whole document; those have their own tests. */
 const BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
-  "import": ["POST /jobs"],
+  "import": ["POST /jobs", "POST /jobs/batch"],
   "matches": ["GET /jobs/matches"],
   "rule put": ["PUT /alerts/rules/{name}"],
   "channel put": ["PUT /alerts/channels/{name}"],
@@ -35,7 +35,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "for client libraries": [
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
     "POST /flow/{id}/revoke",
-    ...["POST /jobs/batch", "POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
+    ...["POST /jobs/wait", "POST /job metadata", "POST /job traceContext"],
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
     ...[
       "GET /jobs queued",
@@ -49,6 +49,8 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     "POST /jobs/dismiss cancelDependents",
     "POST /jobs/restore cancelDependents",
   ],
+  "refused, but in the schema that schedules share with jobs": ["key", "wait", "size"]
+    .map((field) => `POST /schedule job collect ${field}`),
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],
   "another way to do what a command does": [
     ...["POST /graphql", "GET /healthz", "POST /job schedule"],

@@ -9,7 +9,7 @@ import {
   createClient,
   UnreachableError,
 } from "../sdk/typescript/client.ts";
-import { addressOf } from "../sdk/typescript/client/requester.ts";
+import { addressOf, type RequesterOptions } from "../sdk/typescript/client/requester.ts";
 import type { Answer, GlobalArguments, RequestPlan } from "./command.ts";
 import { chosenKey } from "./credentials.ts";
 import type { World } from "./world.ts";
@@ -65,14 +65,19 @@ export async function exchange(
 
 /** A client for what is more than one request. Throws when a key is named that is none. */
 export function connect(asking: GlobalArguments, world: World): Client<AnyHandlers> {
+  return createClient(clientOptions(asking, world));
+}
+
+/** The options of that client. */
+export function clientOptions(asking: GlobalArguments, world: World): RequesterOptions {
   const key = keyOf(asking, world);
-  return createClient({
+  return {
     url: nodeUrl(asking.url),
     fetch: world.fetch,
     wait: world.wait,
     bigint: true,
     ...(key !== undefined && { key }),
-  });
+  };
 }
 
 /** Throws when a key is named that is none. */

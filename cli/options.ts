@@ -67,6 +67,7 @@ export const OPTIONS = {
   "submit-changed": flag("with --from-step: also submit jobs whose payload has changed"),
   "with-worker": flag("run the handler in a worker of your own, instead of the node's sandbox"),
   "retry-inherit": flag("take the retry rules that aren't given from the handler"),
+  "whole-list": flag("the payload is a whole list for a handler that collects, not an item"),
   "accept-change": flag("let a held job go on with its new code"),
   "state": text(JOB_STATES, "filter by state"),
   "states": text("STATE,…", "send events for these job states; default: all"),

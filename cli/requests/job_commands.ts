@@ -22,9 +22,9 @@ import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
 import { addedColumns, card, pageText, table } from "../table.ts";
 import { RETRY_COMMAND } from "./job_retry.ts";
-import { job, jobLine, UPDATE_COMMAND } from "./job_update.ts";
+import { job, jobLine, listText, UPDATE_COMMAND } from "./job_update.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
-import { JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
+import { ITEM_OPTIONS, JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
 import { sendForWholePage } from "./whole_page.ts";
 
 const PAGE = ["order", "limit", "cursor"] as const satisfies readonly OptionName[];
@@ -41,6 +41,7 @@ export const JOB_COMMANDS: Commands = {
     options: [
       ...JOB_OPTIONS,
       ...TIME_OPTIONS,
+      ...ITEM_OPTIONS,
       ...["idempotency-key", "follow"] as const,
       ...["unique", "window", "on-conflict", "debounce", "wait", "max-wait"] as const,
       ...["throttle", "every"] as const,
@@ -49,6 +50,7 @@ export const JOB_COMMANDS: Commands = {
     examples: [
       `submit send-invoice '{"customer":"c-17","cents":4200}' --delay 10m --attempts 5`,
       "submit echo @order.json --unique order-7 --on-conflict keep --follow",
+      `submit digest '{"comment":41}' --collect-key user-7 --collect-wait 5m`,
     ],
     request: ([name = "", payload], values, readText) => ({
       method: "POST",
@@ -237,6 +239,7 @@ function jobCard(job: Answer): string {
   const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...rest } = job;
   const fields = {
     ...rest,
+    collected: listText(job["collected"]),
     attempt: latestAttempt ?? job["attempt"],
     firstStartedAt: job["firstStartedAt"] === job["startedAt"] ? null : job["firstStartedAt"],
   };
@@ -257,11 +260,20 @@ function attemptTable(attempts: readonly Answer[]): string {
 function jobTable({ jobs, cursor }: Answer): string {
   const waits = (jobs as Answer[]).map(waitTerms);
   const anyWaits = waits.some((terms) => terms !== "");
+  const lists = (jobs as Answer[]).map(({ collected }) => listText(collected) ?? "");
+  const anyLists = lists.some((text) => text !== "");
   const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt, heldSince }, at) =>
-    [id, heldSince ? `${state} (held)` : state, name, queue, runAt, ...anyWaits ? [waits[at]] : []]
-      .map(String)
+    [
+      ...[id, heldSince ? `${state} (held)` : state, name, queue, runAt],
+      ...anyWaits ? [waits[at]] : [],
+      ...anyLists ? [lists[at]] : [],
+    ].map(String)
   );
-  const header = ["ID", "STATE", "NAME", "QUEUE", "RUN AT", ...anyWaits ? ["WAITING FOR"] : []];
+  const header = [
+    ...["ID", "STATE", "NAME", "QUEUE", "RUN AT"],
+    ...anyWaits ? ["WAITING FOR"] : [],
+    ...anyLists ? ["LIST"] : [],
+  ];
   return pageText(table(rows, header), cursor);
 }
 

@@ -2,6 +2,7 @@
  * JobUpdate: the command that changes a job which waits.
  * @module
  */
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { type Answer, jsonBody, orNull, readJson, type RequestCommand } from "../command.ts";
 import { fieldsOf, JOB_OPTIONS } from "./submission.ts";
 
@@ -11,9 +12,20 @@ export function job(id = ""): string {
 }
 
 /** A job in one line. */
-export function jobLine({ id, state, name, runAt }: Answer): string {
+export function jobLine({ id, state, name, runAt, collected }: Answer): string {
   // Who may write but not read is told less.
-  return [id, state, name, runAt].filter((part) => part !== undefined).join("  ");
+  const parts = [id, state, name, runAt, listText(collected)];
+  return parts.filter((part) => part !== undefined).join("  ");
+}
+
+/** A job's `collected` in words; undefined if it has none. */
+export function listText(collected: unknown): string | undefined {
+  if (collected === undefined) return undefined;
+  const { key, count, size, open } = collected as NonNullable<Job["collected"]>;
+  const items = open
+    ? `collecting ${count} of ${size} items`
+    : `${count} ${count === 1 ? "item" : "items"}`;
+  return key === null ? items : `${items} for ${JSON.stringify(key)}`;
 }
 
 /** `update`. */

@@ -10,9 +10,19 @@ import type { ReadText } from "../world.ts";
 /** The options that say when a single job runs; a schedule says so itself. */
 export const TIME_OPTIONS = ["delay", "run-at"] as const satisfies readonly OptionName[];
 
+/** The options that add the payload to a list, which a schedule can't do. */
+export const ITEM_OPTIONS = [
+  "collect-key",
+  "collect-wait",
+  "collect-size",
+] as const satisfies readonly OptionName[];
+
 /** The options that say how a job is to be run. */
 export const JOB_OPTIONS: readonly OptionName[] = (Object.keys(JOB_FIELD_OPTIONS) as OptionName[])
-  .filter((name) => !TIME_OPTIONS.some((one) => one === name)).concat("retry-inherit");
+  .filter((name) => ![...TIME_OPTIONS, ...ITEM_OPTIONS].some((one) => one === name)).concat(
+    "retry-inherit",
+    "whole-list",
+  );
 
 /** What they mean for a job, where that is not what they mean elsewhere. */
 export const JOB_MEANINGS = {
@@ -33,6 +43,15 @@ export function submission(
 ): Record<string, unknown> {
   const job = fieldsOf(values);
   if (payload !== undefined) job["payload"] = readJson("PAYLOAD", payload, readText);
+  if (values["whole-list"]) {
+    const other = ITEM_OPTIONS.find((option) => values[option] !== undefined);
+    if (other !== undefined) {
+      throw new Error(
+        `--whole-list can't be used with --${other}, which makes the payload an item`,
+      );
+    }
+    job["collect"] = false;
+  }
   return { name, ...job, ...sharedKey(values) };
 }
 

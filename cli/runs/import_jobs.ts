@@ -11,10 +11,11 @@
  * @module
  */
 import { TextError } from "../../runtime/files/text.ts";
-import type { AnyHandlers, BulkJob, BulkOutcome } from "../../sdk/typescript/client.ts";
+import type { AnyHandlers, BulkJob } from "../../sdk/typescript/client.ts";
 import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../sdk/typescript/client/bulk.ts";
+import { Requester } from "../../sdk/typescript/client/requester.ts";
 import { EXIT, readCount, type RunProgram, type Values } from "../command.ts";
-import { connect } from "../connection.ts";
+import { clientOptions, connect } from "../connection.ts";
 import { problemText } from "../error_text.ts";
 import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, NoHeaderError } from "../../services/import/file_error.ts";
@@ -24,6 +25,7 @@ import { Progress } from "../progress.ts";
 import { table } from "../table.ts";
 import type { FileInput } from "../../services/import/file_input.ts";
 import type { World } from "../world.ts";
+import { isItemWithId, type LineOutcome, submitItems } from "./import_items.ts";
 import { rehearsal } from "../../gateway/jobs/submit/rehearsal.ts";
 
 /** Refused lines that are told one by one, and warnings; the rest are counted. */
@@ -72,7 +74,7 @@ export const importJobs: RunProgram = async (plan, world) => {
       tellTable(table, report, { json, world });
     },
   };
-  const submit = values["dry-run"] === true ? null : connect(plan, world);
+  const submit = values["dry-run"] === true ? null : submitter(plan, world);
   const progress = new Progress(world);
   const startedMs = world.nowMs();
   const skipsStarted = values["skip-started"] === true;
@@ -83,7 +85,7 @@ export const importJobs: RunProgram = async (plan, world) => {
       if (lacksZone) continue;
       if (submit === null) await rehearse(report, items);
       else {
-        const outcomes = await submit.submitMany(items.map(({ job }) => job));
+        const outcomes = await submit(items.map(({ job }) => job));
         for (const [at, outcome] of outcomes.entries()) count(report, items[at]!, outcome);
         repeatable += items.filter(({ job }, at) =>
           outcomes[at]!.kind === "accepted" && job.id === undefined && !sharesKey(job)
@@ -120,6 +122,22 @@ export const importJobs: RunProgram = async (plan, world) => {
   if (report.unknown !== undefined) return EXIT.unreachable;
   return report.refused === 0 ? EXIT.done : EXIT.refused;
 };
+
+/** Submits jobs, and then those of them that have turned out to be items. */
+function submitter(
+  plan: Parameters<RunProgram>[0],
+  world: World,
+): (jobs: readonly BulkJob<AnyHandlers>[]) => Promise<LineOutcome[]> {
+  const [client, requester] = [connect(plan, world), new Requester(clientOptions(plan, world))];
+  return async (jobs) => {
+    const outcomes = await client.submitMany(jobs);
+    const items = jobs.filter((_, at) => isItemWithId(outcomes[at]!));
+    const ofItems = (await submitItems(requester, items)).values();
+    return outcomes.map((outcome) =>
+      isItemWithId(outcome) ? ofItems.next().value! : outcome as LineOutcome
+    );
+  };
+}
 
 /** Counts what would be submitted, and what the API would refuse. */
 async function rehearse(report: ImportReport, items: readonly ImportItem[]): Promise<void> {
@@ -237,7 +255,7 @@ function sharesKey({ unique, debounce, throttle }: BulkJob<AnyHandlers>): boolea
   return (unique ?? debounce ?? throttle) !== undefined;
 }
 
-function count(report: ImportReport, { line, warnings }: ImportItem, outcome: BulkOutcome): void {
+function count(report: ImportReport, { line, warnings }: ImportItem, outcome: LineOutcome): void {
   if (outcome.kind === "accepted") {
     report.accepted++;
     warn(report, line, [...warnings, ...outcome.job.warnings ?? []]);

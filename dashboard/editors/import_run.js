@@ -2,7 +2,7 @@
  * ImportRun: what a dry run found, and the submission of its jobs.
  *
  * Intuition: a job's id is the import's name and a digest of the job, so an import that broke off can be repeated,
- * and so can one whose file was mended.
+ * and so can one whose file was mended. An item for a list can't have an id, so that becomes its idempotency key.
  * @module
  */
 import { part, post } from "../api.js";
@@ -94,11 +94,19 @@ export async function submitJobs({ jobs, errors }, all, report) {
   addEventListener("beforeunload", stay);
   try {
     for (const batch of batches(jobs)) {
-      const answer = await post("/jobs", batch.map((item) => requestOf(item, all)));
+      const requests = batch.map((one) => requestOf(one, all));
+      const answer = await post("/jobs", requests);
       done.accepted += answer.accepted;
-      for (const { index, status, takenBy, detail } of answer.errors) {
-        if (status === 409 && takenBy === undefined) done.existing++;
+      const items = [];
+      for (const { index, status, takenBy, detail, errors } of answer.errors) {
+        if (isItemWithId(errors)) items.push(index);
+        else if (status === 409 && takenBy === undefined) done.existing++;
         else done.errors.push({ line: batch[index].line, why: detail });
+      }
+      const outcomes = await submitItems(items.map((index) => requests[index]));
+      for (const [at, { status, problem }] of outcomes.entries()) {
+        if (problem) done.errors.push({ line: batch[items[at]].line, why: problem.detail });
+        else done[status === 200 ? "existing" : "accepted"]++;
       }
       bar.value = done.sent += batch.length;
     }
@@ -124,6 +132,22 @@ export async function submitJobs({ jobs, errors }, all, report) {
     );
     report.scrollIntoView({ block: "nearest" });
   }
+}
+
+/**
+ * Only the node knows which handlers collect, and it says so by refusing the id.
+ * @param {api.Problem["errors"]} errors
+ */
+function isItemWithId(errors) {
+  return errors?.length === 1 && errors[0].path === "id" &&
+    errors[0].message.startsWith("can't be used with collect");
+}
+
+/** @param {api.JobRequest[]} requests */
+async function submitItems(requests) {
+  if (requests.length === 0) return [];
+  const submissions = requests.map(({ id, ...job }) => ({ job, idempotencyKey: id }));
+  return (await post("/jobs/batch", { submissions })).outcomes;
 }
 
 /**

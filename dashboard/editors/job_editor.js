@@ -6,6 +6,7 @@ import { call, get, part } from "../api.js";
 import { durationField, fieldRow, momentField, textField } from "../forms/fields.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, show } from "../parts/dom.js";
+import { hasList } from "../parts/job_items.js";
 import { editorPage, randomKey, section } from "./editor.js";
 import { code } from "../browse/code.js";
 
@@ -57,6 +58,12 @@ export function newJobPage(page) {
       value: original ? copyOf(original) : { name, queue },
       fields: [
         original && notCopied(original),
+        original && hasList(original) &&
+        el(
+          "p",
+          { class: "note" },
+          "The copy runs with this whole list, and takes no further items.",
+        ),
         section(
           "What to run",
           jobFields(
@@ -113,7 +120,7 @@ function copyOf(job) {
     Object.entries(job).filter(([name, value]) => COPIED.has(name) && value !== null),
   );
   // Its payload is a list already, and must not become an item of another.
-  if ((job.collected ?? job.collect) !== undefined) copy.collect = false;
+  if (hasList(job)) copy.collect = false;
   if (!isDueAsAsked(job)) return copy;
   /** @param {string} iso */
   const after = (iso) => Date.parse(iso) - Date.parse(job.runAt);

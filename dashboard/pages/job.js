@@ -20,6 +20,7 @@ import { fullMoment, span } from "../parts/format.js";
 import { attemptText, knowsRetryRules, startOf } from "../parts/job_times.js";
 import { followOne } from "../live.js";
 import { jobCommands } from "../parts/job_commands.js";
+import { itemsText, openListNote } from "../parts/job_items.js";
 import { heldNote, stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/job_waits.js";
 import { logCard } from "../parts/journals.js";
 import { traceAddress } from "../settings.js";
@@ -45,7 +46,7 @@ const PLACED = [
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
-  ...["firstStartedAt", "latestAttempt", "hasWaited"],
+  ...["firstStartedAt", "latestAttempt", "hasWaited", "collected", "collect"],
 ];
 
 /** @param {import("../app.js").Page} page */
@@ -109,6 +110,7 @@ function draw(page, { job, body, timeline, log, code, load }) {
   show(
     body,
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
+    openListNote(job),
     job.heldSince && heldNote(),
     undoNotes(job),
     waitNotes(job),
@@ -168,6 +170,7 @@ function details(job, timeline) {
       job.concurrencyKey &&
       link(`/jobs?concurrencyKey=${part(job.concurrencyKey)}`, job.concurrencyKey),
     ],
+    ["List", itemsText(job)],
     ["Run", job.run > 1 ? job.run : null],
     ["Attempt", attemptText(job)],
     ["Worker", job.worker && workerLink(job.worker)],

@@ -7,6 +7,7 @@ import { rerunMany } from "../forms/rerun_many.js";
 import { button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { actOn } from "../parts/job_actions.js";
 import { conditions, filterBar } from "../parts/job_filter.js";
+import { listSummary } from "../parts/job_items.js";
 import { errorText, excerpt, JobList } from "../parts/job_list.js";
 import { waitSummary } from "../parts/job_waits.js";
 import { savedViewsBar } from "../browse/saved_views.js";
@@ -105,6 +106,7 @@ function leadOf(job, { search, where }) {
   const summary = waitSummary(job);
   return [
     link(`/jobs/${part(job.id)}`, job.name),
+    listSummary(job),
     summary !== null && excerpt(summary, { kind: job.finishedAt === null ? "" : "error" }),
     job.error && excerpt(errorText(job.error), { search, kind: "error" }),
     (search || where || job.error === null) && job.payload !== null &&

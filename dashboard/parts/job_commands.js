@@ -12,6 +12,7 @@ import { descendantsChoice } from "./action_dialog.js";
 import { ActionReport } from "./action_report.js";
 import { ask } from "./dialogs.js";
 import { act, button, editorLink, el, toast } from "./dom.js";
+import { many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
 import { sendSignal } from "./job_waits.js";
 
@@ -35,6 +36,10 @@ const EMPTY = {
 };
 /** @type {api.JobStateName[]} */
 const FINISHED = ["completed", "failed", "cancelled"];
+const OPEN_LIST =
+  "The payload can't be edited while its list is open, because items that arrive meanwhile would " +
+  'be lost. To edit it, cancel the job and use "Edit and retry". Changing the queue or the ' +
+  "concurrency key closes the list.";
 
 /**
  * The buttons that the job's state allows.
@@ -117,7 +122,7 @@ export function jobCommands(job, load) {
  * @param {api.Job} job
  * @param {() => unknown} load
  */
-async function cancel({ id, name, state, upfront }, load) {
+async function cancel({ id, name, state, upfront, collected }, load) {
   if (upfront) {
     // That dialog names the job's dependents, and offers to cancel them.
     await actOn("cancel", { filters: [{ ids: [id] }], which: `${name} ${id}` });
@@ -128,11 +133,13 @@ async function cancel({ id, name, state, upfront }, load) {
     report.add(answer);
     return report.consequences();
   }, () => el("p", {}, "Its children are cancelled too, and its steps' undos run."));
+  const items = collected &&
+    el("p", {}, `Its list of ${many(collected.count, "item")} doesn't move to another job.`);
   const agreed = await ask("Cancel this job?", {
     text: `${name} ${id} ${
       state === "running" ? "is running: its attempt is stopped." : "will not run."
     }`,
-    fields: [el("div", { class: "action-report" }, consequences)],
+    fields: [el("div", { class: "action-report" }, items, consequences)],
     confirm: "Cancel the job",
     kind: "danger",
   });
@@ -149,7 +156,7 @@ async function change(job, load) {
     text: "The change applies only if the job has not started yet.",
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
-      await payloadField(job, {
+      job.collected?.open ? el("p", { class: "note" }, OPEN_LIST) : await payloadField(job, {
         advice: "To run them again, cancel the job and retry it from the start.",
       }),
       optionFields(),

@@ -23,11 +23,14 @@ const OPTION_NAMES: Readonly<Record<string, string>> = {
   "retry.notOn": "retry-not-on",
   "retention.completed": "keep-completed",
   "retention.failed": "keep-failed",
+  "collect.key": "collect-key",
+  "collect.wait": "collect-wait",
+  "collect.size": "collect-size",
 };
 /** Operands, not options. */
 const OPERANDS: readonly string[] = ["name", "payload"];
 /** Columns with these names are about the payload. */
-const NO_COLUMNS: readonly string[] = ["payload", "metadata", "traceContext"];
+const NO_COLUMNS: readonly string[] = ["payload", "metadata", "traceContext", "collect"];
 /** A table gives it within `retry`, and the command line has a flag for it. */
 const INHERIT = "retry.inherit";
 
@@ -57,7 +60,8 @@ export function jobFieldsText(): string {
         : "json";
       const isLeaf = form !== "json" || prefix !== "" || name === "schedule";
       const field = { path, form, schema: { ...schema, ...one } } as const;
-      return [field, ...isLeaf ? [] : fieldsOf(schema, `${path}.`)];
+      const object = schema.anyOf?.find(({ type }) => type === "object") ?? schema;
+      return [field, ...isLeaf ? [] : fieldsOf(object, `${path}.`)];
     });
   const fields = fieldsOf(root, "").filter(({ path }) =>
     !NO_COLUMNS.includes(path) && path !== INHERIT

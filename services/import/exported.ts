@@ -87,11 +87,13 @@ export function jobRequestOf(job: Document): Document | string {
   if (!WAITS.includes(String(state))) return `is ${state}: only waiting jobs can be imported`;
   // Only a payload can be null; in an option, null means that the job has none.
   const copied = COPIED.filter((name) => name === "payload" || job[name] != null);
+  const isList = (job["collected"] ?? job["collect"]) !== undefined &&
+    Array.isArray(job["payload"]);
   return {
     ...Object.fromEntries(copied.map((name) => [name, job[name]])),
     ...withUnits(job),
     // Its payload is a list already, and must not become an item of another.
-    ...((job["collected"] ?? job["collect"]) !== undefined && { collect: false }),
+    ...(isList && { collect: false }),
     ...(expiresAt !== null && { expires: expiresAt }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };

@@ -1,5 +1,6 @@
 /** The dashboard in a real browser. Steps share a node and a tab, whose starts cost more than most steps do. */
 import { ACTIONS, loadsAgain } from "./dashboard/actions.ts";
+import { DIGEST, followsList } from "./dashboard/lists.ts";
 import { KEYS, managesKeys, missesNode, signsIn, triesRequests } from "./dashboard/keys.ts";
 import { looksRight } from "./dashboard/looks.ts";
 import { OUTAGE_STEPS } from "./dashboard/outage.ts";
@@ -77,9 +78,11 @@ browserTest("a workflow is repaired from the dashboard", async (test, browser) =
 browserTest("many jobs and their flows are repaired from the dashboard", async (test, browser) => {
   await using workspace = await Workspace.create();
   await workspace.writeHandler("parcel", PARCEL);
+  await workspace.writeHandler("digest", DIGEST);
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "only the jobs that ran a step before its fix are rerun": rerunsMany,
     "every retry of a flow's job offers to resume the flow": resumesFlows,
+    "an open list is shown as it grows, and is changed, copied and imported into": followsList,
   });
 });

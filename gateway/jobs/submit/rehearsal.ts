@@ -31,12 +31,23 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
   return (job) => {
     const sent = body.parseJson(writeJson(job), limits.JSON_DEPTH_MAX);
     if (sent instanceof problem.Problem) return { problems: problemsOf(sent), warnings: [] };
-    const submission = submissions.parse(sent.value, { idempotencyKey: null, traceId: null });
+    const submission = submissions.parse(asRehearsed(sent.value), {
+      idempotencyKey: null,
+      traceId: null,
+    });
     return {
       problems: submission instanceof problem.Problem ? problemsOf(submission) : [],
       warnings: jobWarnings(sent.value),
     };
   };
+}
+
+/** An item's handler may declare the `wait` that it lacks, and an import sends its id as its idempotency key. */
+function asRehearsed(job: unknown): unknown {
+  const { collect } = Object(job) as { readonly collect?: unknown };
+  if (typeof collect !== "object" || collect === null || Array.isArray(collect)) return job;
+  const { id: _, ...item } = job as { readonly id?: unknown };
+  return { ...item, collect: { wait: 0, ...collect } };
 }
 
 function problemsOf({ more: { errors = [] } }: Problem): string[] {

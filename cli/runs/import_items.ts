@@ -1,0 +1,86 @@
+/**
+ * ImportItems: the lines of an import that are items for lists. An item can't have an id, so the id that the file or
+ * `--id-prefix` gives it becomes its idempotency key (cli.I2).
+ * @module
+ */
+import type { AnyHandlers, BulkJob, BulkOutcome } from "../../sdk/typescript/client.ts";
+import type { BatchAnswer } from "../../sdk/typescript/client/api_types.ts";
+import type { ItemProblem } from "../../sdk/typescript/client/bulk.ts";
+import { isOutcomeUnknown, isTransient } from "../../sdk/typescript/client/failures.ts";
+import { writeJson } from "../../sdk/typescript/client/json_text.ts";
+import type { Requester } from "../../sdk/typescript/client/requester.ts";
+
+/** Of one request, unless one item alone is larger: below the API's limit, even if each takes three bytes. */
+const BATCH_CHARS_MAX = 250_000;
+
+/** What became of a line. */
+export type LineOutcome =
+  | {
+    readonly kind: "accepted";
+    readonly job: { readonly warnings?: readonly string[] | undefined };
+  }
+  | { readonly kind: "exists" }
+  | { readonly kind: "refused"; readonly problem: ItemProblem }
+  | { readonly kind: "unknown"; readonly id: string | null };
+
+interface Sending {
+  readonly text: string;
+  /** An earlier try may have added it. */
+  isInDoubt: boolean;
+  outcome: LineOutcome;
+}
+
+/** Only the node knows which handlers collect, and it says so by refusing the id. */
+export function isItemWithId(outcome: BulkOutcome): boolean {
+  const [error, ...others] = outcome.kind === "refused" ? outcome.problem.errors ?? [] : [];
+  return others.length === 0 && error?.path === "id" &&
+    error.message.startsWith("can't be used with collect");
+}
+
+/** Submits the items in their order. Rejects as `Requester.send` does. */
+export async function submitItems(
+  requester: Requester,
+  items: readonly BulkJob<AnyHandlers>[],
+): Promise<LineOutcome[]> {
+  const all = items.map(({ id, ...job }): Sending => ({
+    text: writeJson({ job, idempotencyKey: id }),
+    isInDoubt: false,
+    outcome: { kind: "unknown", id: null },
+  }));
+  for (let from = 0; from < all.length;) {
+    let chars = 0;
+    const end = all.findIndex(({ text }, at) =>
+      at >= from && (chars += text.length) > BATCH_CHARS_MAX && at > from
+    );
+    let open = all.slice(from, end < 0 ? undefined : end);
+    from += open.length;
+    for (let tries = 1; open.length > 0 && tries <= requester.attempts; tries++) {
+      if (tries > 1) await requester.wait(requester.backoffMs(tries), undefined);
+      const left = await submitOnce(requester, open);
+      // Under a rate limit, each try gets only some of them through.
+      if (left.length < open.length) tries = 1;
+      open = left;
+    }
+  }
+  return all.map(({ outcome }) => outcome);
+}
+
+/** Returns those that another try may get through. */
+async function submitOnce(requester: Requester, items: readonly Sending[]): Promise<Sending[]> {
+  const { body, doubtful } = await requester.send<BatchAnswer>({
+    method: "POST",
+    path: "/jobs/batch",
+    text: `{"submissions":[${items.map(({ text }) => text).join()}]}`,
+    repeatable: true,
+  });
+  return items.filter((item, at) => {
+    const { status, problem, warnings } = body.outcomes[at]!;
+    item.isInDoubt ||= doubtful || isOutcomeUnknown(status);
+    if (problem === undefined) {
+      const isOld = status === 200 && !item.isInDoubt;
+      item.outcome = isOld ? { kind: "exists" } : { kind: "accepted", job: { warnings } };
+    } else if (item.isInDoubt && isTransient(status)) item.outcome = { kind: "unknown", id: null };
+    else item.outcome = { kind: "refused", problem };
+    return isTransient(status);
+  });
+}
