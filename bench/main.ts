@@ -13,6 +13,7 @@
  * @module
  */
 import { cpus } from "node:os";
+import { measureCollect } from "./application/collect.ts";
 import { CASE_JOBS, compare } from "./application/comparison.ts";
 import {
   measureBullMqClasses,
@@ -80,6 +81,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "fleet-balancer": (options) => measureScaling(options, { from: 3, balancer: 1 }),
   /** What each option of a job costs, on the first store, beside BullMQ and the commit of `--against`. */
   "options": measureJobOptions,
+  /** Events in collected lists, beside BullMQ with a job for each. */
+  "collect": measureCollect,
   /** 12,000 tenants that have reached their rate limit, on three nodes. */
   "throttled": measureThrottled,
   /** How late the first jobs of a new node start. */

@@ -57,6 +57,11 @@ export async function startRedis(): Promise<RedisServer | undefined> {
   };
 }
 
+/** All that the server has written to its append-only file, bytes. */
+export async function appendedBytes(port: number): Promise<number> {
+  return Number(/aof_current_size:(\d+)/.exec(await sendAll(port, "INFO persistence"))?.[1]);
+}
+
 async function installedVersion(): Promise<string | undefined> {
   try {
     const { stdout } = await new Deno.Command("redis-server", { args: ["--version"] }).output();

@@ -18,6 +18,7 @@ import {
   type Timed,
   untilCompleted,
 } from "./cases.ts";
+import { type EventRound, handleEvents, prepareEvents, untilHandled } from "./events.ts";
 import { prepareRound, type Shape, startWorkers, takeWaits } from "./fleet.ts";
 import { graphileWorker } from "./graphile_worker.ts";
 import { type OptionRound, prepareOption } from "./job_options.ts";
@@ -52,6 +53,9 @@ const REQUESTS = {
     void (timed = await CASES[name](await queue(), jobs)),
   prepareOption: async (round: OptionRound) =>
     void ([timed, stopWorker] = await prepareOption(address, round)),
+  prepareEvents: async (round: EventRound) => void (timed = await prepareEvents(address, round)),
+  handleEvents: (side: EventRound["side"]) => handleEvents(side, address),
+  untilHandled,
   run: () => timed!(),
   fill: async (jobs: number, queues: number) => fill(await queue(), jobs, queues),
   untilCompleted: async (jobs: number, everyMs: number) =>
