@@ -5,6 +5,8 @@ import io
 import random
 from unittest import mock
 
+import pytest
+
 from orrery._protocol.plain_response import PlainResponse
 
 STARTS = [b"HTTP/1.1 200 OK", b"HTTP/1.1 202 Accepted"] * 4 + [
@@ -49,3 +51,11 @@ def test_a_mocked_socket_needs_no_buffer() -> None:
     with PlainResponse(mock.Mock(makefile=lambda _: io.BytesIO(data))) as response:
         response.begin()
         assert response.read() == b"{}"
+
+
+@pytest.mark.parametrize("interim", [b"102 Processing", b"103 Early Hints\r\nlink: </a.css>"])
+@pytest.mark.parametrize("final", [b"200 OK", b"404 Not Found"])
+def test_interim_responses_are_skipped(interim: bytes, final: bytes) -> None:
+    data = b"HTTP/1.1 %b\r\ncontent-length: 2\r\n\r\n{}" % final
+    found = read(PlainResponse, b"HTTP/1.1 %b\r\n\r\n" % interim * 2 + data, "POST", 8192)
+    assert found == read(PlainResponse, data, "POST", 8192)

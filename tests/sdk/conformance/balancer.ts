@@ -42,6 +42,8 @@ export class Balancer implements AsyncDisposable {
   prepares: (answer: string) => number = () => 0;
   /** True: it passes each piece of an answer on at once, and neither drops nor edits it. */
   streams = false;
+  /** True: an interim response, 103 Early Hints, precedes each answer. */
+  hints = false;
   readonly #server = createServer((incoming, outgoing) => {
     this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
   });
@@ -73,6 +75,7 @@ export class Balancer implements AsyncDisposable {
     const body = await buffer(incoming);
     const seen = { method, path, body: body.toString() };
     const node = this.nodes[this.seen.push(seen) % this.nodes.length];
+    if (this.hints) outgoing.writeEarlyHints({ link: "</style.css>; rel=preload" });
     await this.holds(seen);
     const status = this.refuses(seen);
     if (status !== undefined) {

@@ -44,6 +44,19 @@ async function untilJobsCost(requests: number, scene: Scene, balancer: Balancer)
 const REFUSED_POLLS = 3;
 
 export const EXCHANGE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "clients and workers skip interim responses"(scene) {
+    const balancer = await scene.balancer();
+    balancer.hints = true;
+    const worker = await scene.worker({ url: balancer.url });
+    const client = scene.client({ url: balancer.url });
+    for (const text of ["first", "second", "third"]) {
+      const job = { name: scene.name("script"), queue: scene.queue, payload: { do: [say(text)] } };
+      const id = (await client.call({ call: "submit", ...job })).ok as string;
+      assert.deepEqual(outcomes(await scene.ends(id)), ["ok"]);
+      await worker.says(id, text);
+    }
+  },
+
   async "a poll that gets 429 waits for Retry-After, and needs no heartbeat"(scene) {
     const balancer = await scene.balancer();
     const pollsAtMs: number[] = [];

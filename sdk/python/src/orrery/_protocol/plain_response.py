@@ -18,6 +18,13 @@ class PlainResponse(HTTPResponse):
     _method: str
 
     def begin(self) -> None:
+        self._read_head()
+        # Of the interim responses, `http.client` skips only 100. No HTTP follows a 101.
+        while 101 < self.status < 200:
+            self.headers = None  # type: ignore[assignment]
+            self._read_head()
+
+    def _read_head(self) -> None:
         # The mocked sockets of an application's tests may have no buffer.
         head = _PLAIN_HEAD.match(self.fp.peek()) if hasattr(self.fp, "peek") else None
         if head is None or self._method == "HEAD":
