@@ -395,7 +395,7 @@ function attemptFailed(
     { ...judged, errorName: error.name, bases, failures },
     ending.chance,
   );
-  const step = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
+  const next = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
     job,
     {
       ...OVER,
@@ -407,7 +407,17 @@ function attemptFailed(
     },
     ending,
   );
-  return job === ending.job ? step : { ...step, carries: { body: encodeSpec(job) } };
+  const isUnlisted = verdict.kind === "give-up" && verdict.why === "not-listed";
+  const step = how === "timeout" && isUnlisted && failures < job.spec.retry.attempts
+    ? withLogLine(next, unlistedTimeoutLine(nowMs))
+    : next;
+  if (job === ending.job) return step;
+  return { ...step, carries: { ...step.carries, body: encodeSpec(job) } };
+}
+
+function unlistedTimeoutLine(nowMs: number): string {
+  return `${new Date(nowMs).toISOString()} the attempt timed out, and is not retried, because ` +
+    `the retry rule "on" doesn't list timeouts. To retry them, add ${TIMEOUT_ERROR_NAME} to that list`;
 }
 
 /** (job.J26) Only the latest such try stays in the history, and losses between tries don't add up. */

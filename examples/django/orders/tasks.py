@@ -18,7 +18,7 @@ def write_invoice(order_id: int, price: Decimal) -> None:
     order.save(update_fields=["invoiced"])
 
 
-@orrery.task(queue="mail", retry={"attempts": 5, "on": [OSError]}, timeout="30s")
+@orrery.task(queue="mail", retry={"attempts": 5, "on": [OSError, TimeoutError]}, timeout="30s")
 def send_confirmation(order_id: int) -> None:
     order = Order.objects.get(pk=order_id)
     text = f"We are packing {order.quantity} of {order.product.name}."

@@ -283,6 +283,12 @@ export const HANDLER_TIMEOUT_CASES: Record<
     assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
   },
 
+  async "a timeout that the rule `on` leaves out is explained in the job's log"(scene) {
+    const id = await scene.script([UNTIL_STOPPED], { timeout: "2s", retry: { on: ["OSError"] } });
+    assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
+    assert.match((await scene.log(id)).join("\n"), /is not retried.*add TimeoutError/);
+  },
+
   async "a handler that ignores its timeout is given up after its grace period"(scene) {
     const id = await scene.script([{ op: "ignore", ms: 600_000, attempt: 1 }], {
       timeout: "2s",
