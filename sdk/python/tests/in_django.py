@@ -21,7 +21,10 @@ from orrery.testing import TestNode
 # Another thread would have another database, without the table.
 settings.configure(
     INSTALLED_APPS=["orrery.django"],
-    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}},
+    DATABASES={
+        alias: {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
+        for alias in ("default", "orders")
+    },
 )
 django.setup()
 connection.cursor().execute("create table seven as select 7")
@@ -68,6 +71,47 @@ def test_the_fixture_is_the_projects_and_gets_a_job_on_commit(orrery_node: TestN
 
 @orrery.task
 def store(text: str) -> None: ...
+
+
+def test_a_transaction_of_another_database_is_announced(
+    orrery_node: TestNode, caplog: pytest.LogCaptureFixture
+) -> None:
+    store.delay_on_commit("without a transaction")
+    with transaction.atomic(), transaction.atomic(using="orders"):
+        store.delay_on_commit("in both")
+    assert not caplog.text
+    with transaction.atomic(using="orders"):
+        store.delay_on_commit("a")
+        store.apply_async_on_commit(["b"])
+        assert len(orrery_node.submitted()) == 4
+    assert caplog.text.count('a transaction of the database "orders"') == 1
+    assert "ON_COMMIT" in caplog.text
+
+
+def test_a_job_can_wait_for_the_commits_of_all_databases(
+    orrery_node: TestNode, caplog: pytest.LogCaptureFixture
+) -> None:
+    for setting in ({"ON_COMMIT": "all"}, {"DEFAULTS": "0.9"}):
+        with override_settings(ORRERY=setting):
+            with transaction.atomic(using="orders"):
+                read.delay_on_commit()
+                with transaction.atomic():
+                    read.delay_on_commit()
+                transaction.set_rollback(True, using="orders")
+            with transaction.atomic():
+                with transaction.atomic(using="orders"):
+                    store.delay_on_commit("in both")
+                orrery_node.assert_not_submitted(read)
+                before = len(orrery_node.submitted())
+            assert len(orrery_node.submitted()) == before + 1
+            store.delay_on_commit("without a transaction")
+            with pytest.raises(orrery.UnsendableError), transaction.atomic(using="orders"):
+                store.options(priority=10).delay_on_commit("")
+    assert (len(orrery_node.submitted()), caplog.text) == (4, "")
+    declined = override_settings(ORRERY={"DEFAULTS": "0.9", "ON_COMMIT": "default"})
+    with declined, transaction.atomic(using="orders"):
+        read.delay_on_commit()
+        orrery_node.assert_submitted(read)
 
 
 def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None:

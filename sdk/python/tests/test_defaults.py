@@ -106,3 +106,20 @@ def test_an_error_names_the_default_behind_it(
             assert [
                 one for one in ("`strict` by default", "default `timeout`") if one in text
             ] == named
+
+
+@pytest.mark.parametrize(
+    ("retry", "is_explained"),
+    [
+        ({"on": [OSError]}, True),
+        ({"on": [Exception]}, True),
+        ({"on": [OSError], "attempts": 1}, False),
+        ({"on": [OSError, TimeoutError]}, False),
+        ({"not_on": [TimeoutError]}, False),
+    ],
+)
+def test_a_timeout_that_the_rules_leave_out_is_explained(retry: Any, is_explained: bool) -> None:
+    with TestNode(raise_failures=False) as node:
+        job = node.client.submit(hangs, None, timeout="10ms", retry=retry)
+        assert job.wait().state == "failed"
+        assert ["add TimeoutError" in line for line in job.logs()] == [True] * is_explained

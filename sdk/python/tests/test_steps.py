@@ -19,6 +19,7 @@ from orrery._protocol.checks import PayloadCheck, hash_of
 from orrery._protocol.failure import failure_report
 from orrery._protocol.keys import stored_name
 from orrery._values.json_text import to_text
+from orrery.testing import TestNode
 
 
 def test_a_function_keeps_its_own_arguments_named_retry_and_undo() -> None:
@@ -124,3 +125,39 @@ def test_a_set_from_json_is_a_set_in_a_stable_order() -> None:
     assert repr(names) == "{'j'}"
     assert list(orrery.from_json(list[Team], [{"names": letters}])[0].names) == letters
     assert list(orrery.from_json(set[int], [8, 1, 10])) == list({8, 1, 10})
+
+
+@pytest.mark.parametrize("result", ["room 7", {"room": 7}, [7]])
+def test_an_undo_by_the_name_of_a_task_gets_the_result(result: object) -> None:
+    unbooked = []
+
+    @orrery.task("unbook")
+    def unbook(booking: object) -> None:
+        unbooked.append(booking)
+
+    @orrery.handler
+    def trip(ctx: orrery.Context, _: None) -> None:
+        ctx.step("book", lambda: result, undo="unbook")
+        raise orrery.JobError("declined", retryable=False)
+
+    with TestNode(eager=True, handlers=[unbook], raise_failures=False) as node:
+        node.client.submit(trip, None)
+    assert unbooked == [result]
+
+
+def test_a_task_that_is_submitted_during_a_suspension_is_logged() -> None:
+    @orrery.task("clean-up")
+    def clean_up() -> None: ...
+
+    @orrery.handler
+    def nap(ctx: orrery.Context, _: None) -> None:
+        try:
+            ctx.sleep("1h")
+        finally:
+            clean_up.delay()
+
+    with TestNode() as node:
+        (job := node.client.submit(nap, None)).result()
+        [line] = job.logs()
+        assert len(node.submitted(clean_up)) == 2
+    assert "clean-up is submitted again each time that this job is suspended" in line

@@ -14,7 +14,6 @@ from ._client.default_client import configure, configured
 from ._compat import behaves_as
 from ._errors import OrreryError
 from ._tasks.discovery import discover, load_middleware
-from ._tasks.task import declared_tasks
 from ._trial.report import ReplayReport
 from ._worker.spawning import is_fork_unsafe
 from ._worker.worker import Worker
@@ -49,6 +48,11 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     },
     "defaults": {"metavar": "NAME", "help": "0.9: uses the options recommended for new projects"},
     "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
+    "reserve_step_keywords": {
+        "action": "store_const",
+        "const": True,
+        "help": "a step keeps its key and timeout, even if its function has **kwargs",
+    },
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
     "name": {"help": "the application's name in the list of workers"},
     "lease": {
@@ -61,7 +65,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     },
     "ca_file": {"metavar": "FILE", "help": "the certificates to trust for HTTPS"},
     "cert_file": {"metavar": "FILE", "help": "the worker's own certificate"},
-    "key_file": {"metavar": "FILE", "help": "its key"},
+    "key_file": {"metavar": "FILE", "help": "that certificate's key, not the API key"},
 }
 
 
@@ -174,7 +178,7 @@ def _worker(parser: argparse.ArgumentParser, namespace: argparse.Namespace) -> W
             parser.error(f"{module} is a path: name the module as your application imports it")
     sys.path.insert(0, os.getcwd())
     try:
-        handlers = list(dict.fromkeys([*discover(*modules), *declared_tasks()]))
+        handlers = discover(*modules, imported=True)
     except ModuleNotFoundError as error:
         if not any(f"{module}.".startswith(f"{error.name}.") for module in modules):
             raise

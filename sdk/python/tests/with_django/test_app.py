@@ -60,6 +60,25 @@ def test_an_unknown_option_of_the_backend_is_named() -> None:
         assert {error.id for error in checks.run_checks()} == {"orrery.E004"}
 
 
+@pytest.mark.parametrize(
+    ("orrery_setting", "options", "is_reported"),
+    [
+        ({"DELIVERY": "at-most-once"}, {}, True),
+        ({"DELIVERY": "at-most-once"}, {"delivery": "at-least-once"}, False),
+        ({"DELIVERY": "at-most-once"}, {"retry": {"attempts": 2}}, False),
+        ({"RETRY": {"attempts": 5}}, {}, True),
+        ({"RETRY": {"attempts": 5}}, {"retry": {"attempts": 1}}, False),
+    ],
+)
+def test_a_setting_that_misses_djangos_tasks_is_reported(
+    orrery_setting: dict[str, object], options: dict[str, object], is_reported: bool
+) -> None:
+    backend = {**settings.TASKS["default"], "OPTIONS": options}
+    with override_settings(ORRERY=orrery_setting, TASKS={"default": backend}):
+        found = [(one.id, one.is_serious(checks.DEBUG)) for one in checks.run_checks()]
+    assert found == [("orrery.I003", False)] * is_reported
+
+
 def test_the_client_follows_the_setting() -> None:
     wrong = override_settings(ORRERY={**settings.ORRERY, "KEY": "a\nb"})
     with wrong, pytest.raises(ValueError, match="key"):

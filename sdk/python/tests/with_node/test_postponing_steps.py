@@ -5,7 +5,7 @@ import threading
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, log_of, result_of, until
+from rig import HANGS_AFTER_SECONDS, Effects, Rig, log_of, result_of, until
 from test_parallel_steps import JOINS
 
 import orrery
@@ -25,6 +25,7 @@ async def refused_once(ctx: orrery.AsyncContext, effects: Effects) -> None:
 def test_a_neighbour_may_take_longer_than_the_grace(
     shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any, options: Any
 ) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", "0.6")  # It doesn't include 0.7.
     for handler in shared_rig.handlers:
         monkeypatch.setattr(handler, "grace_seconds", 0.01)
 
@@ -76,3 +77,40 @@ def test_a_neighbour_that_the_handler_cancels_is_logged(shared_rig: Rig, effects
     result_of(job)
     assert effects.count("ann") == 2
     assert 'the step "ann" was still running when the attempt ended' in str(log_of(job))
+
+
+def start_beside_a_hanging_step(rig: Rig, effects: Effects, join: Any) -> orrery.JobHandle[Any]:
+    async def hang_once() -> None:
+        if effects.count(effects.do("ann")) == 1:
+            await asyncio.Event().wait()
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        await join([ctx.step("ann", hang_once), ctx.step("bob", refused_once, ctx, effects)])
+
+    return rig.start_async(run)
+
+
+@pytest.mark.parametrize("join", JOINS)
+def test_the_wait_for_a_neighbour_is_logged(
+    shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any
+) -> None:
+    monkeypatch.setattr("orrery._handler.replay.running_steps._SECONDS_TO_NOTICE", 0.01)
+    job = start_beside_a_hanging_step(shared_rig, effects, join)
+    try:
+        until(lambda: 'still waits for the step "ann"' in log_of(job))
+        assert "ORRERY_COMPAT=0.7" in log_of(job)
+    finally:
+        job.cancel()
+    job.wait(HANGS_AFTER_SECONDS)
+    assert log_of(job).count("still waits") == 1
+
+
+@pytest.mark.parametrize("join", JOINS)
+def test_with_the_setting_a_neighbour_gets_only_the_grace(
+    shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any
+) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", "0.7")
+    for handler in shared_rig.handlers:
+        monkeypatch.setattr(handler, "grace_seconds", 0.01)
+    result_of(start_beside_a_hanging_step(shared_rig, effects, join))
+    assert sorted(effects) == ["ann", "ann", "bob", "bob"]

@@ -13,7 +13,7 @@ from contextvars import Context, ContextVar
 from types import FrameType
 from typing import Any, Literal, NoReturn, Protocol
 
-from .._compat import Version, behaves_as
+from .._compat import Version, asks_for, behaves_as
 from .._errors import (
     ContinueRefusedError,
     InvalidPayloadError,
@@ -32,6 +32,7 @@ from .._values.json_text import to_text
 from .._values.parsing import parse
 from .._values.sets import keep_hash_order
 from .atomic_blocks import AtomicBlocks
+from .defaults import NO_DEFAULTS, Defaults
 from .definition import Handler
 from .guesses.warnings import REPLAY_WARNING
 from .hooks import NO_HOOKS, Hooks
@@ -79,9 +80,10 @@ class Attempt:
         handler: Handler[Any, Any],
         data: Mapping[str, Any],
         hooks: Hooks = NO_HOOKS,
-        strict: bool = False,
+        defaults: Defaults = NO_DEFAULTS,
     ) -> None:
-        self.is_strict = strict if handler.strict is None else handler.strict
+        self.is_strict = defaults.strict if handler.strict is None else handler.strict
+        self.reserves_step_keywords = defaults.reserve_step_keywords
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
@@ -393,12 +395,16 @@ class Attempt:
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
                 own = () if (step := current_step.get()) is None else [*step.outwards()]
-                others = self._steps and any(one not in own for one in self._steps.unfinished)
+                running = () if self._steps is None else self._steps.unfinished
+                others = [one for one in running if one not in own]
                 if others and not self.behaves_as("0.5"):
                     self.is_over = self.is_postponed = True
                     self.leave(report)
-                    if own:  # The other steps get as much time as after this one's error.
+                    if own and not asks_for("0.7"):
+                        # The other steps get as much time as after this one's error.
                         self.step_errors.note_error()
+                    # A `TaskGroup` or a pool of threads keeps the handler from ending before them.
+                    self.steps.unfinished.note_wait(others)
                     self._limit_wait(lambda: self.stop(report))
             if not self.is_postponed:
                 self.stop(report)

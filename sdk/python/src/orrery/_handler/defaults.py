@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from .._protocol.task_settings import OnCommit
 from .._values.durations import Duration, milliseconds
 
 NO_TIMEOUT = "none"
@@ -12,11 +13,16 @@ NO_TIMEOUT = "none"
 
 @dataclass(frozen=True)
 class Defaults:
-    """A worker uses the first three. The others are a node's, which the test node stands in for."""
+    """A worker uses the first four, and a Django project `on_commit`.
+
+    The others are a node's, which the test node stands in for.
+    """
 
     strict: bool = False
     timeout: Duration = NO_TIMEOUT
     steps_restart_timeout: bool = False
+    reserve_step_keywords: bool = False
+    on_commit: OnCommit | None = None
     inherit_concurrency_key: bool = False
     inherit_retry: bool = False
     fresh_idempotency_keys: bool = False
@@ -46,6 +52,8 @@ TABLES = {
         strict=True,
         timeout="10m",
         steps_restart_timeout=True,
+        reserve_step_keywords=True,
+        on_commit="all",
         inherit_concurrency_key=True,
         inherit_retry=True,
         fresh_idempotency_keys=True,
@@ -53,6 +61,7 @@ TABLES = {
         progress_resets_postponements=True,
     ),
 }
+NO_DEFAULTS = Defaults()
 
 
 def default_timeout_advice(steps_restart_it: bool) -> str:
@@ -71,7 +80,7 @@ def defaults_of(name: str | None, **explicit: Any) -> Defaults:
         names = " or ".join(f'"{one}"' for one in TABLES)
         raise ValueError(f"defaults must be the text {names}, not {name!r}")
     given = {option: value for option, value in explicit.items() if value is not None}
-    options = replace(Defaults() if name is None else TABLES[name], **given)
+    options = replace(NO_DEFAULTS if name is None else TABLES[name], **given)
     if options.timeout != NO_TIMEOUT and milliseconds(options.timeout, "timeout") <= 0:
         raise ValueError(f'timeout must be above zero, or "none", not {options.timeout}')
     return options

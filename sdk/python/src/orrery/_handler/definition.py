@@ -7,6 +7,7 @@ import functools
 import inspect
 import logging
 import typing
+import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Generic, TypeVar
@@ -32,11 +33,16 @@ R = TypeVar("R")
 
 Schedules = Mapping[str, Any] | Sequence[Mapping[str, Any]]
 
+_WARNINGS_MAX = 20
+"""Steps that are named after their items make ever new topics."""
+
 
 class Handler(Generic[P, R]):
     """A function that runs jobs with a payload `P` and a result `R`. Made by `handler`."""
 
     _is_task = False
+    _is_left_out = False
+    """`discover` has left this task out, and its caller may not know."""
     _hooks: Hooks | None = None
     """For its own jobs, after the worker's."""
 
@@ -61,7 +67,7 @@ class Handler(Generic[P, R]):
             checked_choice("delivery", self._delivery)
         if self._delivery == "at-most-once" and self._has_retries:
             raise ValueError(f"{self.name} is at-most-once, so it is never retried: remove retry")
-        self._has_warned = False
+        self._warned_about: set[str] = set()
         self._read_signature()
 
     def __repr__(self) -> str:
@@ -88,6 +94,13 @@ class Handler(Generic[P, R]):
     def read_result(self, value: object) -> R:
         """Parsed JSON as the function's return type."""
         return typing.cast(R, for_handler(read_any_result, value, self._result_shape))
+
+    def _is_first_warning(self, topic: str) -> bool:
+        """True once in a process, so that a warning isn't repeated for every job."""
+        is_first = topic not in self._warned_about and len(self._warned_about) < _WARNINGS_MAX
+        if is_first:
+            self._warned_about.add(topic)
+        return is_first
 
     def _delivery_for(self, retry: object = None) -> str | None:
         """That of a job with these retry rules of its own. `None`: the node's default."""
@@ -135,8 +148,7 @@ class Handler(Generic[P, R]):
         try:
             return for_handler(write, result, self._result_shape)
         except Change as change:
-            if not self._has_warned:
-                self._has_warned = True
+            if self._is_first_warning("result"):
                 reason = why_refused(change, "its result", "result")
                 logger.warning("The handler %s has completed, but %s", self.name, reason)
         except Exception:
@@ -165,6 +177,18 @@ class Handler(Generic[P, R]):
     @functools.cached_property
     def _result_shape(self) -> Shape:
         return shape_in(self.function, "return")
+
+
+tasks: weakref.WeakKeyDictionary[Handler[Any, Any], None] = weakref.WeakKeyDictionary()
+
+
+def declared_tasks() -> list[Handler[Any, Any]]:
+    """All tasks of this process, wherever they are defined."""
+    return list(tasks)
+
+
+def note_task(task: Handler[Any, Any]) -> None:
+    tasks[task] = None
 
 
 def allows_retries(retry: object) -> bool:

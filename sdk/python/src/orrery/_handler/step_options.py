@@ -5,15 +5,15 @@ import math
 import random
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
-from typing import Any, TypedDict
+from typing import Any, Literal, TypedDict
 
 from .._protocol.failure import OVERRUN, error_name
-from .._protocol.keys import Key
+from .._protocol.keys import Key, key_text
 from .._protocol.options import RETRY_RULES, Named, Retry, without_inherit
 from .._values.annotations import signature_of
 from .._values.durations import Duration, milliseconds
 from .._values.parsing import parse
-from .definition import Handler
+from .definition import Handler, declared_tasks
 from .wait_calls import DELAY_MS_MAX, ChildOptions, child_request, payload_text
 
 _RETRY_AFTER_MS_MAX = 7 * 86_400_000
@@ -50,13 +50,37 @@ class StepWith:
 
 
 def name_and_options(
-    name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any]
+    name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any], reserved: list[str]
 ) -> tuple[str, dict[str, Any]]:
-    """Leaves in `kwargs` what is for the function."""
+    """Leaves in `kwargs` what is for the function. The `reserved` keywords never are."""
     if not isinstance(name, StepWith):
-        return name, take_options(function, kwargs)
+        own = {key: kwargs.pop(key) for key in reserved}
+        return name, own | take_options(function, kwargs)
     options = {key: value for key, value in vars(name).items() if value is not None}
     return options.pop("name", ""), options
+
+
+def doubtful_keywords(
+    name: str | StepWith, function: Callable[..., Any], kwargs: Mapping[str, Any]
+) -> list[str]:
+    """Those that the step could take, and that the function would take without naming them."""
+    if isinstance(name, StepWith):
+        return []
+    return [
+        key
+        for key, check in (("key", key_text), ("timeout", timeout_seconds))
+        if (value := kwargs.get(key)) is not None
+        and _passes(check, value)
+        and _way_into(function, key, value) == "kwargs"
+    ]
+
+
+def _passes(check: Callable[[object], object], value: object) -> bool:
+    try:
+        check(value)
+    except ValueError:
+        return False
+    return True
 
 
 def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[str, Any]:
@@ -68,17 +92,24 @@ def take_options(function: Callable[..., Any], kwargs: dict[str, Any]) -> dict[s
 
 def _is_argument(function: Callable[..., Any], key: str, value: object) -> bool:
     """A function gets the keywords that it names, and with `**kwargs` what is no such option."""
+    way = _way_into(function, key, value)
+    return way == "name" or (way == "kwargs" and not _looks_like_option(key, value))
+
+
+def _way_into(
+    function: Callable[..., Any], key: str, value: object
+) -> Literal["name", "kwargs"] | None:
+    """How the function can take a keyword. One without a signature may take any."""
     if key in ("key", "timeout") and _is_for_decorator(function, key, value):
-        return True
+        return "name"
     try:
         parameters = signature_of(function).parameters
     except (TypeError, ValueError):
-        return not _looks_like_option(key, value)
+        return "kwargs"
     named = parameters.get(key)
     if named is not None and named.kind in (named.POSITIONAL_OR_KEYWORD, named.KEYWORD_ONLY):
-        return True
-    takes_any = any(one.kind is one.VAR_KEYWORD for one in parameters.values())
-    return takes_any and not _looks_like_option(key, value)
+        return "name"
+    return "kwargs" if any(one.kind is one.VAR_KEYWORD for one in parameters.values()) else None
 
 
 def _is_for_decorator(function: Callable[..., Any], key: str, value: object) -> bool:
@@ -151,8 +182,7 @@ class UndoCall:
 
     request: str
     payload_of: Callable[[Any], object] | None
-    handler: Handler[Any, Any] | None
-    """Unless only its name was given."""
+    job: Handler[Any, Any] | str
 
     @staticmethod
     def of(option: object) -> "UndoCall":
@@ -171,8 +201,7 @@ class UndoCall:
             raise ValueError("undo.payload must be a function that takes the step's result")
         if "retry" in options:
             RetryPolicy(without_inherit(options["retry"]))
-        handler = job if isinstance(job, Handler) else None
-        return UndoCall(child_request(job, options)[1], payload_of, handler)
+        return UndoCall(child_request(job, options)[1], payload_of, job)
 
     def payload(self, result: object, stored: str | None) -> tuple[str, str | None]:
         """Its JSON text, and why the handler can't take that. `stored` is the text of the result.
@@ -182,11 +211,12 @@ class UndoCall:
         if self.payload_of is not None:
             result, stored = self.payload_of(result if stored is None else parse(stored)), None
         text = stored or payload_text(result, "the payload")
-        if self.handler is None or (misfit := _misfit(self.handler, text)) is None:
+        handler = self.job if isinstance(self.job, Handler) else _task_named(self.job)
+        if handler is None or (misfit := _misfit(handler, text)) is None:
             return text, None
         with contextlib.suppress(ValueError):
-            as_argument = payload_text(self.handler._payload_of_one(result), "the payload")
-            if _misfit(self.handler, as_argument) is None:
+            as_argument = payload_text(handler._payload_of_one(result), "the payload")
+            if _misfit(handler, as_argument) is None:
                 return as_argument, None
         return text, misfit
 
@@ -198,12 +228,16 @@ def undo_of_call(option: object, detached: bool) -> str | None:
     undo = UndoCall.of(option)
     if detached:
         raise ValueError("a detached child can't have undo, because it may outlive this job")
-    if undo.payload_of is not None or (undo.handler is not None and undo.handler._is_task):
+    if undo.payload_of is not None or (isinstance(undo.job, Handler) and undo.job._is_task):
         raise ValueError(
             "the undo of a call always gets the child's result as its payload: name a function"
             " with @orrery.handler, not a task, and give no undo.payload"
         )
     return undo.request
+
+
+def _task_named(name: str) -> Handler[Any, Any] | None:
+    return next((task for task in reversed(declared_tasks()) if task.name == name), None)
 
 
 def _misfit(handler: Handler[Any, Any], payload: str) -> str | None:

@@ -32,6 +32,7 @@ OnTransfer = Callable[[], None]
 """Called when a response turns out to be large, before its rest is read."""
 OnOpen = Callable[[Callable[[], None]], None]
 """Gets a function that gives the request up, when that has a connection."""
+DEFAULT_URL = "http://127.0.0.1:8080"
 SMALL_BYTES_MAX = 64 * 1024
 
 
@@ -80,7 +81,7 @@ class Transport:
         tls: TlsSettings | ssl.SSLContext,
         connect_seconds: float = 10,
     ) -> None:
-        self.url = url or os.environ.get("ORRERY_URL") or "http://127.0.0.1:8080"
+        self.url = url or os.environ.get("ORRERY_URL") or DEFAULT_URL
         self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
         self.tls = tls
         parts = urlsplit(self.url)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast
 
-from .._compat import asks_for_0_6
+from .._compat import asks_for
 from .celery_delivery import Start, handed_down
 from .celery_nesting import follows_celery, joined
 from .celery_options import (
@@ -265,7 +265,7 @@ class Chain(Canvas[T]):
                 " out"
             )
         *first, last = (self._as_part(one) for one in self.tasks if not _is_empty_chain(one))
-        may_share = self._kind == "chord" or follows_celery() or not asks_for_0_6()
+        may_share = self._kind == "chord" or follows_celery() or not asks_for("0.6")
         for part in first:
             output = part._add(plan, replace(place, is_followed=True))
             shared = place.options if may_share and part._kind == "group" else {}

@@ -6,19 +6,22 @@ from collections.abc import Iterable, Iterator
 from types import ModuleType
 from typing import Any, TypeVar
 
-from .._handler.definition import Handler
+from .._handler.definition import Handler, declared_tasks
 from .._handler.middleware import Middleware
-from .task import declared_tasks
 
 T = TypeVar("T")
 
 _SKIPPED = frozenset({"__main__", "conftest", "migrations", "test", "tests"})
 
 
-def discover(*module_names: str) -> list[Handler[Any, Any]]:
+def discover(*module_names: str, imported: bool | None = None) -> list[Handler[Any, Any]]:
     """Imports the modules, and returns their tasks, and the handlers at their top level.
 
     Of a package, it imports all modules but its tests, its migrations and `__main__`.
+
+    Args:
+        imported: whether to add the tasks of all other modules that are imported, as
+            `orrery-worker` does. By default they are left out, and a `Worker` without them warns.
     """
     modules = {
         module.__name__: module
@@ -26,7 +29,11 @@ def discover(*module_names: str) -> list[Handler[Any, Any]]:
         for module in _with_submodules(importlib.import_module(name))
     }
     found = instances_in(modules.values(), Handler)
-    found += (task for task in declared_tasks() if task.function.__module__ in modules)
+    for task in declared_tasks():
+        if imported or task.function.__module__ in modules:
+            found.append(task)
+        elif imported is None and task not in found:
+            task._is_left_out = True
     return list(dict.fromkeys(found))
 
 

@@ -11,7 +11,7 @@ from datetime import datetime, timezone
 from typing import Any
 
 from .._client.sync_client import Client
-from .._compat import asks_for_0_6
+from .._compat import asks_for
 from .._errors import JobNotCompletedError, OrreryError, RefusedError
 from .._job import Job
 from .._protocol.ids import ID_PATTERN, new_id
@@ -83,7 +83,7 @@ class FlowJob:
             return False
         if terminate and not follows_celery():
             member = _connected(self._key, nodes)
-            is_whole = asks_for_0_6() or len(member) == len(nodes)
+            is_whole = asks_for("0.6") or len(member) == len(nodes)
             # From its end, so that no cancellation starts an error callback.
             if is_whole or not all(map(self._stop, reversed(member))):
                 self._client.request("DELETE", f"/flow/{self._flow_id}")

@@ -5,6 +5,7 @@ import importlib
 import json
 import logging
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from .._client.default_client import default_client
@@ -13,6 +14,7 @@ from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._handler.definition import Handler
 from .._protocol.http import check_header
 from .._protocol.options import job_request
+from .._protocol.task_settings import task_settings
 from .._protocol.value_limit import BYTES_MAX, why_too_large
 from .._values.json_text import to_text
 from .job_rules import Refusal, check
@@ -26,8 +28,8 @@ _ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
 def submit_on_commit(
     job: Handler[Any, Any], payload: object, options: Mapping[str, Any], call: TaskCall
 ) -> None:
-    transaction = importlib.import_module("django.db.transaction")
-    is_deferred = transaction.get_connection().in_atomic_block
+    connections = _awaited_connections(job)
+    is_deferred = any(one.in_atomic_block for one in connections)
     raises_refusals = behaves_as("0.4") or not is_deferred
     if is_deferred:
         _check(job, payload, options)
@@ -45,7 +47,43 @@ def submit_on_commit(
             message += compat_hint("0.4")
             logger.exception(message, job.name, extra={"orrery_job_name": job.name})
 
-    transaction.on_commit(submit)
+    uncommitted = set(connections)
+
+    def note_commit(connection: Any) -> None:
+        uncommitted.discard(connection)
+        if not uncommitted:
+            submit()
+
+    for connection in connections:
+        connection.on_commit(partial(note_commit, connection))
+
+
+def _awaited_connections(job: Handler[Any, Any]) -> list[Any]:
+    """Those whose commits the job waits for. One without a transaction calls back at once."""
+    db = importlib.import_module("django.db")
+    default = db.connections[db.DEFAULT_DB_ALIAS]
+    others = [
+        one
+        for one in db.connections.all(initialized_only=True)
+        if one is not default and _is_in_transaction(one)
+    ]
+    if task_settings.on_commit == "all":
+        return [default, *others]
+    if others and not _is_in_transaction(default) and job._is_first_warning("on commit"):
+        logger.warning(
+            'A job of %s is submitted in a transaction of the database "%s", but delay_on_commit'
+            ' waits only for "default". So the job can run before that commit, and after a'
+            ' rollback. To wait for every database, set ORRERY["ON_COMMIT"] to "all"',
+            job.name,
+            others[0].alias,
+            extra={"orrery_job_name": job.name},
+        )
+    return [default]
+
+
+def _is_in_transaction(connection: Any) -> bool:
+    """Those that Django's `TestCase` has around a test don't count, because they never commit."""
+    return any(not block._from_testcase for block in connection.atomic_blocks)
 
 
 def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) -> None:

@@ -53,9 +53,14 @@ def announced_alone(call: TaskCall, options: Mapping[str, Any]) -> Any:
 def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
     attempt = current_attempt.get()
     is_deduplicated = options.keys() & {"id", "unique", "idempotency_key"}
-    if attempt is not None and attempt.is_repeating and not is_deduplicated:
+    if (
+        attempt is not None
+        and (attempt.is_repeating or attempt.is_suspended)
+        and not is_deduplicated
+    ):
+        when = "is suspended" if attempt.is_suspended else "wakes"
         line = (
-            f"{name} is submitted again each time that this job wakes: call .delay in a step, or"
+            f"{name} is submitted again each time that this job {when}: call .delay in a step, or"
             " use ctx.call"
         )
         attempt.explain(line)

@@ -10,7 +10,6 @@ import functools
 import inspect
 import re
 import sys
-import weakref
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from pathlib import Path
 from typing import (
@@ -34,7 +33,14 @@ from .._client.transaction import submit_in, submit_in_async
 from .._errors import JobError
 from .._handler.attempt import current_attempt
 from .._handler.context.base import value_bytes_max
-from .._handler.definition import Handler, Schedules, checked_defaults, declared_of
+from .._handler.definition import (
+    Handler,
+    Schedules,
+    checked_defaults,
+    declared_of,
+    declared_tasks,
+    note_task,
+)
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
 from .._protocol.options import JobDefaults, Retry, SubmitOptions
@@ -230,7 +236,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
             self._hooks = hooks_of([self._base])
             # Its hooks see which arguments were keywords.
             self._arguments: Arguments = WrappedArguments(function, self.name)
-        _declared[self] = None
+        note_task(self)
 
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
@@ -348,14 +354,6 @@ class AsyncTask(Task[A, R]):
     # By these, `inspect.iscoroutinefunction`, and so frameworks and mocks, know to await it.
     __code__ = __call__.__code__
     __defaults__ = __kwdefaults__ = None
-
-
-_declared: weakref.WeakKeyDictionary[Task[..., Any], None] = weakref.WeakKeyDictionary()
-
-
-def declared_tasks() -> list[Task[..., Any]]:
-    """All tasks of this process, wherever they are defined."""
-    return list(_declared)
 
 
 def _is_method(function: Callable[..., Any]) -> bool:

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._handler.attempt import Attempt
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.guesses.warnings import REPLAY_WARNING
 from .._handler.hooks import Hooks
@@ -45,7 +46,7 @@ class Trial:
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         *,
-        strict: bool,
+        defaults: Defaults,
         slots: int,
         timeout: Duration,
     ) -> None:
@@ -53,7 +54,7 @@ class Trial:
         if self._seconds <= 0:
             raise ValueError(f"the timeout of a trial replay must be above 0, not {timeout}")
         self.lock = threading.RLock()
-        self.strict = strict
+        self._defaults = defaults
         self._changed = threading.Condition(self.lock)
         self._source = source
         self._handlers = handlers
@@ -130,7 +131,7 @@ class Trial:
 
     def _start(self, handler: Handler[Any, Any], data: dict[str, Any]) -> str | None:
         """Returns why the job is skipped instead, if it is."""
-        attempt = Attempt(self, handler, data | {"isTrial": True}, self._hooks, self.strict)
+        attempt = Attempt(self, handler, data | {"isTrial": True}, self._hooks, self._defaults)
         if data.get("checkpoint", "null") != "null" and not attempt.is_strict:
             return _UNSAFE
         with self.lock:

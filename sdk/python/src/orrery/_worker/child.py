@@ -40,6 +40,7 @@ from multiprocessing.connection import Connection
 from typing import Any
 
 from .._handler.attempt import Attempt
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import announce, has_news
 from .._handler.hooks import Hooks
@@ -64,14 +65,14 @@ class Child:
         link: socket.socket,
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
-        strict: bool,
+        defaults: Defaults,
     ) -> None:
         self.lock = threading.RLock()
         link.setblocking(True)  # The application may have set a default timeout.
         self._worker = Connection(link.detach())
         self._handlers = handlers
         self._hooks = hooks
-        self._strict = strict
+        self._defaults = defaults
         self._attempt: Attempt | None = None
         self._orders: queue.SimpleQueue[Message] = queue.SimpleQueue()
         self._numbers = itertools.count(1)
@@ -196,7 +197,7 @@ class Child:
             if self._attempt is not None:
                 self._attempt.release()
             self._attempt = Attempt(
-                self, self._handlers[data["name"]], data, self._hooks, self._strict
+                self, self._handlers[data["name"]], data, self._hooks, self._defaults
             )
             if kind == "run":
                 self._orders.put((kind, self._attempt))

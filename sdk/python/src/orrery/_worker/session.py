@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from .._errors import JobError, RefusedError, UnreachableError
 from .._handler.attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import log_interruption
 from .._handler.guesses.warnings import WorkerWarnings
@@ -43,6 +44,8 @@ _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
 _TICK_SECONDS = 0.5
 """How often the running steps are looked at."""
+_ABOUT_THE_WORKER = (400, 401, 403, 422)
+"""They refuse its key or declaration. A 404 may come from a proxy that has no node yet."""
 _STALE: Verdict = {"verdict": "stale"}
 
 
@@ -60,11 +63,14 @@ class Session:
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         start_runners: Callable[["Session"], Runners],
-        strict: bool,
+        defaults: Defaults,
+        on_refusal: Callable[[RefusedError], None],
         is_paused: bool = False,
     ) -> None:
-        self.strict = strict
-        """The default of its handlers."""
+        """`on_refusal` hears of a refusal by a node that wasn't there at the start."""
+        self._defaults = defaults
+        self._on_refusal: Callable[[RefusedError], None] | None = on_refusal
+        """`None` once it was called, or a node has accepted the worker."""
         self.lock = threading.RLock()
         self._can_poll = threading.Condition(self.lock)
         self._can_report = threading.Condition(self.lock)
@@ -269,6 +275,7 @@ class Session:
         )
         if len(answer["verdicts"]) != len(reports):
             raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
+        self._on_refusal = None
         if self._warned_at is not None:
             self._warned_at = None
             logger.info("The worker reaches %s again", self._connection.url)
@@ -305,12 +312,19 @@ class Session:
                 self._poll_failed(poll, error)
                 if self._state is None and poll is not self._withdrawn_poll:
                     self._warn(error)
+                    self._note_late_refusal(error)
                     failures += 1
                     with self.lock:
                         self._can_poll.wait_for(lambda: self._state, _backoff(failures))
             else:
                 failures = 0
                 self._close_poll(poll, answer, sent_at)
+
+    def _note_late_refusal(self, error: Exception) -> None:
+        if isinstance(error, RefusedError) and error.status in _ABOUT_THE_WORKER:
+            on_refusal, self._on_refusal = self._on_refusal, None
+            if on_refusal is not None:
+                on_refusal(error)
 
     def _next_poll(self) -> _Poll | None:
         """Waits until a poll may be sent on its own. None: the worker stops."""
@@ -387,7 +401,7 @@ class Session:
                 self._queue_warnings.note(handler, data)
                 if self._default_timeouts.get(handler.name) == f"{data.get('timeoutMs')}ms":
                     data["hasDefaultTimeout"] = True
-                attempt = Attempt(self, handler, data, self._hooks, self.strict)
+                attempt = Attempt(self, handler, data, self._hooks, self._defaults)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
                 if not may_start:
                     attempt.end_with({"kind": "interrupted", "begun": False})

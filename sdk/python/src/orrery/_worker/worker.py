@@ -12,15 +12,15 @@ import secrets
 import socket
 import ssl
 import threading
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from .._client.default_client import configured
+from .._client.default_client import configured, note_worker
 from .._client.sync_client import Client
 from .._compat import read_compat
-from .._errors import OrreryError
+from .._errors import OrreryError, RefusedError
 from .._handler.defaults import defaults_of
-from .._handler.definition import Handler, by_name
+from .._handler.definition import Handler, by_name, declared_tasks
 from .._handler.hooks import Hooks
 from .._handler.middleware import Middleware, hooks_of
 from .._handler.runners import Runners, Threads
@@ -75,6 +75,8 @@ class Worker:
         strict: the default of the handlers' `strict`.
         timeout: the default of the handlers' `timeout`, or `"none"`.
         steps_restart_timeout: each stored step restarts that default timeout.
+        reserve_step_keywords: `key` and `timeout` in `ctx.step` are the step's, even if its
+            function has `**kwargs`.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
@@ -102,6 +104,7 @@ class Worker:
         strict: bool | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
+        reserve_step_keywords: bool | None = None,
         timezone: str | None = None,
         queues: Sequence[str] | None = None,
         name: str | None = None,
@@ -116,6 +119,7 @@ class Worker:
         self._handlers = by_name(handlers)
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")
+        _warn_of_left_out_tasks(self._handlers)
         if processes is not None and concurrency is not None:
             raise ValueError("give concurrency or processes, not both: each process runs one job")
         if processes is None and max_jobs_per_process is not None:
@@ -127,9 +131,13 @@ class Worker:
             raise ValueError(f'start_method must be "fork" or "spawn", not {start_method!r}')
         self._start_method = start_method
         options = defaults_of(
-            defaults, strict=strict, timeout=timeout, steps_restart_timeout=steps_restart_timeout
+            defaults,
+            strict=strict,
+            timeout=timeout,
+            steps_restart_timeout=steps_restart_timeout,
+            reserve_step_keywords=reserve_step_keywords,
         )
-        self._strict = options.strict
+        self._defaults = options
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
         self._middleware = list(middleware)
@@ -159,12 +167,18 @@ class Worker:
             url, key = configured("url"), key or configured("key")
             if ca_file is None and ssl_context is None:
                 ca_file, ssl_context = configured("ca_file"), configured("ssl_context")
+        if key_file is not None and not (cert_file and os.path.exists(key_file)):
+            logger.warning(  # Without the value, which may be an API key.
+                "The worker can't use its key_file (--key-file, or --key for short), which must be"
+                " the file with the private key of its cert_file. Put an API key into ORRERY_KEY"
+            )
         files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
         tls = worker_tls(files, ssl_context)
         urls = [url] if url is None or isinstance(url, str) else url
         if not (checked := [Transport(one, key, tls) for one in urls]):
             raise ValueError("url is an empty list: give the address of at least one node")
         self._endpoint = Endpoint([one.url for one in checked], checked[0].key, tls)
+        note_worker(self._endpoint.urls)
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
         self._capacity_lock = threading.RLock()
@@ -249,7 +263,8 @@ class Worker:
                 self._handlers,
                 hooks,
                 start_runners,
-                self._strict,
+                self._defaults,
+                self._note_late_refusal,
                 self._is_paused,
             )
             with self._changing_capacity():  # It may have changed during the start.
@@ -268,7 +283,10 @@ class Worker:
                 self._signals.put(None)
 
     def run(self) -> None:
-        """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs."""
+        """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs.
+
+        Raises `RefusedError` if the first node that answers refuses the key or a declaration.
+        """
         if not self._may_start():
             return
         signals = self._signals = queue.SimpleQueue()
@@ -306,7 +324,7 @@ class Worker:
                 source,
                 self._handlers,
                 hooks,
-                strict=self._strict,
+                defaults=self._defaults,
                 slots=slots,
                 timeout=timeout,
             )
@@ -329,7 +347,7 @@ class Worker:
     def _serve_if_spawned(self, hooks: Hooks) -> None:
         if (link := link_to_worker(self._handlers)) is not None:
             logger.disabled, self._is_child = False, True
-            run_and_exit(Child(link, self._handlers, hooks, self._strict).serve)
+            run_and_exit(Child(link, self._handlers, hooks, self._defaults).serve)
 
     def _child_main(self, hooks: Hooks) -> Callable[[socket.socket], None]:
         if self._start_method == "spawn":
@@ -344,7 +362,7 @@ class Worker:
         def serve(link: socket.socket) -> None:
             self._is_child = True
             repair()
-            Child(link, self._handlers, hooks, self._strict).serve()
+            Child(link, self._handlers, hooks, self._defaults).serve()
 
         return serve
 
@@ -360,6 +378,13 @@ class Worker:
             return threads
         counts = (slots, self._jobs_per_process)
         return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
+
+    def _note_late_refusal(self, error: RefusedError) -> None:
+        """Only `run` can raise it. In the background, nobody would start the worker again."""
+        if self._signals is not None:
+            self._break_down(error)
+        else:
+            logger.error("The worker is refused, and runs no jobs, but keeps trying: %s", error)
 
     def _break_down(self, error: OrreryError) -> None:
         if self._breakdown is None:
@@ -380,6 +405,17 @@ class Worker:
 
     async def __aexit__(self, *_: object) -> None:
         await asyncio.to_thread(self.stop)
+
+
+def _warn_of_left_out_tasks(handlers: Mapping[str, object]) -> None:
+    names = {task.name for task in declared_tasks() if task._is_left_out} - handlers.keys()
+    if names:
+        logger.warning(
+            "The worker doesn't run %s, because discover leaves out the tasks of modules that it"
+            " isn't given. Pass imported=True to discover, or imported=False if other workers run"
+            " these tasks",
+            ", ".join(sorted(names)),
+        )
 
 
 def _check_count(count: object, what: str, most: int) -> None:

@@ -10,6 +10,8 @@ from django.apps import apps
 from django.conf import settings
 from django.core import checks
 
+from ._settings import Advice
+
 _PREFIX = re.compile(r"CELERY(_TASK_|_WORKER_|_BEAT_|BEAT_|D_TASK_|D_|_)")
 """Without it, a setting has the same name in Celery's old and new spelling."""
 
@@ -34,13 +36,6 @@ _INSTEAD = {
 }
 
 
-class _Advice(checks.Info):
-    """It fails at no `--fail-level`, so that projects which passed their checks still do."""
-
-    def is_serious(self, level: int = checks.ERROR) -> bool:
-        return False
-
-
 def check_celery_leftovers(**_: object) -> list[checks.CheckMessage]:
     """The messages show no values, because these may hold passwords."""
     found: list[checks.CheckMessage] = []
@@ -50,13 +45,13 @@ def check_celery_leftovers(**_: object) -> list[checks.CheckMessage]:
         for name in names:
             if advice := _INSTEAD.get(_PREFIX.sub("", name, count=1)):
                 hints.append(f"{name}: {advice}.")
-        found.append(_Advice(message, "\n\t".join(hints), id="orrery.I001"))
+        found.append(Advice(message, "\n\t".join(hints), id="orrery.I001"))
     if apps.is_installed("django_celery_results"):
         message = (
             "django_celery_results is installed, but Orrery's tasks add no rows to its tables."
         )
         hint = f"List jobs with orrery.default_client().jobs(…), and {_RESULTS}."
-        found.append(_Advice(message, hint, id="orrery.I002"))
+        found.append(Advice(message, hint, id="orrery.I002"))
     return found if found and not _uses_celery() else []
 
 

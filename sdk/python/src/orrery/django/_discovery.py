@@ -18,7 +18,8 @@ def import_tasks() -> list[Handler[Any, Any]]:
     configs = apps.get_app_configs()
     names = [f"{app.name}.tasks" for app in configs if module_has_submodule(app.module, "tasks")]
     excluded = setting("EXCLUDE") or ()
-    return discover(*[name for name in names if name not in excluded], *setting("IMPORTS") or ())
+    included = [name for name in names if name not in excluded]
+    return discover(*included, *setting("IMPORTS") or (), imported=False)
 
 
 def loaded(kind: type[T]) -> list[T]:

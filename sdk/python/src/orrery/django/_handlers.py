@@ -4,9 +4,8 @@ from typing import Any
 
 import django
 
-from .._handler.definition import Handler
+from .._handler.definition import Handler, declared_tasks
 from .._handler.middleware import Middleware
-from .._tasks.task import declared_tasks
 from ._discovery import import_tasks, loaded
 
 

@@ -107,6 +107,7 @@ _WORKER: dict[str, Rule] = {
     "STOP_TIMEOUT": _duration,
     "DEFAULTS": _one_of(tuple(TABLES)),
     "STRICT": _flag,
+    "RESERVE_STEP_KEYWORDS": _flag,
     "TIMEZONE": _zone,
 }
 _RULES: dict[str, Rule] = {
@@ -173,6 +174,13 @@ def call_project_hooks(submission: Submission) -> None:
     """They are imported at their first use, when all apps are ready."""
     for path in setting("ON_SUBMIT") or ():
         import_string(path)(submission)
+
+
+class Advice(checks.Info):
+    """It fails at no `--fail-level`, so that projects which passed their checks still do."""
+
+    def is_serious(self, level: int = checks.ERROR) -> bool:
+        return False
 
 
 def check_settings(**_: object) -> list[checks.CheckMessage]:

@@ -15,8 +15,10 @@ from django.utils.json import normalize_json
 
 from .._client.default_client import default_client
 from .._errors import RefusedError, UnsendableError
+from .._handler.definition import allows_retries
 from .._protocol.options import JobDefaults, SubmitOptions
 from ._results import aware, new_result, payload_of, result_of_job
+from ._settings import Advice, unchecked
 from ._task_handlers import find_handler, handler_of
 
 __all__ = ["OrreryBackend"]
@@ -84,4 +86,21 @@ class OrreryBackend(BaseTaskBackend):
         if not apps.is_installed("orrery.django"):
             message = f'TASKS["{self.alias}"] needs "orrery.django" in INSTALLED_APPS.'
             errors.append(checks.Error(message, id="orrery.E004"))
-        return errors
+        return errors + self._ignored_settings()
+
+    def _ignored_settings(self) -> list[checks.CheckMessage]:
+        """The keys of `ORRERY` that would change how often these tasks run, if they applied."""
+        retries = allows_retries(self.options.get("retry"))
+        is_ignored = {
+            "delivery": unchecked("DELIVERY") == "at-most-once" and not retries,
+            "retry": allows_retries(unchecked("RETRY")),
+        }
+        return [
+            Advice(
+                f'ORRERY["{name.upper()}"] doesn\'t apply to the tasks of TASKS["{self.alias}"].',
+                f'Set "{name}" in the "OPTIONS" of that backend.',
+                id="orrery.I003",
+            )
+            for name in is_ignored
+            if is_ignored[name] and name not in self.options
+        ]

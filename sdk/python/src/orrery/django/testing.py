@@ -34,12 +34,15 @@ class TestNode(testing.TestNode):
         defaults: str | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
+        reserve_step_keywords: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
         fresh_idempotency_keys: bool | None = None,
         strict_signal_keys: bool | None = None,
         progress_resets_postponements: bool | None = None,
     ) -> None:
+        if reserve_step_keywords is None:
+            reserve_step_keywords = setting("RESERVE_STEP_KEYWORDS")
         super().__init__(
             eager,
             [*import_tasks(), *handlers],
@@ -50,6 +53,7 @@ class TestNode(testing.TestNode):
             defaults=setting("DEFAULTS") if defaults is None else defaults,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
+            reserve_step_keywords=reserve_step_keywords,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,
             fresh_idempotency_keys=fresh_idempotency_keys,

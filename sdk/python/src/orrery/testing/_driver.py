@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from .._errors import JobNotCompletedError, Stopped, Suspended
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._job import read_job
@@ -82,12 +83,12 @@ async def drive_async(work: Work[T]) -> T:
 
 class Driver:
     def __init__(
-        self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool, strict: bool
+        self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool, defaults: Defaults
     ) -> None:
         self.stand_ins: dict[str, Callable[..., Any]] = {}
         self._jobs = jobs
         self._hooks = hooks
-        self._strict = strict
+        self._defaults = defaults
         self._is_eager = eager
         self._raises_failures = raise_failures
 
@@ -214,7 +215,7 @@ class Driver:
                 elif job.cooldown_end_ms > agenda.now_ms:
                     job.wake_at(job.cooldown_end_ms)
                 elif (handler := self._handler_of(job)) is not None:
-                    return Host(self._jobs, job, handler, self._hooks, self._strict)
+                    return Host(self._jobs, job, handler, self._hooks, self._defaults)
                 elif self._is_eager:
                     job.error = {"name": "LookupError", "message": _no_handler(job)}
                     logger.error("Job %s can't run: %s", job.id, _no_handler(job))

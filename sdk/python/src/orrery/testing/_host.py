@@ -11,6 +11,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .._handler.attempt import Attempt
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._protocol.checks import chars
@@ -27,6 +28,10 @@ from ._jobs import Jobs
 from ._stored_job import StoredJob
 from ._submissions import submit
 
+_UNLISTED_TIMEOUT = (
+    'the attempt timed out, and is not retried, because the retry rule "on" doesn\'t list timeouts.'
+    " To retry them, add TimeoutError to that list"
+)
 _HISTORY_MAX = 1_000
 _SUBMITTED_MAX = 96
 _CHECKPOINT_CHARS_MAX = 65_536
@@ -41,7 +46,12 @@ class Host:
     """Starts an attempt of the job. The caller holds the lock, and then calls the handler."""
 
     def __init__(
-        self, jobs: Jobs, job: StoredJob, handler: Handler[Any, Any], hooks: Hooks, strict: bool
+        self,
+        jobs: Jobs,
+        job: StoredJob,
+        handler: Handler[Any, Any],
+        hooks: Hooks,
+        defaults: Defaults,
     ):
         self.lock = jobs.lock
         self.job = job
@@ -59,7 +69,7 @@ class Host:
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
         data = attempt_data(job, handler, jobs.defaults)
-        self.attempt = job.attempt = Attempt(self, handler, data, hooks, strict)
+        self.attempt = job.attempt = Attempt(self, handler, data, hooks, defaults)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
         if "timeoutMs" in data:
@@ -205,6 +215,8 @@ class Host:
         elif kind == "timeout":
             advice = timeout_advice(job, self._handler, jobs.defaults)
             self._fail(with_advice({"error": OVERRUN} | end, self.attempt.error, advice))
+            if not self._retry.counts_timeout and job.counted < self.attempt.data["maxAttempts"]:
+                job.log.append(_UNLISTED_TIMEOUT)
         elif kind == "continued":
             self._create_submitted(end.get("submitted", []))
             jobs.continue_as_new(job, end["payload"], end.get("unread", []))

@@ -50,6 +50,7 @@ class TestNode:
         defaults: as for a node and its workers. The other arguments win over it.
         timeout: as for a worker.
         steps_restart_timeout: as for a worker.
+        reserve_step_keywords: as for a worker.
         inherit_concurrency_key: as a node's `inherit.concurrencyKey`.
         inherit_retry: as a node's `inherit.retry`.
         fresh_idempotency_keys: as a node's `jobs.freshIdempotencyKeys`.
@@ -71,6 +72,7 @@ class TestNode:
         defaults: str | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
+        reserve_step_keywords: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
         fresh_idempotency_keys: bool | None = None,
@@ -85,6 +87,7 @@ class TestNode:
             strict=strict,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
+            reserve_step_keywords=reserve_step_keywords,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,
             fresh_idempotency_keys=fresh_idempotency_keys,
@@ -92,9 +95,8 @@ class TestNode:
             progress_resets_postponements=progress_resets_postponements,
         )
         self._jobs.is_strict_by_default = strict is None and self._jobs.defaults.strict
-        strict = self._jobs.defaults.strict
-        self._hooks, self._strict = hooks_of([*opentelemetry_middleware(), *middleware]), strict
-        self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, strict)
+        self._hooks = hooks_of([*opentelemetry_middleware(), *middleware])
+        self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, self._jobs.defaults)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
         self.client: Client = ApiClient(api)
@@ -157,7 +159,9 @@ class TestNode:
     ) -> ReplayReport:
         """Tries other code on the jobs that wait, as `Worker.replay` does."""
         source, code = Source([self.client]), by_name(handlers)
-        trial = Trial(source, code, self._hooks, strict=self._strict, slots=1, timeout=timeout)
+        trial = Trial(
+            source, code, self._hooks, defaults=self._jobs.defaults, slots=1, timeout=timeout
+        )
         return trial.run(InTestThread())
 
     def submitted(self, job: Named | None = None) -> list[SubmittedJob]:

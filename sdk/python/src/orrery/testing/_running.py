@@ -6,6 +6,7 @@ import contextvars
 import importlib
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from functools import partial
 from typing import Any
 
 from .._handler.attempt import Attempt, current_attempt
@@ -40,11 +41,16 @@ async def run_in_loop(host: Host) -> None:
             run(host)
         return
     task = _variables().run(asyncio.create_task, run_async(attempt))
+    # A worker can leave the task behind, as after a postponement. Here it would block the test.
+    attempt.on_give_up = partial(task.get_loop().call_soon_threadsafe, task.cancel)
     try:
         await asyncio.wait([task])
     except asyncio.CancelledError:
         attempt.stop({"kind": "interrupted"})
         raise
+    finally:
+        with attempt.lock:
+            attempt.on_give_up = None
     verdict = await asyncio.wrap_future(host.ended)
     if not has_news(attempt, verdict):
         return

@@ -16,6 +16,7 @@ from enum import Enum
 from functools import partial
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
+from ..._compat import asks_for
 from ..._errors import Stopped
 from ..._protocol.keys import Key
 from ..._protocol.options import Named, child_job_request
@@ -398,7 +399,7 @@ class AsyncContext(BaseContext):
     def _grace_seconds(self, step: Step) -> float | None:
         """Its time, if an error or a postponement cancels it or, with undo, the attempt stops."""
         attempt, stop = self._attempt, self._attempt.stop_report
-        if stop is None and attempt.is_postponed:
+        if stop is None and attempt.is_postponed and not asks_for("0.7"):
             self._outlasting.append(step)
             return attempt.steps.unfinished.deadline - time.monotonic()
         is_for_error = stop is None and self._deliveries.has_new_error

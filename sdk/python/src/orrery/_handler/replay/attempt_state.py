@@ -36,6 +36,7 @@ class AttemptState(Protocol):
     lock: threading.RLock
     began_at: float
     is_strict: bool
+    reserves_step_keywords: bool
     is_trial: bool
     revision: int
     is_revised: bool

@@ -25,7 +25,14 @@ from ..guesses.checkpoint_loops import Visit
 from ..guesses.error_copies import copy_of_step_error, is_cancellation, step_error_report
 from ..guesses.warnings import result_of_later_use
 from ..step_history import Step, StepHistory, Wait, current_step
-from ..step_options import RetryPolicy, StepWith, UndoCall, name_and_options, timeout_seconds
+from ..step_options import (
+    RetryPolicy,
+    StepWith,
+    UndoCall,
+    doubtful_keywords,
+    name_and_options,
+    timeout_seconds,
+)
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .guard import ReplayGuard, entry_of
@@ -77,7 +84,12 @@ class Steps:
         """Encloses all of `ctx.step`, and takes the step's options out of `kwargs`."""
         attempt = self._attempt
         with attempt.lock:
-            step = self._begin(*name_and_options(name, function, kwargs))
+            doubtful = doubtful_keywords(name, function, kwargs)
+            reserved = doubtful if attempt.reserves_step_keywords else []
+            step = self._begin(*name_and_options(name, function, kwargs, reserved))
+            if not reserved:
+                for keyword in doubtful:
+                    self._warn_of_lost_option(step, keyword)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
                 self.errors.under_way[step] = use
@@ -335,6 +347,19 @@ class Steps:
             if is_cancellation(step.error):
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
+
+    def _warn_of_lost_option(self, step: Step, keyword: str) -> None:
+        """The job's log gets it only where a replay can mix up the uses of the name."""
+        why = (
+            f"because its function has **kwargs, and so got `{keyword}` itself. In place of the"
+            f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
+            " the keyword is meant for the function. The worker's option reserve_step_keywords"
+            " keeps all such keywords with their steps"
+        )
+        if self._attempt.handler._is_first_warning(f"lost {keyword} of {step.name}"):
+            self.runs.log(f'the step "{step.name}" has no {keyword}, {why}')
+        if keyword == "key" and step.turn > 1:
+            self._attempt.warn(f'the step "{step.name}" is used again without a key, {why}')
 
     def _note_delivery(self, step: Step) -> None:
         if step.outer is None:

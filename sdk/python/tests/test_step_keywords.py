@@ -1,0 +1,92 @@
+"""A function with `**kwargs`, and the keywords that are also options of its step."""
+
+import functools
+from typing import Any
+
+import pytest
+
+import orrery
+from orrery.testing import TestNode
+
+
+def pay_in_changing_order(**options: Any) -> tuple[list[str], list[str]]:
+    """Returns who was paid, and the log of the last of two jobs. `c` fails once in each."""
+    paid: list[str] = []
+
+    @orrery.handler(retry={"attempts": 2})
+    def payout(ctx: orrery.Context, _: None) -> None:
+        def pay(customer: str, **extra: object) -> None:
+            if (customer, ctx.attempt) == ("c", 1):
+                raise ConnectionError
+            paid.append(customer)
+
+        for customer in "abc" if ctx.attempt == 1 else "cba":
+            ctx.step("pay", pay, customer, key=customer)
+
+    with TestNode(**options) as node:
+        for _ in range(2):
+            paid.clear()
+            (job := node.client.submit(payout, None)).result()
+        return paid, job.logs()
+
+
+def test_a_lost_key_is_announced(caplog: pytest.LogCaptureFixture) -> None:
+    paid, log = pay_in_changing_order()
+    assert paid == ["a", "b", "a"]
+    assert 'the step "pay" is used again without a key' in log[0]
+    assert "orrery.StepWith" in log[0]
+    assert caplog.text.count('the step "pay" has no key') == 1
+    assert "reserve_step_keywords" in caplog.text
+
+
+@pytest.mark.parametrize("options", [{"reserve_step_keywords": True}, {"defaults": "0.9"}])
+def test_the_option_keeps_the_key_with_the_step(
+    options: dict[str, Any], caplog: pytest.LogCaptureFixture
+) -> None:
+    assert pay_in_changing_order(**options) == (["a", "b", "c"], [])
+    assert "StepWith" not in caplog.text
+
+
+def takes_any(**keywords: object) -> list[str]:
+    return sorted(keywords)
+
+
+def names_both(key: object = None, timeout: object = None, **_: object) -> list[str]:
+    return sorted(name for name, value in {"key": key, "timeout": timeout}.items() if value)
+
+
+@functools.wraps(takes_any)
+def decorated(*args: object, **keywords: object) -> list[str]:
+    return takes_any(**keywords)
+
+
+@pytest.mark.parametrize("is_reserved", [False, True])
+@pytest.mark.parametrize(
+    ("name", "function", "keywords", "fits_step"),
+    [
+        ("get", takes_any, {"timeout": "5s"}, True),
+        ("get", decorated, {"key": 7}, True),
+        ("get", functools.partial(takes_any), {"key": "a"}, True),
+        ("get", takes_any, {"timeout": 5}, False),
+        ("get", takes_any, {"timeout": None, "key": len}, False),
+        ("get", names_both, {"timeout": "5s", "key": "a"}, False),
+        (orrery.StepWith("get"), takes_any, {"timeout": "5s", "key": "a"}, False),
+    ],
+)
+def test_only_a_keyword_that_the_step_could_take_is_in_doubt(
+    caplog: pytest.LogCaptureFixture,
+    name: Any,
+    function: Any,
+    keywords: dict[str, Any],
+    fits_step: bool,
+    is_reserved: bool,
+) -> None:
+    @orrery.handler
+    async def fetch(ctx: orrery.AsyncContext, _: None) -> Any:
+        return await ctx.step(name, function, **keywords)
+
+    with TestNode(reserve_step_keywords=is_reserved) as node:
+        job = node.client.submit(fetch, None)
+        assert job.result() == ([] if fits_step and is_reserved else sorted(keywords))
+        assert job.logs() == []
+    assert ("StepWith" in caplog.text) == (fits_step and not is_reserved)
