@@ -13,7 +13,7 @@ import { AsyncStorage } from "../attempt/async_storage.ts";
 import { AbortController, Error, JSON, Promise } from "../attempt/primordials.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 
-class StepTimeoutError extends Error {
+export class StepTimeoutError extends Error {
   override readonly name = "StepTimeoutError";
 }
 

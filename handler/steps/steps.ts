@@ -49,7 +49,7 @@ import {
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
-import { type SentCall, StepScope } from "./scope.ts";
+import { type SentCall, StepScope, StepTimeoutError } from "./scope.ts";
 import {
   type RerunDecision,
   StepErrors,
@@ -590,8 +590,14 @@ export class Steps {
       const given = () => result === undefined ? value : parseOwnJson(result, bigint);
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
     }
-    if (scope.hasFailed) throw scope.failure;
-    return result;
+    if (!scope.hasFailed) return result;
+    if (scope.failure instanceof StepTimeoutError && undo === undefined) {
+      lost(
+        `${what} came after its timeout, and is dropped, so a retry repeats the step's effect. ` +
+          "To end the step in time, pass ctx.currentStep().signal to the calls that it makes",
+      );
+    }
+    throw scope.failure;
   }
 
   async #storeUndo(

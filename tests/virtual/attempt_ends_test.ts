@@ -202,6 +202,23 @@ Deno.test("a step that returns after its own timeout is undone", async () => {
   assert.deepEqual(done, ["book", "cancel"]);
 });
 
+for (const isLate of [true, false]) {
+  const title = isLate ? "is logged as dropped" : "isn't logged if the step obeys its signal";
+  Deno.test(`a result after the step's own timeout ${title}`, async () => {
+    const { job, log } = await start({
+      main: async (ctx) => {
+        await ctx.step("pay", async () => {
+          const { signal } = ctx.currentStep();
+          await new Promise((resume) => signal.addEventListener("abort", resume));
+          if (!isLate) signal.throwIfAborted();
+        }, { timeout: "300ms" }).catch(turns);
+      },
+    }, { strict: true });
+    await job.result();
+    assert.equal((await log()).includes('step "pay" came after its timeout'), isLate);
+  });
+}
+
 Deno.test("a strict handler that goes back to release earlier items is only retried by hand", async () => {
   const { done, effect } = effects();
   const { job } = await start({
