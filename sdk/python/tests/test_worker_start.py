@@ -1,5 +1,6 @@
 """What a worker says when it is set up wrongly."""
 
+import argparse
 import contextlib
 import sys
 import threading
@@ -12,7 +13,7 @@ from test_worker import LEASE, Node, eventually, serve
 
 import orrery
 from orrery._client.default_client import redirected
-from orrery._command import main
+from orrery._command import add_worker_arguments, main, worker_options
 
 
 class LateNode(Node):
@@ -139,3 +140,12 @@ def test_a_default_client_beside_a_worker_with_another_url_is_announced(
     finally:
         orrery.configure()
     assert caplog.text.count("orrery.configure") == warnings
+
+
+@pytest.mark.parametrize("option", ["reserve_step_keywords", "steps_restart_timeout"])
+@pytest.mark.parametrize("is_declined", [False, True])
+def test_a_flag_can_decline_an_option_of_the_defaults(option: str, is_declined: bool) -> None:
+    add_worker_arguments(parser := argparse.ArgumentParser())
+    flags = ["--defaults", "0.9", *[f"--no-{option.replace('_', '-')}"] * is_declined]
+    worker = orrery.Worker([idle], **worker_options(parser.parse_args(flags)))
+    assert getattr(worker._defaults, option) is not is_declined

@@ -48,9 +48,12 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     },
     "defaults": {"metavar": "NAME", "help": "0.9: uses the options recommended for new projects"},
     "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
+    "steps_restart_timeout": {
+        "action": argparse.BooleanOptionalAction,
+        "help": "each stored step restarts the default timeout",
+    },
     "reserve_step_keywords": {
-        "action": "store_const",
-        "const": True,
+        "action": argparse.BooleanOptionalAction,
         "help": "a step keeps its key and timeout, even if its function has **kwargs",
     },
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},

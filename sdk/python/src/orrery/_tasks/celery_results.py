@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import functools
+import logging
 import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime
@@ -23,6 +25,8 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 R = TypeVar("R")
+
+logger = logging.getLogger("orrery")
 
 _STATES = {
     "running": "STARTED",
@@ -226,7 +230,8 @@ class AsyncResult(_Outcome[R]):
         `signal` has no effect: the job is told to stop, and its process is killed after `grace`.
         """
         with _ignoring("not-found"):
-            self._revoke(terminate)
+            if (job := self._revoke(terminate)).state == "retrying":
+                _warn_of_retry(job.name)
             return
         with _ignoring("not-found", "conflict"):
             if self._in_flow is not None and not self._in_flow.revoke(terminate):
@@ -281,6 +286,17 @@ class GroupResult(list[Any]):
     def forget(self) -> None:
         for one in self:
             one.forget()
+
+
+@functools.lru_cache
+def _warn_of_retry(name: str) -> None:
+    """The cache keeps this from being logged for every job."""
+    logger.warning(
+        "A job of %s was not revoked, because it has already started, so its retry will run. To"
+        ' drop retries too, pass terminate=True, or set calls="celery" (CALLS in Django)',
+        name,
+        extra={"orrery_job_name": name},
+    )
 
 
 def result_of_delay(job: JobHandle[R]) -> Any:

@@ -107,6 +107,7 @@ _WORKER: dict[str, Rule] = {
     "STOP_TIMEOUT": _duration,
     "DEFAULTS": _one_of(tuple(TABLES)),
     "STRICT": _flag,
+    "STEPS_RESTART_TIMEOUT": _flag,
     "RESERVE_STEP_KEYWORDS": _flag,
     "TIMEZONE": _zone,
 }

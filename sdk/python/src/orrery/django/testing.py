@@ -41,6 +41,8 @@ class TestNode(testing.TestNode):
         strict_signal_keys: bool | None = None,
         progress_resets_postponements: bool | None = None,
     ) -> None:
+        if steps_restart_timeout is None:
+            steps_restart_timeout = setting("STEPS_RESTART_TIMEOUT")
         if reserve_step_keywords is None:
             reserve_step_keywords = setting("RESERVE_STEP_KEYWORDS")
         super().__init__(
