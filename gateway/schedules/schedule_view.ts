@@ -196,9 +196,14 @@ export function warningsOf(spec: Omit<ScheduleSpec, "job">): readonly string[] {
   const { reading, rule, timezone, startAtMs, startLocalMs } = spec;
   const cautions = reading === undefined ? [] : ruleCautions(rule, startAtMs === null);
   const zone = zoneCaution(timezone);
+  const isDstIdle = reading !== undefined && rule.kind === "every" && spec.daily === undefined &&
+    Object.values(spec.dst).some((value) => value !== "auto");
   return [
     ...cautions.map((caution) => `${rule.kind}: ${caution}`),
     ...(zone === null ? [] : [`timezone: ${zone}`]),
+    ...(isDstIdle
+      ? ["dst: it has no effect on every, which follows real time; use cron, or add daily"]
+      : []),
     ...(startLocalMs === undefined ? [] : [
       `startAt: daylight saving in ${timezone} skips ${localText(startLocalMs)}, so check ` +
       "the first run times",

@@ -210,3 +210,19 @@ Deno.test("the later jobs of a scheduled flow don't expire while they wait for t
   await pass("1d");
   assert.equal(runs.length, 2);
 });
+
+Deno.test("a schedule warns of dst only where that has no effect", async () => {
+  const { ask } = virtualNode(NOW);
+  const warns = async (timing: object) =>
+    /dst: /.test(`${(await ask("PUT /schedule/a", { ...timing, ...RUNS.job() }))["warnings"]}`);
+  const dst = { gap: "skip" };
+  assert.equal(await warns({ every: "1d", dst }), true);
+  for (
+    const timing of [
+      { every: "1d" },
+      { every: "1d", reading: 1 },
+      { every: "1h", daily: { from: "01:00", to: "04:00" }, dst },
+      { cron: NIGHTLY, dst },
+    ]
+  ) assert.equal(await warns(timing), false, JSON.stringify(timing));
+});
