@@ -41,6 +41,16 @@ const STEPS: Steps<RabbitMqServer> = {
     assert.notEqual(other, one);
   },
 
+  "a message says whether it was delivered before": async (server) => {
+    const place = await server.create("first");
+    await publishAll(server, [messageOf(place.address(), { id: "1", body: "a" })]);
+    for (const isFirst of [true, false]) {
+      const opening = brokerOf(server.connection).openConsumer(subscriptionOf(place));
+      await using consumer = await closing(opening);
+      assert.equal((await receive(consumer, 1))[0]?.isFirstDelivery, isFirst);
+    }
+  },
+
   "a message says how it is compressed": async (server) => {
     const place = await server.create("packed");
     const message = messageOf(place.address(), { id: "1", body: gzipSync("{}") });
