@@ -9,6 +9,7 @@ import { FLOW_JOB_KEPT_MIN_MS } from "../../actors/flow/spec.ts";
 import {
   asksForRetries,
   droppedRules,
+  handlerPolicy,
   jobPolicy,
   type RetryRules,
 } from "../../actors/job/retry_policy.ts";
@@ -139,6 +140,7 @@ export function jobWarnings(job: unknown, sender = ANY_SENDER, at = ""): readonl
       ? retryWarnings(retry, { name }, sender)
       : NONE).map((text) => at + text),
     ...deliveryWarnings(job as Asked, sender).map((text) => at + text),
+    ...idleRetryWarnings(job as Asked, sender).map((text) => at + text),
   ];
 }
 
@@ -156,6 +158,19 @@ function deliveryWarnings(
   return [
     `retry: ${name} is at-most-once, but this job allows retries, so it may run more than once; ` +
     'remove retry, or add delivery: "at-least-once" if you mean that',
+  ];
+}
+
+/** About retries that the job's own `at-most-once` rules out. The rules of a job that was shown and sent back are none. */
+function idleRetryWarnings({ name, retry, delivery }: Asked, sender: Sender): readonly string[] {
+  if (!retry || delivery !== "at-most-once" || typeof name !== "string") return NONE;
+  const given = jobShape.retry.safeParse(retry).data;
+  if (given?.attempts === undefined) return NONE;
+  const standard = handlerPolicy(sender.declaredRetry(name) ?? {});
+  if (!asksForRetries(jobPolicy(given, standard))) return NONE;
+  return [
+    "retry.attempts has no effect, because an at-most-once job is never retried automatically; " +
+    "remove retry or delivery",
   ];
 }
 

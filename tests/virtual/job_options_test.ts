@@ -316,3 +316,16 @@ Deno.test("a job whose retries undo its handler's at-most-once gets a warning", 
     }
   }
 });
+
+Deno.test("an at-most-once job that asks for retries gets a warning, but not one that is sent back", async () => {
+  const { workerOf, ask } = await protocolNode();
+  await workerOf("w", { handlers: [{ name: "pay", retry: { attempts: 7 } }] }).poll();
+  const once = { name: "pay", delivery: "at-most-once" };
+  const told = async (retry: unknown) =>
+    `${(await ask<Job>("POST /job", { ...once, retry })).warnings ?? ""}`;
+  assert.match(await told({ attempts: 5 }), /^retry.attempts has no effect/);
+  const { id } = await ask<Job>("POST /job", once);
+  for (const retry of [{ attempts: 1 }, (await ask<Job>(`GET /job/${id}`)).retry]) {
+    assert.equal(await told(retry), "");
+  }
+});
