@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { defaultsNamed } from "../runtime/defaults.ts";
+import { DEFAULTS_NAMES, defaultsNamed } from "../runtime/defaults.ts";
 import { describeProblems, loadConfig } from "./load.ts";
 
 function load(file: object, args: string[] = [], env: Record<string, string> = {}) {
@@ -19,6 +19,17 @@ Deno.test("the defaults of 0.8 are these fields, from the file, a flag or a vari
   assert.deepEqual(load({ defaults: "0.8" }), spelled);
   assert.deepEqual(load({}, ["--defaults", "0.8"]), spelled);
   assert.deepEqual(load({}, [], { ORRERY_DEFAULTS: "0.8" }), spelled);
+});
+
+Deno.test("the manual lists exactly the fields of the newest defaults", async () => {
+  const page = await Deno.readTextFile(
+    new URL("../docs/reference/new-project.md", import.meta.url),
+  );
+  const listed = [...page.matchAll(/\| `(\w+\.\w+: .+?)` +\|/g)].map(([, field]) => field);
+  const fields = Object.entries(defaultsNamed(DEFAULTS_NAMES.at(-1))!).flatMap(([section, all]) =>
+    Object.entries(all).map(([name, value]) => `${section}.${name}: ${JSON.stringify(value)}`)
+  );
+  assert.deepEqual(listed.sort(), fields.sort());
 });
 
 Deno.test("the defaults of 0.9 have all of those of 0.8", () => {

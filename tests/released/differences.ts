@@ -33,6 +33,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ["0.8.0"],
+    test: "init sets the defaults only for a new project",
+    failure: /^\+ +defaults: '0.9'\n- +defaults: '0.8'/m,
+    reason: "wrong: the defaults that init gave a new project failed jobs that made progress",
+  },
+  {
     releases: ["0.7.0"],
     test: "the manual has the table of differences",
     failure: /^\+ .*is all that `getRateLimitTtl` knows/m,
