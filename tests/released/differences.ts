@@ -218,11 +218,11 @@ export const DIFFERENCES: readonly Difference[] = [
     isOccasional: true,
   },
   {
-    releases: ["0.4.0", "0.5.0", "0.6.0"],
+    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
     test: "is one small file without anything of a platform's own",
-    failure: /AssertionError: 11[0-3]\d{3} characters/,
+    failure: /AssertionError: 12[0-6]\d{3} characters/,
     reason:
-      "lifted: the client takes reruns, keys of signals, descendants, cooldowns and batches of unique jobs, which adds a few percent to it",
+      "lifted: the client takes reruns, keys of signals, descendants, cooldowns, batches of unique jobs and counts of whole selections, which adds to its size",
   },
   {
     releases: ["0.5.0"],
