@@ -34,6 +34,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.8.0"],
+    test: "amending a payload logs the previous one",
+    failure: /^- +'payload amended; the previous payload was 1',/m,
+    reason: "wrong: an amendment copied the payload that it was to remove into the job's log",
+  },
+  {
+    releases: ["0.8.0"],
     test: "init sets the defaults only for a new project",
     failure: /^\+ +defaults: '0.9'\n- +defaults: '0.8'/m,
     reason: "wrong: the defaults that init gave a new project failed jobs that made progress",
