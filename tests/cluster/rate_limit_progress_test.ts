@@ -4,33 +4,38 @@ import { defineJob } from "../../mod.ts";
 import { createWorker } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { NODE_NAMES } from "../support/test_length.ts";
 
-const JOBS = 20;
+const LIMIT = 3;
 
-Deno.test("a backlog on three nodes outlasts maxPostponements, at one mail a second", {
+Deno.test("a job outlasts maxPostponements while the jobs of another node get through", {
   ignore: !await hasRedis(),
 }, async () => {
-  await using rig = await ClusterRig.start(NODE_NAMES, { config: { defaults: "0.9" } });
+  await using rig = await ClusterRig.start(["a", "b"], { config: { defaults: "0.9" } });
   await rig.untilBalanced();
-  const sentBySecond = new Map<number, string>();
+  const [last] = await rig.idsOf(rig.nodes[0]!, { prefix: "last", count: 1 });
+  const others = await rig.idsOf(rig.nodes[1]!, { prefix: "other", count: 2 * LIMIT });
+  const { client, process: { url } } = rig.nodes[0]!;
+  const job = { name: "mail", queue: "mail", concurrencyKey: "acme" };
+  const refused = new Set<string>();
   const mail = defineJob({
     name: "mail",
     queue: "mail",
-    run(ctx) {
-      const second = Math.floor(Date.now() / 1_000);
-      if (sentBySecond.has(second)) ctx.postpone("1s", { pause: "key" });
-      sentBySecond.set(second, ctx.jobId);
+    async run(ctx) {
+      if (ctx.jobId === last) {
+        // Before each of its refusals, another job is refused once and then gets through.
+        const id = others.shift();
+        if (id === undefined) return;
+        await client.complete([await client.submit({ ...job, id })]);
+      } else if (refused.has(ctx.jobId)) return;
+      refused.add(ctx.jobId);
+      ctx.postpone("1s", { pause: "key" });
     },
   });
-  const { client, process: { url } } = rig.nodes[0]!;
-  const worker = createWorker({ url, handlers: [mail], concurrency: JOBS, defaults: "0.9" });
+  const worker = createWorker({ url, handlers: [mail], defaults: "0.9" });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => worker.stop());
   await worker.start();
-  const ids = Array.from({ length: JOBS }, (_, at) => `mail-${at}`);
-  const job = { name: "mail", queue: "mail", concurrencyKey: "acme", maxPostponements: 5 };
-  await client.submitAll(ids.map((id) => ({ ...job, id })));
-  for (const id of ids) assert.equal((await client.finish(id)).error, null);
-  assert.deepEqual([...sentBySecond.values()].sort(), ids.sort());
+  await client.submit({ ...job, id: last, maxPostponements: LIMIT });
+  assert.equal((await client.finish(last!)).error, null);
+  assert.equal(refused.size, 2 * LIMIT + 1);
 });
