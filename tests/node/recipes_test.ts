@@ -298,6 +298,8 @@ for (const defaults of WITH_AND_WITHOUT) {
     for (const [title, step] of Object.entries(STEPS)) await test.step(title, () => step(scene));
     for (const ofPostgres of ["create table", 'name: "credit"']) page.block(ofPostgres);
     page.assertAllUsed();
-    assert.deepEqual(await warningsOn(node, /the step "book" (is being|was) undone/), []);
+    // One step fills a mailbox, and one cancels a job with an undo.
+    const expected = /more than half full|the step "book" (is being|was) undone/;
+    assert.deepEqual(await warningsOn(node, expected), []);
   });
 }
