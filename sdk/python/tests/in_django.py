@@ -114,6 +114,13 @@ def test_a_job_can_wait_for_the_commits_of_all_databases(
         orrery_node.assert_submitted(read)
 
 
+def test_a_projects_mock_of_on_commit_gets_the_submission(orrery_node: TestNode) -> None:
+    at_once = mock.patch("django.db.transaction.on_commit", lambda callback: callback())
+    with at_once, transaction.atomic():
+        store.delay_on_commit("a")
+        orrery_node.assert_submitted(store, "a")
+
+
 def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None:
     mistakes: list[Any] = [
         {"priority": 10},

@@ -54,12 +54,15 @@ def submit_on_commit(
         if not uncommitted:
             submit()
 
-    for connection in connections:
+    default, *others = connections
+    # Projects replace this function in their tests, often by one without `using`.
+    importlib.import_module("django.db.transaction").on_commit(lambda: note_commit(default))
+    for connection in others:
         connection.on_commit(partial(note_commit, connection))
 
 
 def _awaited_connections(job: Handler[Any, Any]) -> list[Any]:
-    """Those whose commits the job waits for. One without a transaction calls back at once."""
+    """Those that the job waits for, `default` first. One without a transaction calls at once."""
     db = importlib.import_module("django.db")
     default = db.connections[db.DEFAULT_DB_ALIAS]
     others = [
