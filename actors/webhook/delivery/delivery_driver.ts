@@ -58,8 +58,8 @@ const REFUSED =
   "three days and then dropped, so make it answer them with 2xx";
 const LOST = "a webhook has dropped events that waited for three days, or because too many " +
   "waited; resume it if it is paused, and make its receiver answer with 2xx";
-/** While a webhook keeps dropping events, the log says so this often, ms. */
-const LOST_AGAIN_MS = 3_600_000;
+/** The log repeats a warning about a webhook at most this often, ms. */
+const WARN_AGAIN_MS = 3_600_000;
 
 /** What deliveries need of their node. */
 export interface WebhookDeliveryOptions {
@@ -97,14 +97,16 @@ interface Turn {
 
 /** The sending of one node. */
 export class WebhookDeliveryDriver {
-  /** When the log last told of each webhook's losses, ms. */
-  readonly #lossToldMs = new Map<string, number>();
+  /** When each warning was last logged for each webhook, ms. */
+  readonly #warnedAtMs = new Map<string, number>();
 
   constructor(private readonly options: WebhookDeliveryOptions) {}
 
   /** Performs what a webhook asked for (actor.B2). */
   perform(effect: WebhookEffect): void {
-    if (effect.kind === "lost") return this.#tellLoss(effect.name, effect.lost);
+    if (effect.kind === "lost") {
+      return this.#warn(LOST, { event: "webhook.lost", webhook: effect.name, lost: effect.lost });
+    }
     const { admission, send } = this.options;
     const id = webhookActorId(effect.spec.name);
     if (!admission.begin(id)) return;
@@ -122,14 +124,18 @@ export class WebhookDeliveryDriver {
     return await this.#send(testMessage({ id, webhook: spec.name, nowMs }), spec);
   }
 
-  #tellLoss(webhook: string, lost: number): void {
+  #warn(
+    message: string,
+    fields: { readonly event: string; readonly webhook: string; readonly [name: string]: unknown },
+  ): void {
     const nowMs = this.options.clock.monotonicMs();
-    for (const [name, atMs] of this.#lossToldMs) {
-      if (nowMs - atMs >= LOST_AGAIN_MS) this.#lossToldMs.delete(name);
+    for (const [topic, atMs] of this.#warnedAtMs) {
+      if (nowMs - atMs >= WARN_AGAIN_MS) this.#warnedAtMs.delete(topic);
     }
-    if (this.#lossToldMs.has(webhook)) return;
-    this.#lossToldMs.set(webhook, nowMs);
-    this.options.log("warn", LOST, { event: "webhook.lost", webhook, lost });
+    const topic = `${fields.event} ${fields.webhook}`;
+    if (this.#warnedAtMs.has(topic)) return;
+    this.#warnedAtMs.set(topic, nowMs);
+    this.options.log("warn", message, fields);
   }
 
   async #turn(effect: Delivery, id: ActorId): Promise<DeliveryResult> {
@@ -159,7 +165,7 @@ export class WebhookDeliveryDriver {
       : await this.#sideBySide([...chainsOf(again), ...rotated(chainsOf(free), tries)], under);
     const refused = unsent.findLast(({ isRefused }) => isRefused);
     if (refused !== undefined && aside.length === 0 && done.length > expired) {
-      this.options.log("warn", REFUSED, {
+      this.#warn(REFUSED, {
         event: "webhook.refused",
         webhook: spec.name,
         jobId: refused.jobId,

@@ -124,3 +124,21 @@ Deno.test("events that expire or find no room are told of in the log, once an ho
   news("still-more", 1);
   assert.deepEqual(hook.logged, ["webhook.lost", "webhook.lost"]);
 });
+
+Deno.test("a receiver that refuses an event now and then is told of in the log once an hour", async () => {
+  await using scene = setup();
+  const { receiver, hook, clock, news, pass } = scene;
+  const stumble = async (round: number) => {
+    receiver.refuses = /^bad/;
+    news(`bad${round}-`, 1);
+    news(`good${round}-`, 1);
+    await pass(0);
+    receiver.refuses = /^$/;
+    await pass(5_000);
+  };
+  for (const round of [1, 2, 3]) await stumble(round);
+  assert.deepEqual([receiver.taken.length, hook.logged], [6, ["webhook.refused"]]);
+  await clock.advance(60 * MINUTE_MS);
+  await stumble(4);
+  assert.deepEqual(hook.logged, ["webhook.refused", "webhook.refused"]);
+});
