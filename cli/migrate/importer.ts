@@ -119,7 +119,16 @@ export class Importer {
 
   /** A refusal ends the run: without its settings, the queue's jobs would run when they must not. */
   async #queue({ from, id, settings, notes }: QueueEntry): Promise<void> {
-    const kept = this.terms.overwrites ? [] : await this.#settingsToKeep(id, settings);
+    const kept = this.terms.overwrites
+      ? []
+      : await this.#settingsToKeep(id, settings).catch((error): string[] => {
+        if (!(error instanceof RefusedError && error.status === 403)) throw error;
+        this.report.note(from, [
+          `the key may not read the queue ${id}, so the source's settings replace its own: to ` +
+          "keep those, use a key with the scope read",
+        ]);
+        return [];
+      });
     const request = Object.fromEntries(
       Object.entries(settings).filter(([name]) => !kept.includes(name)),
     );
