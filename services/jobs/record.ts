@@ -54,6 +54,9 @@ export function recordOfState(
   };
 }
 
+const RERUN_ADVICE = ", which were to run again. If one has failed or was cancelled, retry it; " +
+  "if it is deleted, run or cancel this job";
+
 /** Why a due job does not run; null when it runs, is not due or has not waited for long. */
 export function waitingOf(job: JobState, context: RecordContext): JobWaitReason | null {
   const { name, queue } = job.spec;
@@ -61,7 +64,9 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   const [blocker] = blockersOf(job);
   if (blocker === "parents") {
     const flow = job.spec.flowId ?? job.upfront!.flows.find(({ waits }) => waits)?.id;
-    return { reason: "flow-parents", detail: `it waits for its parents in the flow ${flow}` };
+    const advice = job.afterParentsMs === undefined ? "" : RERUN_ADVICE;
+    const detail = `it waits for its parents in the flow ${flow}${advice}`;
+    return { reason: "flow-parents", detail };
   }
   if (blocker === "turn") {
     const detail = `it waits for its turn in the order of key "${job.spec.concurrencyKey}"`;

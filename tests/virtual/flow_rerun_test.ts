@@ -113,6 +113,20 @@ for (const upfront of [false, true]) {
   });
 }
 
+Deno.test("a job whose parent was deleted after a failed rerun says how to end its wait", async () => {
+  const { run, jobsOf, told, pass, get, terms } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false) });
+  terms.fails = ["source"];
+  await told("retry-all --flow f --from-start --yes");
+  await pass("1m");
+  await told("purge f/source --yes");
+  await pass("1h");
+  assert.match((await get("f/b")).waiting?.detail ?? "", /is deleted, run or cancel this job/);
+  await told("run f/b");
+  await pass("1m");
+  assert.equal((await get("f/a")).state, "completed");
+});
+
 Deno.test("the past runs of a schedule each keep their order", async () => {
   const { client, jobsOf, told, pass, terms } = pipeline();
   await client.schedules.put("etl", { every: "1h", flow: { jobs: jobsOf(CHAIN, false) } });
