@@ -68,7 +68,9 @@ const FOR_SUBJECT: Record<string, ForJob> = {
     submitChanged: true,
   }),
   "accept the change of": post("retry", RETRY, { acceptChange: true }),
+  "keep the time of": post("retry", RETRY, { keepTime: true }),
   "signal": post("signal/go?key=k", [], {}),
+  "drop the signals of": (job) => ({ line: `DELETE ${pathOf(job)}/signal/go?key=k&olderThan=1s` }),
   "delay": (job, scene) => ({ ...patch({ delay: "10m" }, [], {})(job, scene), delayMs: 600_000 }),
   "reschedule": (job, scene) => ({
     ...patch({ runAt: new Date(scene.site.nowMs + 3 * HOUR_MS).toISOString() }, [], {})(job, scene),
@@ -148,6 +150,9 @@ const OTHERS: Record<string, Maker> = {
       targets: [],
     };
   },
+  // It would end the order of the keys, which the checker takes as given.
+  "reset the queue": ({ isOrdered }) =>
+    isOrdered ? undefined : { line: `POST /queue/${QUEUE}/reset`, may: [], targets: [] },
   "hold the queue": onQueue(`PUT /queue/${QUEUE}/cooldown`, { for: "1m", hold: "h" }),
 };
 
