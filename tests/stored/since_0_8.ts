@@ -44,7 +44,8 @@ const handlers = {
   },
   async insisting(ctx) {
     const turn = (ctx.lastCheckpoint ?? 0) + 1;
-    await ctx.checkpoint(turn);
+    // A new checkpoint is progress, which would reset the stored count of cooldowns.
+    if (turn <= 4) await ctx.checkpoint(turn);
     note(ctx.jobId, turn);
     if (turn === 4) ctx.postpone("${LONG}");
     else ctx.postpone(1, { pause: "key" });
@@ -245,7 +246,7 @@ async function assertPostponementsCount(opened: Opened): Promise<void> {
   assert.doesNotMatch(await logOf(client, "insisting"), /cooldowns/);
   await ask(client, "POST /job/insisting/run");
   assert.equal((await client.reach("insisting", "failed")).error?.name, "TooManyPostponements");
-  assert.deepEqual(await workOf(opened, "insisting"), ["5", "6"]);
+  assert.deepEqual(await workOf(opened, "insisting"), ["5", "5"]);
   assert.match(await logOf(client, "insisting"), /has asked for 4 cooldowns/);
 }
 
