@@ -26,8 +26,15 @@ export function groupTable(answer: Answer): string {
 }
 
 export function groupCard(answer: Answer): string {
-  const { error, workers = [], workerCount, tenants = [], tenantCount, tenantSample, ...fields } =
-    answer as FailureGroup;
+  const {
+    error,
+    workers = [],
+    workerCount,
+    tenants = [],
+    tenantCount = 0,
+    tenantSample = 0,
+    ...fields
+  } = answer as FailureGroup;
   const jobs = tenantSample < fields.count ? `OF THE NEWEST ${tenantSample} JOBS` : "JOBS";
   return [
     card(fields),
@@ -61,7 +68,7 @@ export function mentionRetrying(queue: string | undefined): RunProgram {
 
 /** If all jobs belong to a few tenants, the worker is hardly the cause. */
 function causesOf(group: FailureGroup): string[] {
-  const { tenants = [], tenantCount, tenantSample } = group;
+  const { tenants = [], tenantCount = 0, tenantSample } = group;
   if (tenants.length === 0) return [workersText(group)];
   const named = tenants.slice(0, TENANTS_IN_A_LINE);
   const names = named.map(({ concurrencyKey }) => concurrencyKey).join(", ");

@@ -16,7 +16,7 @@ const NAMED_MAX = 3;
  * In a few words.
  * @param {Group} group
  */
-export function tenantsText({ tenants = [], tenantCount }) {
+export function tenantsText({ tenants = [], tenantCount = 0 }) {
   if (tenants.length === 0) return null;
   const names = tenants.slice(0, NAMED_MAX).map(({ concurrencyKey }) => concurrencyKey);
   const more = tenantCount > names.length ? ` and ${count(tenantCount - names.length)} more` : "";
@@ -27,7 +27,7 @@ export function tenantsText({ tenants = [], tenantCount }) {
  * Tells whether all its jobs belong to tenants that this text names. Then the worker is hardly the cause.
  * @param {Group} group
  */
-export function isOfFewTenants({ tenants = [], tenantSample }) {
+export function isOfFewTenants({ tenants = [], tenantSample = 0 }) {
   return tenants.slice(0, NAMED_MAX).reduce((sum, one) => sum + one.count, 0) === tenantSample &&
     tenantSample > 0;
 }
@@ -37,7 +37,7 @@ export function isOfFewTenants({ tenants = [], tenantSample }) {
  * @param {Group} group
  */
 export function tenantLinks(group) {
-  const { queue, name, count: jobs, tenants = [], tenantCount, tenantSample } = group;
+  const { queue, name, count: jobs, tenants = [], tenantCount = 0, tenantSample = 0 } = group;
   if (tenants.length === 0) return null;
   const state = group.held || group.retrying ? "retrying" : "failed";
   const alike = `/jobs?state=${state}&queue=${part(queue)}&name=${part(name)}`;

@@ -62,12 +62,12 @@ const groupSchema = z.strictObject({
   workerCount: z.int().meta({ description: "How many such workers there are in all." }),
   tenants: z.array(
     z.strictObject({ concurrencyKey: z.string(), count: z.int() }).meta({ id: "FailureTenant" }),
-  ).meta({
+  ).optional().meta({
     description:
       `The ${TENANTS_NAMED_MAX} tenants with the most of its newest \`tenantSample\` jobs.`,
   }),
-  tenantCount: z.int().meta({ description: "How many tenants those jobs have in all." }),
-  tenantSample: z.int().meta({
+  tenantCount: z.int().optional().meta({ description: "How many tenants those jobs have in all." }),
+  tenantSample: z.int().optional().meta({
     description:
       `At most ${TENANT_SAMPLE_MAX}; 0 if neither its first nor its last job has a concurrency key.`,
   }),

@@ -90,9 +90,10 @@ function signalRoute(bodies: BodyReader): Route {
       });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") {
-        const { keyedWaits, warnings: others = [] } = outcome;
-        const all = keyedWaits ? [keyMissing(name, keyedWaits), ...others] : others;
-        return new Reply(202, { ...receipt, ...(all.length > 0 && { warnings: all }) });
+        const { keyedWaits, notTaken, crowded } = outcome;
+        const warnings = [keyedWaits ? keyMissing(name, keyedWaits) : notTaken, crowded]
+          .filter((text) => text !== undefined);
+        return new Reply(202, { ...receipt, ...(warnings.length > 0 && { warnings }) });
       }
       if (outcome.kind === "repeated") return receipt;
       if (outcome.kind !== "refused" || outcome.reason === undefined) {

@@ -140,11 +140,14 @@ export type DropOutcome = { readonly kind: "dropped"; readonly count: number } |
 
 /** What became of a signal. */
 export type SignalOutcome =
-  /** `keyedWaits`: it names no key, although so many waits for it have one. */
   | {
     readonly kind: "accepted";
+    /** It names no key, although so many waits for it have one. */
     readonly keyedWaits?: number;
-    readonly warnings?: readonly string[];
+    /** Why no wait takes it. */
+    readonly notTaken?: string;
+    /** The warning that the mailbox is filling up. */
+    readonly crowded?: string;
   }
   | { readonly kind: "repeated" }
   | {

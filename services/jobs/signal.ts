@@ -33,8 +33,12 @@ export async function sendSignal(
   if (reply.kind === "refused" || reply.kind === "missing") return reply;
   const { repeated, keyedWaits, notTaken, crowded } = reply.kind === "done" ? reply : {};
   if (repeated) return { kind: "repeated" };
-  const warnings = [notTaken, crowded].filter((text) => text !== undefined);
-  return { kind: "accepted", ...(keyedWaits && { keyedWaits }), warnings };
+  return {
+    kind: "accepted",
+    ...(keyedWaits && { keyedWaits }),
+    ...(notTaken && { notTaken }),
+    ...(crowded && { crowded }),
+  };
 }
 
 export async function dropSignals(

@@ -4073,11 +4073,11 @@ export interface components {
             /** @description How many such workers there are in all. */
             readonly workerCount: number;
             /** @description The 10 tenants with the most of its newest `tenantSample` jobs. */
-            readonly tenants: readonly components["schemas"]["FailureTenant"][];
+            readonly tenants?: readonly components["schemas"]["FailureTenant"][];
             /** @description How many tenants those jobs have in all. */
-            readonly tenantCount: number;
+            readonly tenantCount?: number;
             /** @description At most 200; 0 if neither its first nor its last job has a concurrency key. */
-            readonly tenantSample: number;
+            readonly tenantSample?: number;
             readonly silence: {
                 /** Format: date-time */
                 readonly until: string;
