@@ -74,37 +74,34 @@ export class Importer {
     }
   }
 
-  /** Sends the rest, and notes handlers that are missing. */
+  /** Sends the rest, and notes schedules that are left over and handlers that are missing. */
   async end(): Promise<void> {
     await this.#flush();
-    await this.#noteLeftovers();
-    try {
-      const { handlers } = await this.client.handlers.get();
-      for (const { name } of handlers) this.#handlers.delete(name);
-    } catch (error) {
-      // Not every key may see them.
-      if (error instanceof RefusedError && error.status === 403) return;
-      throw error;
-    }
+    await this.#noteLeftovers().catch(unlessForbidden);
+    await this.#noteMissingHandlers().catch(unlessForbidden);
+  }
+
+  async #noteMissingHandlers(): Promise<void> {
+    const { handlers } = await this.client.handlers.get();
+    for (const { name } of handlers) this.#handlers.delete(name);
     for (const name of this.#handlers) {
       this.report.note(name, ["the node has no such handler; jobs wait until it is deployed"]);
     }
   }
 
-  /** An entry that was edited or renamed has a new id, and would fire twice. */
+  /** A removed entry's schedule goes on. An edited or renamed entry has a new id, and would fire twice. */
   async #noteLeftovers(): Promise<void> {
     const { filePrefix, tag } = this.terms;
-    const { schedules } = this.report;
-    if (!filePrefix || !schedules.some(({ outcome }) => outcome === "imported")) return;
-    const ids = new Set(schedules.map(({ id }) => id));
+    if (!filePrefix) return;
+    const ids = new Set(this.report.schedules.map(({ id }) => id));
     const query = { search: filePrefix, state: "active" } as const;
     let page = await this.client.schedules.list(query);
     while (true) {
       for (const { id, job } of page.schedules) {
         if (ids.has(id) || !id.startsWith(filePrefix) || !job?.tags?.includes(tag)) continue;
         this.report.note(id, [
-          "was imported earlier, isn't in this file, and keeps firing: if an edited or renamed " +
-          "entry has replaced it, delete it with orrery schedule delete ID",
+          "was imported earlier, isn't part of this import, and keeps firing: if you have removed, " +
+          "edited or renamed its entry, delete it with orrery schedule delete ID",
         ]);
       }
       if (page.cursor === null) return;
@@ -164,7 +161,8 @@ export class Importer {
     const request = { ...timing, job };
     const before = await storedSchedule(this.client, id);
     const exists = before !== undefined && before["startAt"] !== HELD_UNTIL;
-    const differs = exists && await this.#differs(id, request);
+    const differs = exists &&
+      (paused && before["state"] === "active" || await this.#differs(id, request));
     const stays = exists && !(differs && this.terms.overwrites);
     const stored = stays ? before : await this.#create(id, { request, paused });
     const { nextAt, warnings } = stored;
@@ -173,6 +171,10 @@ export class Importer {
       this.report.note(from, [
         "differs from its schedule here, which is left as it is: --overwrite replaces that",
       ]);
+    }
+    if (paused && !stays) this.report.note(from, ["is disabled, and imported paused"]);
+    if (!paused && before?.["state"] === "paused") {
+      this.report.note(from, ["its schedule here stays paused, until: orrery schedule resume ID"]);
     }
     this.#handlers.add(job.name);
     const outcome = stays ? "existing" : "imported";
@@ -243,6 +245,11 @@ export class Importer {
   #skip({ from }: { readonly from: string }, why: string): void {
     this.report.skipped.push({ from, why });
   }
+}
+
+/** Throws `error` again, unless it says that the key may not see what was asked for. */
+function unlessForbidden(error: unknown): void {
+  if (!(error instanceof RefusedError && error.status === 403)) throw error;
 }
 
 /** Tells whether a queue's setting has every value of the `wanted` one. */

@@ -125,3 +125,36 @@ Deno.test("import names the schedule that an edited or renamed entry leaves behi
     assert.deepEqual([await isNoted(second, " --dry-run"), await isNoted(second)], [true, true]);
   }
 });
+
+Deno.test("import names the schedule of an entry that was removed from the file, until it is deleted", async () => {
+  for (
+    const [args, kept, removed] of [
+      [CRONTAB, "@daily backup\n", "@hourly sweep"],
+      [SIDEKIQ, "a: {every: 1h}\n", "b: {every: 1h}"],
+      [SOLID, "a: {schedule: '@daily', class: A}\n", "b: {schedule: '@daily', class: B}"],
+    ] as const
+  ) {
+    const { run, ask } = importing();
+    const { id } = JSON.parse((await run(kept + removed, `${args} --json`)).said).schedules.at(-1);
+    for (const more of ["", " --dry-run", " --overwrite"]) {
+      const { code, said } = await run(kept, args + more);
+      assert.deepEqual([code, said.includes(`  ${id}: was imported earlier`)], [0, true], said);
+    }
+    await ask(`DELETE /schedule/${id}`);
+    assert.doesNotMatch((await run(kept, args)).said, /imported earlier/);
+  }
+});
+
+Deno.test("import says that an entry was disabled or enabled since, and --overwrite pauses its schedule", async () => {
+  const { run, ask } = importing();
+  const [enabled, disabled] = ["a: {every: 1h}", "a: {every: 1h, enabled: false}"];
+  const outcomeOf = async (text: string, more = "") => [
+    (await run(text, SIDEKIQ + more)).said.match(/differs|imported paused|stays paused/g),
+    (await ask("GET /schedule/sidekiq:a")).json["state"],
+  ];
+  assert.deepEqual(await outcomeOf(enabled), [null, "active"]);
+  assert.deepEqual(await outcomeOf(disabled), [["differs"], "active"]);
+  assert.deepEqual(await outcomeOf(disabled, " --overwrite"), [["imported paused"], "paused"]);
+  assert.deepEqual(await outcomeOf(disabled), [null, "paused"]);
+  assert.deepEqual(await outcomeOf(enabled), [["stays paused"], "paused"]);
+});

@@ -94,7 +94,6 @@ function convert(
     if (Date.parse(runAt) <= options.nowMs) throw new Unsupported("its time has passed");
     return { kind: "job", from, id, notes, group: from, job: { ...job, runAt } };
   }
-  if (paused) notes.push("is disabled, and imported paused");
   if (rule === "interval") notes.push("its interval counts from start to start, without overlap");
   const { cron, zone } = rule === "cron" ? fugitCron(text, notes) : {};
   const timing = {
