@@ -136,6 +136,8 @@ function errorText({ error }: JobState): string {
 function failureText(job: JobState): string {
   const { spec, counted } = job;
   const why = errorText(job);
+  // Attempts that were lost with their worker aren't counted.
+  if (counted === 0) return `${spec.name} failed${why}`;
   return `${spec.name} failed after ${counted} ${counted === 1 ? "attempt" : "attempts"}${why}`;
 }
 

@@ -109,6 +109,14 @@ Deno.test("an event says what, where and why on one line, and its id is its own 
   });
 });
 
+Deno.test("the event of a job whose attempts were all lost names no number of attempts", () => {
+  const before = jobIn("running");
+  const error = { name: "AttemptLost", message: "a worker died" };
+  const after: JobState = { ...before, state: "failed", running: null, counted: 0, error };
+  const [event] = alertEventsOf(jobEventOf({ id: "order-7", before, after }));
+  assert.equal(event?.message, "noop failed: AttemptLost: a worker died");
+});
+
 Deno.test("jobs of the program's own raise nothing (alert.AE2)", () => {
   const own = jobIn("running", { spec: specOf({ queue: "orrery.alerts", retry: RETRY_ONCE }) });
   assert.deepEqual(told(own, failure), []);
