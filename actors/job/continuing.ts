@@ -52,6 +52,7 @@ export function nextRun(
       mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)
       keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
       continuedAtMs: nowMs,
+      ...(waits.endedSignals && { endedSignals: waits.endedSignals }),
       ...(waits.reruns && { reruns: waits.reruns }), // (rerun.R1)
     },
   };

@@ -19,6 +19,11 @@ const RUNS = {
     await ctx.sleep("1m");
     await ctx.continueAsNew((round ?? 0) + 1);
   },
+  async account(ctx: HandlerContext) {
+    await ctx.waitFor("paid", { key: 0 });
+    await ctx.sleep("1m");
+    await ctx.continueAsNew(null);
+  },
 };
 
 async function jobOf(name: keyof typeof RUNS, { config = {}, delay = "0s" } = {}) {
@@ -46,8 +51,8 @@ for (const config of [{}, { defaults: "0.8" }]) {
   Deno.test(`a repeated signal is told that its wait has ended, with ${JSON.stringify(config)}`, async () => {
     const { pay, pass, log } = await jobOf("invoices", { config });
     assert.deepEqual(await pay(0), []);
-    assert.match(only(await pay(0)), ENDED);
     await pass("1m");
+    assert.match(only(await pay(0)), ENDED);
     assert.match(only(await pay(0)), ENDED);
     assert.match(only(await log("j")), ENDED);
   });
@@ -61,9 +66,27 @@ Deno.test("so is a signal after its wait's time-out", async () => {
 
 Deno.test("a repetition that comes before its wait is logged when that wait ends", async () => {
   const { pay, pass, log } = await jobOf("invoices", { delay: "1m" });
-  assert.deepEqual([await pay(0), await pay(0)], [[], []]);
+  assert.deepEqual([await pay(0), await pay(1), await pay(1)], [[], [], []]);
   await pass("2m");
-  assert.match(only(await log("j")), ENDED);
+  assert.match(only(await log("j")), /"1", because its wait has already ended/);
+});
+
+Deno.test("a loop with a new key in each round is told of a repetition, also of an earlier round", async () => {
+  const { pay, pass } = await jobOf("rounds");
+  assert.deepEqual(await pay(0), []);
+  await pass("2m");
+  assert.match(only(await pay(0)), ENDED);
+  assert.deepEqual(await pay(1), []);
+  assert.match(only(await pay(1)), /"1", because its wait has already ended/);
+});
+
+Deno.test("a loop with the same key in every round gets no warning", async () => {
+  const { pay, pass, log, unread } = await jobOf("account");
+  for (let round = 0; round < 3; round++) {
+    assert.deepEqual([await pay(0), await pay(0), await pay(0)], [[], [], []]);
+    await pass("5m");
+  }
+  assert.deepEqual([await unread(), (await log("j")).filter((line) => ENDED.test(line))], [[], []]);
 });
 
 Deno.test("early signals, known repetitions and a key with two named waits cause no warning", async () => {

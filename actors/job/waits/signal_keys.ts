@@ -54,16 +54,32 @@ export function whyPassedOver(waits: JobWaits): string | undefined {
 export function endedSignalsWith(wait: OpenWait, waits: JobWaits): JobWaits["endedSignals"] {
   const key = keyOf(wait.name);
   if (key === undefined || withoutKey(wait.name) !== wait.signal) return waits.endedSignals;
-  return [...waits.endedSignals ?? [], checkOf(`${wait.signal} ${key}`)].slice(-ENDED_KEPT_MAX);
+  return [...waits.endedSignals ?? [], entryOf(wait.signal, key)].slice(-ENDED_KEPT_MAX);
 }
 
-/** The warning for a signal whose wait has ended; otherwise undefined. */
+function entryOf(signal: string, key: string): string {
+  return `${checkOf(signal)} ${checkOf(key)}`;
+}
+
+/** Tells whether the job's waits for this signal have had several keys, and none twice. Otherwise a key may come again. */
+function changesKeys(name: string, { endedSignals = [], open }: JobWaits): boolean {
+  const prefix = `${checkOf(name)} `;
+  const entries = endedSignals.filter((entry) => entry.startsWith(prefix));
+  for (const wait of open) {
+    const key = wait.signal === name ? keyOf(wait.name) : undefined;
+    if (key !== undefined) entries.push(entryOf(name, key));
+  }
+  return entries.length > 1 && new Set(entries).size === entries.length;
+}
+
+/** The warning for a signal whose wait has ended, and will hardly begin again; otherwise undefined. */
 export function whyStale(signal: Signal, waits: JobWaits): string | undefined {
   const { name, key } = signal;
   // A retry lets the dropped waits begin again.
   if (key === undefined || waits.dropped?.length) return undefined;
-  if (!waits.endedSignals?.includes(checkOf(`${name} ${key}`))) return undefined;
-  if (waits.open.some((wait) => isFor(signal, wait))) return undefined;
+  if (!waits.endedSignals?.includes(entryOf(name, key)) || !changesKeys(name, waits)) {
+    return undefined;
+  }
   return `no wait takes the signal "${name}" with the key "${key}", because its wait has already ` +
     "ended. It stays in the mailbox and takes up room, also after continueAsNew. Send repetitions " +
     `with the same Idempotency-Key. ${DROP_ADVICE}`;

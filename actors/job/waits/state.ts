@@ -258,7 +258,7 @@ export interface JobWaits {
   readonly mailbox: readonly Signal[];
   /** The line for its log about the run's first doubtful signal (signal_keys.ts); empty: it is logged. */
   readonly signalWarning?: string | undefined;
-  /** Hashes of the signals and keys of the run's latest waits with a key that have ended (signal_keys.ts). */
+  /** Hashes of the signals and keys of its latest ended waits with a key, also in earlier runs (signal_keys.ts). */
   readonly endedSignals?: readonly string[] | undefined;
   /** For each signal with an idempotency key: a hash of the key, a colon, and a hash of the request. */
   readonly keys: readonly string[];
