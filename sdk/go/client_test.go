@@ -209,6 +209,15 @@ func TestSignalLogsTheWarningsOfTheNode(t *testing.T) {
 	equal(t, strings.Contains(logged.String(), "accepted, but it names no key job=j"), true)
 }
 
+func TestDropSignalsSendsItsChoiceAndIsNotRepeated(t *testing.T) {
+	client, api := scripted(`202 {"id":"j"}`, `200 {"dropped":2}`, "lost")
+	job := must(JobType[int, any]{Name: "order"}.Submit(t.Context(), client, 1, nil))
+	equal(t, must(job.DropSignals(t.Context(), "paid", &DropSignalsOptions{Key: "a&b", OlderThan: time.Minute})), 2)
+	equal(t, api.requests[1].Method+" "+api.requests[1].URL.RequestURI(), "DELETE /api/job/j/signal/paid?key=a%26b&olderThan=60000")
+	_, err := job.DropSignals(t.Context(), "paid", nil)
+	equal(t, err != nil && len(api.requests) == 3, true)
+}
+
 func TestRetryLogsItsWarningsAndCanResumeAFlow(t *testing.T) {
 	var logged strings.Builder
 	defer log.SetOutput(log.Writer())

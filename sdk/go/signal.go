@@ -25,15 +25,11 @@ type SignalOptions struct {
 // Signal sends the job a signal for [WaitFor], and returns once that is durable. options may be nil.
 // Warnings about possible mistakes go to [slog.Default].
 func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, options *SignalOptions) error {
-	jobPath, err := pathOf("job", h.ID)
+	path, err := h.signalPath(name)
 	if err != nil {
 		return err
 	}
-	signalPath, err := pathOf("signal", name)
-	if err != nil {
-		return err
-	}
-	req := request{method: http.MethodPost, path: jobPath + signalPath, idempotencyKey: rand.Text(), repeatable: true}
+	req := request{method: http.MethodPost, path: path, idempotencyKey: rand.Text(), repeatable: true}
 	if options != nil && options.IdempotencyKey != "" {
 		req.idempotencyKey = options.IdempotencyKey
 	}
@@ -53,6 +49,47 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 		slog.WarnContext(ctx, "orrery: the signal was accepted, but "+warning, "job", h.ID)
 	}
 	return err
+}
+
+// DropSignalsOptions select some of a job's unread signals.
+type DropSignalsOptions struct {
+	Key       any           // only those with this [SignalOptions].Key
+	OlderThan time.Duration // only those of at least this age
+}
+
+// DropSignals drops the job's unread signals of this name, and returns their number. options may be nil.
+func (h *JobHandle[R]) DropSignals(ctx context.Context, name string, options *DropSignalsOptions) (int, error) {
+	path, err := h.signalPath(name)
+	if err != nil {
+		return 0, err
+	}
+	query := url.Values{}
+	if options != nil && options.Key != nil {
+		key, err := keyText(options.Key)
+		if err != nil {
+			return 0, fmt.Errorf("orrery: the signals %q can't be dropped: %w", name, err)
+		}
+		query.Set("key", key)
+	}
+	if options != nil && options.OlderThan != 0 {
+		query.Set("olderThan", fmt.Sprint(millis(options.OlderThan)))
+	}
+	if len(query) > 0 {
+		path += "?" + query.Encode()
+	}
+	// It isn't repeatable, because a repetition could drop signals that have come since.
+	var answer struct{ Dropped int }
+	_, err = h.client.send(ctx, request{method: http.MethodDelete, path: path}, &answer)
+	return answer.Dropped, err
+}
+
+func (h *JobHandle[R]) signalPath(name string) (string, error) {
+	jobPath, err := pathOf("job", h.ID)
+	if err != nil {
+		return "", err
+	}
+	signalPath, err := pathOf("signal", name)
+	return jobPath + signalPath, err
 }
 
 // Timeline is what a job has done and waits for.

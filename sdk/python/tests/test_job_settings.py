@@ -44,6 +44,25 @@ def test_a_signal_without_a_key(
         assert str(list(job.logs())).count(warning) == 1
 
 
+def test_unread_signals_are_dropped_by_name_key_and_age() -> None:
+    @orrery.handler
+    def agent(ctx: orrery.Context, _: None) -> Any:
+        ctx.wait_for("go")
+        return ctx.wait_for("paid", key=2)
+
+    with TestNode() as node:
+        job = node.client.submit(agent, None)
+        job.signal("paid", "old", key=2)
+        node.advance("2h")
+        for key in (1, 1, 2):
+            job.signal("paid", "new", key=key)
+        assert job.drop_signals("other") == 0
+        assert job.drop_signals("paid", key=1) == 2
+        assert job.drop_signals("paid", older_than="1h") == 1
+        job.signal("go")
+        assert job.result() == "new"
+
+
 def test_an_unread_signal_keeps_its_key_in_the_next_run() -> None:
     @orrery.handler
     def agent(ctx: orrery.Context, is_next: bool) -> Any:

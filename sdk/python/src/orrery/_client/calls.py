@@ -30,6 +30,7 @@ from .._protocol.ids import ID_PATTERN, new_id
 from .._protocol.keys import Key, key_text
 from .._protocol.options import NewJob, for_api, job_request, with_caller
 from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
+from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
 from .retry_age import RetryAge, retry_age_header
@@ -105,6 +106,16 @@ def job_path(job_id: str) -> str:
         raise UnsendableError(f"this call needs a job's id, but got {job_id!r}")
     # A slash goes as a comma, because proxies decode or refuse %2F.
     return "/job/" + quote(job_id, safe="").replace("%2F", ",")
+
+
+def _signal_path(job_id: str, name: str, key: Key | None, **query: object) -> str:
+    if not isinstance(name, str) or name in ("", ".", ".."):
+        raise UnsendableError(f"this call needs a signal's name, but got {name!r}")
+    try:
+        query["key"] = None if key is None else key_text(key)
+    except ValueError as error:
+        raise UnsendableError(f"the signal's {error}") from None
+    return _with_query(f"{job_path(job_id)}/signal/{quote(name, safe='')}", query)
 
 
 def _with_query(path: str, query: Mapping[str, object]) -> str:
@@ -378,19 +389,21 @@ class Calls:
     def signal(
         self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
     ) -> Call[None]:
-        if not isinstance(name, str) or name in ("", ".", ".."):
-            raise UnsendableError(f"this call needs a signal's name, but got {name!r}")
-        path = f"{job_path(job_id)}/signal/{quote(name, safe='')}"
-        if wait_key is not None:
-            try:
-                path = _with_query(path, {"key": key_text(wait_key)})
-            except ValueError as error:
-                raise UnsendableError(f"the signal's {error}") from None
+        path = _signal_path(job_id, name, wait_key)
         key = secrets.token_hex(16) if key is None else check_header(key, "the idempotency key")
         data = to_bytes(body, "the signal's body")
         response, _ = yield from self._send("POST", path, data, {"idempotency-key": key}, True)
         for warning in (response.body or {}).get("warnings", ()):
             logger.warning("The signal for job %s was accepted, but %s", job_id, warning)
+
+    def drop_signals(
+        self, job_id: str, name: str, key: Key | None, older_than: Duration | None
+    ) -> Call[int]:
+        age = None if older_than is None else milliseconds(older_than, "older_than")
+        path = _signal_path(job_id, name, key, olderThan=age)
+        # A repetition could drop signals that have come since.
+        response, _ = yield from self._send("DELETE", path, None, repeatable=False)
+        return int(response.body["dropped"])
 
     def logs(self, job_id: str) -> Call[list[str]]:
         texts: list[str] = []

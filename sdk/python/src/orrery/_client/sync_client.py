@@ -19,6 +19,7 @@ from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, 
 from .._protocol.per_process import PerProcess
 from .._protocol.task_results import read_any_result
 from .._protocol.tls import client_tls
+from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
@@ -223,6 +224,15 @@ class JobHandle(Generic[R]):
         name and `idempotency_key`, which the client's own retries don't need.
         """
         self._client._run(self._calls.signal(self.id, name, body, idempotency_key, key))
+
+    def drop_signals(
+        self, name: str, *, key: Key | None = None, older_than: Duration | None = None
+    ) -> int:
+        """Drops its unread signals of this name, and returns their number.
+
+        With `key`, only those with this key. With `older_than`, only those of at least this age.
+        """
+        return self._client._run(self._calls.drop_signals(self.id, name, key, older_than))
 
     def timeline(self) -> Any:
         """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""

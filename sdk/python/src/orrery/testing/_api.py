@@ -143,6 +143,10 @@ class Api:
                 warnings = self._retry(job := self._find(job_id), body if request.body else "{}")
                 touched[job.agenda] = None
                 return parse(job.text()) | ({"warnings": warnings} if warnings else {})
+            case ["DELETE", "job", job_id, "signal", name]:
+                job, age_ms = self._find(job_id), int(query.get("olderThan", 0))
+                until_ms = job.agenda.now_ms - age_ms
+                return {"dropped": job.history.drop_signals(name, query.get("key"), until_ms)}
             case ["POST", "job", job_id, "signal", name]:
                 if len(request.body or b"") > _SIGNAL_BYTES_MAX:
                     raise Refusal(413, f"a signal's body can have {_SIGNAL_BYTES_MAX} bytes")

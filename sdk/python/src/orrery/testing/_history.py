@@ -181,6 +181,16 @@ class History(Generic[J]):
         self.outcomes.append(line)
         self.has_news = self.has_news or wait.is_awaited
 
+    def drop_signals(self, name: str, key: str | None, until_ms: int) -> int:
+        """Drops the unread signals that had come by then, and returns their number."""
+        before = len(self.mailbox)
+        self.mailbox = [
+            signal
+            for signal in self.mailbox
+            if signal.name != name or key not in (None, signal.key) or signal.at_ms > until_ms
+        ]
+        return before - len(self.mailbox)
+
     def warning_of(self, signal: Signal) -> str | None:
         waits = (wait.terms for wait in self.awaited)
         return signal.warning([one["name"] for one in waits if one.get("signal") == signal.name])
