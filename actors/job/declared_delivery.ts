@@ -3,7 +3,7 @@
  * of an older schedule.
  *
  * Invariant: job.DD1. It is stored with the job's first start, unless the job itself has asked for at-least-once, or for
- * retries.
+ * retries. The job's log says when one of the two has prevailed over the other, whoever has submitted it.
  * @module
  */
 import { withBody } from "./commands/respec.ts";
@@ -16,6 +16,11 @@ import type { JobStep } from "./step.ts";
 /** Tells whether the job's handler declares `at-most-once`. */
 export type RunsAtMostOnce = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 
+interface Terms {
+  readonly nowMs: number;
+  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
+}
+
 /** The step of `start`, for the job with its handler's delivery (job.DD1). */
 export function withDeclaredDelivery(
   job: JobState,
@@ -27,4 +32,34 @@ export function withDeclaredDelivery(
     isUntouched(job) && runsAtMostOnce(spec) && !asksForRetries(spec.retry);
   if (!mustChange) return start(job);
   return withBody(start({ ...job, spec: { ...spec, delivery: "at-most-once" } }));
+}
+
+/** The line for a job that runs again after an error or a loss, if this is the first time that it defies its handler. */
+export function repetitionLine(
+  { spec, counted, lost }: JobState,
+  { nowMs, runsAtMostOnce }: Terms,
+): string | undefined {
+  const defies = counted + lost === 0 && !spec.hasOwnDelivery && asksForRetries(spec.retry) &&
+    runsAtMostOnce?.(spec);
+  if (!defies) return undefined;
+  return `${
+    new Date(nowMs).toISOString()
+  } the job runs again although ${spec.name} is at-most-once, ` +
+    'because its own retry allows that. Remove retry, or add delivery: "at-least-once" if you mean that';
+}
+
+/** The line for an at-most-once job that its rules would retry, if one party has asked for both. */
+export function idleRetryLine(
+  { spec }: JobState,
+  { nowMs, runsAtMostOnce, handlerAttempts = 1 }: Terms & {
+    readonly handlerAttempts?: number | undefined;
+  },
+): string | undefined {
+  if (!asksForRetries(spec.retry) && !(handlerAttempts > 1 && runsAtMostOnce?.(spec))) {
+    return undefined;
+  }
+  return `${
+    new Date(nowMs).toISOString()
+  } the job is not retried, because it is at-most-once, so ` +
+    "retry.attempts has no effect. Remove retry or delivery";
 }

@@ -44,6 +44,7 @@ import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
+import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
 import { expiryOf, isExpired } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
@@ -100,6 +101,7 @@ interface EndTerms {
   readonly beginTrace?: BeginTrace | undefined;
   readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
   readonly progress?: ProgressTerms | undefined;
+  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
 }
 
 /** A job whose attempt has just ended. */
@@ -122,7 +124,7 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
-  { beginTrace, maxPostponementsOf, progress }: EndTerms = {},
+  { beginTrace, maxPostponementsOf, progress, runsAtMostOnce }: EndTerms = {},
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
@@ -150,6 +152,7 @@ export function ended(
     chance,
     beginTrace,
     maxPostponementsOf,
+    runsAtMostOnce,
     holds,
     ignoresProgress: hasProgress && !progress.resetsPostponements,
   }, outcome);
@@ -386,7 +389,6 @@ function attemptFailed(
 ): JobStep {
   const { nowMs } = ending;
   const past = { ...counted(ending, how, error), ...withRerun(ending, rerun) };
-  if (ending.job.spec.delivery === "at-most-once") return failed(ending, past, error);
   const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;
   const failures = job.counted + 1 - spentBefore;
@@ -395,6 +397,11 @@ function attemptFailed(
     { ...judged, errorName: error.name, bases, failures },
     ending.chance,
   );
+  if (job.spec.delivery === "at-most-once") {
+    const step = failed(ending, past, error);
+    if (verdict.kind === "give-up") return step;
+    return withLogLine(step, idleRetryLine(job, { ...ending, handlerAttempts: retry?.attempts }));
+  }
   const next = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
     job,
     {
@@ -410,7 +417,7 @@ function attemptFailed(
   const isUnlisted = verdict.kind === "give-up" && verdict.why === "not-listed";
   const step = how === "timeout" && isUnlisted && failures < job.spec.retry.attempts
     ? withLogLine(next, unlistedTimeoutLine(nowMs))
-    : next;
+    : withLogLine(next, verdict.kind === "give-up" ? undefined : repetitionLine(job, ending));
   if (job === ending.job) return step;
   return { ...step, carries: { ...step.carries, body: encodeSpec(job) } };
 }
@@ -457,11 +464,8 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
     });
   }
   const suspect = ran && { suspicion: afterLoss(job.suspicion, ran) };
-  return transitionTo(
-    job,
-    { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error },
-    ending,
-  );
+  const patch = { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error };
+  return withLogLine(transitionTo(job, patch, ending), repetitionLine(job, ending));
 }
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
@@ -549,7 +553,8 @@ function returned(ending: Ending, { error, noWorker, isSurplus }: End<"interrupt
 }
 
 function withLogLine(step: JobStep, line: string | undefined): JobStep {
-  return line ? { ...step, carries: { lines: { stream: LOG_STREAM, texts: [line] } } } : step;
+  if (!line) return step;
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: [line] } } };
 }
 
 /**
