@@ -45,6 +45,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "wrong: the defaults that init gave a new project failed jobs that made progress",
   },
   {
+    releases: ["0.8.0"],
+    test: "the manual has the table of differences",
+    failure: /^- +'a scheduler whose only run is due at once',/m,
+    reason: "wrong: the table had no warning for a scheduler that each upsert runs again",
+  },
+  {
     releases: ["0.7.0"],
     test: "the manual has the table of differences",
     failure: /^\+ .*is all that `getRateLimitTtl` knows/m,

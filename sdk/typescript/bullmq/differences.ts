@@ -59,6 +59,10 @@ export const APPROXIMATED = {
     "job schedulers and `repeat`",
     "Until a scheduler's run is due or promoted, it has no events, its `timestamp` isn't final, and you can't wait for its result. A run lacks `opts.delay` and `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. Runs never overlap on nodes before 0.7.0, nor do the runs of an imported scheduler until you upsert it",
   ],
+  "only-run": [
+    "a scheduler whose only run is due at once",
+    "The scheduler isn't stored, so each upsert adds a run at once, without waiting for `every`. To run a job only once, use `add` with a `jobId`",
+  ],
   "next-run": [
     "changing a scheduler's next run",
     "Until the run is due, changes to its data, delay, priority, progress and log are ignored. Use `promote` or `upsertJobScheduler`",

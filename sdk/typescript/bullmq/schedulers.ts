@@ -86,6 +86,7 @@ export async function upsert(
     return firstId ? { id: shownIdOf(queue, firstId), atMs: nowMs } : undefined;
   }
   if (runsNow && left >= 0) {
+    if (isOver && repeat.every) warnOnce("only-run");
     // Processes that create the scheduler together agree on this id.
     const atMs = before === undefined && schedule ? Date.parse(schedule.createdAt) : nowMs;
     const jobId = shownIdOf(queue, fireIdOf(id, atMs));

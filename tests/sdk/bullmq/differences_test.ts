@@ -53,6 +53,7 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "deduplication": add({ deduplication: { id: "a", keepLastIfActive: true } }),
   "retry": ({ queue }) => queue.retryJobs(),
   "scheduler": ({ queue }) => queue.upsertJobScheduler("a", LEAP_DAY),
+  "only-run": ({ queue }) => queue.upsertJobScheduler("a", { every: 60_000, limit: 1 }),
   "next-run": async ({ queue }) => {
     await queue.upsertJobScheduler("a", LEAP_DAY, { data: 1 });
     const job = (await queue.getDelayed())[0]!;
