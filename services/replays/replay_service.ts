@@ -111,7 +111,8 @@ export class ReplayService {
       limit: OUTCOMES_PER_PAGE,
       bytesMax: PAGE_BYTES_MAX,
     });
-    return { verdict: "ok", outcomes: lines.map(({ text }): ItemOutcome => JSON.parse(text)) };
+    const stored = lines.map(({ text }): ItemOutcome => JSON.parse(text));
+    return { verdict: "ok", outcomes: stored.map(({ incarnation: _, ...outcome }) => outcome) };
   }
 
   /** A text says why the job is left out. Undefined: it has no history to stray from. */
