@@ -37,7 +37,7 @@ export const ALERT_KINDS = [
   "node.lost",
   /** An actor cannot be loaded, or crashes on everything: it is left alone for a while. */
   "shard.quarantined",
-  /** A webhook's receiver failed for too long and is sent nothing more; resolved when it is again. */
+  /** A webhook's receiver failed for too long and is sent nothing more, or has refused some events for as long. */
   "webhook.paused",
   /** The store is out of reach, or may have lost writes; resolved when it is back. */
   "store.down",

@@ -18,7 +18,11 @@ interface Sorted {
 export function asideAfter(
   before: readonly AsideJob[],
   { done, expired, unsent }: DeliveryResult,
-  { nowMs, retryAtMs }: { readonly nowMs: number; readonly retryAtMs: (tries: number) => number },
+  { nowMs, pauseAfterMs, retryAtMs }: {
+    readonly nowMs: number;
+    readonly pauseAfterMs: number;
+    readonly retryAtMs: (tries: number) => number;
+  },
 ): Sorted {
   const jobs = new Map(before.map((one) => [one.jobId, {
     ...one,
@@ -38,7 +42,9 @@ export function asideAfter(
     }
     events += added.length;
     const retry = isRefused && { tries: job.tries + 1, dueAtMs: retryAtMs(job.tries + 1) };
-    jobs.set(jobId, { ...job, sequences: [...job.sequences, ...added], ...retry });
+    const overdue = isRefused && nowMs - job.sinceMs >= pauseAfterMs &&
+      { isOverdue: true } as const;
+    jobs.set(jobId, { ...job, sequences: [...job.sequences, ...added], ...retry, ...overdue });
   }
   return { aside: [...jobs.values()].filter(({ sequences }) => sequences.length > 0), blocking };
 }

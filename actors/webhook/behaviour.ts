@@ -18,7 +18,8 @@
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import { type AlertEvent, oneLine } from "../alert/event.ts";
+import type { AlertEvent } from "../alert/event.ts";
+import { alertOf } from "./alert.ts";
 import { sequencesOf } from "./aside.ts";
 import type { WebhookEvent } from "./event.ts";
 import {
@@ -109,7 +110,13 @@ function withLoss(before: WebhookState, step: WebhookStep): WebhookStep {
 
 /** Earlier failures delay nothing any more. */
 function afresh({ aside }: WebhookState, nowMs: number): Partial<WebhookState> {
-  const due = aside.map((one) => ({ ...one, tries: 0, dueAtMs: nowMs }));
+  const due = aside.map(({ jobId, sequences }) => ({
+    jobId,
+    sequences,
+    tries: 0,
+    sinceMs: nowMs,
+    dueAtMs: nowMs,
+  }));
   return { tries: 0, failingSinceMs: null, aside: due };
 }
 
@@ -192,28 +199,4 @@ function revived(
 
 function done(state: WebhookState): WebhookStep {
   return { state, reply: DONE, effects: [] };
-}
-
-/** A webhook that gave up is an alert until it sends again, or is no more. */
-function alertOf(
-  { before, after }: { readonly before: WebhookState; readonly after: WebhookState },
-  { id, nextVersion, nowMs }: ReducerContext,
-): AlertEvent | undefined {
-  const [was, is] = [before, after].map(({ paused, deletedAtMs }) =>
-    paused === "failing" && deletedAtMs === null
-  );
-  if (was === is) return undefined;
-  const { name } = after.spec;
-  const why = after.lastError?.message ?? "";
-  return {
-    id: `${id}/${nextVersion}/webhook.paused`,
-    kind: "webhook.paused",
-    ...is ? { status: "firing", lasts: true } : { status: "resolved" },
-    subject: name,
-    labels: { webhook: name },
-    message: oneLine(
-      is ? `delivery to ${name} is paused: ${why}` : `delivery to ${name} is no longer paused`,
-    ),
-    atMs: nowMs,
-  };
 }

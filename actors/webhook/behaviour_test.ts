@@ -215,3 +215,52 @@ Deno.test("a receiver that takes events between its failures is not paused", () 
   hook.sent({ done: [2], failure }, NOW_MS + HOUR_MS);
   assert.equal(hook.state.paused, null);
 });
+
+/** A webhook whose first event has been refused for an hour, while it took the second. */
+function refusedForAnHour() {
+  const hook = setup();
+  hook.news(2);
+  hook.sent({ done: [2], unsent: [REFUSED], failure: FAILURE });
+  hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + HOUR_MS - 1);
+  assert.equal(hook.alerts.length, 0);
+  hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + HOUR_MS);
+  return hook;
+}
+
+const alertsOf = ({ alerts }: ReturnType<typeof setup>) =>
+  alerts.map(({ status, closes }) => closes ? "closed" : status);
+
+Deno.test("an event that is refused for too long is one alert, and pauses nothing", () => {
+  const hook = refusedForAnHour();
+  hook.news(1, NOW_MS + 2 * HOUR_MS);
+  hook.sent({ done: [3] }, NOW_MS + 2 * HOUR_MS);
+  hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + 3 * HOUR_MS);
+  assert.deepEqual([alertsOf(hook), hook.state.paused], [["firing"], null]);
+  assert.equal(hook.alerts[0]?.kind, "webhook.paused");
+  assert.match(hook.alerts[0].message, /in goes on, .*job job-0 are set aside: answered 500/);
+});
+
+Deno.test("that alert ends with its event or with a command, and a loss is no repair", () => {
+  const endings: [string, (hook: ReturnType<typeof setup>) => unknown][] = [
+    ["resolved", (hook) => hook.sent({ done: [1] })],
+    ["closed", (hook) => hook.sent({ done: [1], expired: 1 })],
+    ["resolved", (hook) => hook.receive({ kind: "seek", sequence: 3 })],
+    ["resolved", (hook) => hook.receive({ kind: "pause" })],
+    ["resolved", (hook) => hook.receive({ kind: "delete" })],
+    ["firing", (hook) => hook.sent({ failure: { ...FAILURE, gone: true } })],
+  ];
+  for (const [expected, end] of endings) {
+    const hook = refusedForAnHour();
+    end(hook);
+    assert.deepEqual(alertsOf(hook), ["firing", expected], String(end));
+  }
+});
+
+Deno.test("after a resume, a refused event has its whole time again", () => {
+  const hook = refusedForAnHour();
+  hook.receive({ kind: "resume" }, NOW_MS + HOUR_MS);
+  hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + 2 * HOUR_MS - 1);
+  assert.deepEqual(alertsOf(hook), ["firing", "resolved"]);
+  hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + 2 * HOUR_MS);
+  assert.deepEqual(alertsOf(hook), ["firing", "resolved", "firing"]);
+});

@@ -28,7 +28,7 @@ export function afterSending(
   const { nowMs, chance } = at;
   const { done, expired, unsent, failure } = sent;
   const retryAtMs = (tries: number) => nowMs + backoffMs(tries, chance);
-  const { aside, blocking } = asideAfter(state.aside, sent, { nowMs, retryAtMs });
+  const { aside, blocking } = asideAfter(state.aside, sent, { ...at, retryAtMs });
   const isWell = done.length > expired;
   const passed: WebhookState = {
     ...state,

@@ -32,6 +32,8 @@ export interface AsideJob {
   readonly sinceMs: number;
   /** When it is sent again, ms. */
   readonly dueAtMs: number;
+  /** It has been refused for `webhooks.pauseAfter`, which is an alert. */
+  readonly isOverdue?: true;
 }
 
 /** A webhook. Events are numbered from 1 as they come; those from `cursor` to before `next` are to be sent. */

@@ -7,6 +7,7 @@ import { RECHECKS } from "../../actors/alert/incident/recheck_driver.ts";
 import { OPEN_KEPT_MAX } from "../../actors/alert/incident/state.ts";
 import { eventOf, ruleOf } from "../../actors/alert/testing/samples.ts";
 import { draftOfWebhook, newWebhook } from "../../actors/webhook/codec.ts";
+import type { WebhookState } from "../../actors/webhook/state.ts";
 import { webhookSpec } from "../../actors/webhook/testing/samples.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
@@ -202,9 +203,10 @@ function failingNode() {
 }
 
 Deno.test("a lasting incident stays open while its cause remains", async () => {
-  const pausedWebhook: Act = async (node) => {
+  const refused = { jobId: "j", sequences: [1], tries: 1, sinceMs: 0, dueAtMs: 0 };
+  const webhook = (trouble: Partial<WebhookState>): Act => async (node) => {
     const spec = webhookSpec({ name: "hook" });
-    const draft = draftOfWebhook({ ...newWebhook(spec, 0), paused: "failing" });
+    const draft = draftOfWebhook({ ...newWebhook(spec, 0), ...trouble });
     await Promise.all([node.world.system.create(draft), node.pass("1s")]);
     await noticed({ kind: "webhook.paused", subject: "hook", lasts: true })(node);
   };
@@ -214,7 +216,8 @@ Deno.test("a lasting incident stays open while its cause remains", async () => {
     ["schedule.failing", failingRun],
     ["schedule.paused", pausingRun],
     ["schedule.blocked", blockedRun],
-    ["webhook.paused", pausedWebhook],
+    ["webhook.paused", webhook({ paused: "failing" })],
+    ["webhook.paused", webhook({ aside: [{ ...refused, isOverdue: true }] })],
   ] as const;
   for (const [kind, raise] of causes) {
     const { node, statuses } = failingNode();

@@ -15,6 +15,7 @@ import { decodeJob, JOB_KIND } from "../../job/codec.ts";
 import { decodeSchedule } from "../../schedule/codec.ts";
 import { scheduleActorId } from "../../schedule/ids.ts";
 import { endingOf, type ProblemKind, problemsOf } from "../../schedule/problems.ts";
+import { troubleOf } from "../../webhook/alert.ts";
 import { decodeWebhook } from "../../webhook/codec.ts";
 import { webhookActorId } from "../../webhook/ids.ts";
 import type { AlertKind } from "../event.ts";
@@ -56,7 +57,7 @@ export const RECHECKS: Readonly<Record<AlertKind, Recheck | null>> = {
   "failure-rate": null,
   "node.lost": nodeBack,
   "shard.quarantined": null,
-  "webhook.paused": webhookResumed,
+  "webhook.paused": webhookRecovered,
   "store.down": null,
   "connection.down": null,
   "source.backlog": null,
@@ -109,11 +110,10 @@ function problemEnded(kind: ProblemKind): Recheck {
   };
 }
 
-async function webhookResumed(name: string, { read }: RecheckContext): Promise<Ending | null> {
+async function webhookRecovered(name: string, { read }: RecheckContext): Promise<Ending | null> {
   const snapshot = await read(webhookActorId(name));
-  const webhook = snapshot && decodeWebhook(snapshot);
-  const isPaused = webhook?.paused === "failing" && webhook.deletedAtMs === null;
-  return isPaused ? null : { message: `${name} was resumed or deleted` };
+  const isFailing = snapshot !== undefined && troubleOf(decodeWebhook(snapshot)) !== null;
+  return isFailing ? null : { message: `${name} no longer fails, or was deleted` };
 }
 
 function nodeBack(
