@@ -10,7 +10,7 @@ import (
 type SubmitOptions struct {
 	ID             string            // your own id for the job
 	Queue          string            // default: the JobType's queue
-	Priority       int               // 0 to 9; 9 runs first
+	Priority       int               // 0 to 9; 9 runs first. To override a default with 0, see Extra
 	RunAt          time.Time         // when the job is due; excludes Delay
 	Delay          time.Duration     // how long from now the job is due; a negative one means now
 	Retry          *Retry            // default: the handler's
