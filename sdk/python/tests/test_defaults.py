@@ -1,6 +1,8 @@
 """`defaults` stands for ordinary options, and explicit ones win."""
 
 import asyncio
+import re
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -123,3 +125,20 @@ def test_a_timeout_that_the_rules_leave_out_is_explained(retry: Any, is_explaine
         job = node.client.submit(hangs, None, timeout="10ms", retry=retry)
         assert job.wait().state == "failed"
         assert ["add TimeoutError" in line for line in job.logs()] == [True] * is_explained
+
+
+def test_the_rules_of_the_manual_and_the_examples_decide_about_their_timeouts() -> None:
+    root = Path(__file__).parents[3]
+    rules = [
+        found[1]
+        for file in (*root.glob("docs/**/*.md"), *root.glob("examples/**/tasks.py"))
+        for line in file.read_text().splitlines()
+        if "timeout=" in line and (found := re.search(r'retry=(\{[^}]*"on"[^}]*\})', line))
+    ]
+    assert rules
+    for rule in rules:
+        retry = eval(rule, {"orrery": orrery, **vars(orrery)})
+        with TestNode(raise_failures=False) as node:
+            job = node.client.submit(hangs, None, timeout="10ms", retry=retry)
+            assert job.wait().state == "failed"
+            assert job.logs() == [], rule
