@@ -1,6 +1,7 @@
 """A function with `**kwargs`, and the keywords that are also options of its step."""
 
 import functools
+import time
 from typing import Any
 
 import pytest
@@ -90,3 +91,17 @@ def test_only_a_keyword_that_the_step_could_take_is_in_doubt(
         assert job.result() == ([] if fits_step and is_reserved else sorted(keywords))
         assert job.logs() == []
     assert ("StepWith" in caplog.text) == (fits_step and not is_reserved)
+
+
+def test_a_function_without_a_signature_gets_no_key_or_timeout_of_its_step() -> None:
+    @orrery.handler
+    def naps(ctx: orrery.Context, _: None) -> Any:
+        for turn in range(2):
+            ctx.step("nap", time.sleep, 0, key=turn)
+        ctx.step("last", time.sleep, 0, timeout="1m")
+        longest: Any = max  # No step has a function as its key, so this one is an argument.
+        return ctx.step("longest", longest, ["b", "aa"], key=len)
+
+    with TestNode(defaults="0.9") as node:
+        job = node.client.submit(naps, None)
+        assert (job.result(), job.logs()) == ("aa", [])
