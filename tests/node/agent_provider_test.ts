@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { chat } from "../../examples/agent/chat.ts";
 import { startMockProvider } from "../../examples/agent/mock_provider.ts";
 import { createTestNode } from "../../testing.ts";
+import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
 
 const HALF = { choices: [{ delta: { content: "Half" } }] };
 const end = (reason: string) => ({ choices: [{ delta: {}, finish_reason: reason }] });
@@ -56,3 +57,19 @@ Deno.test("the example agent and its provider", async (test) => {
     });
   }
 });
+
+for (const defaults of WITH_AND_WITHOUT) {
+  Deno.test(`the example agent gives no warning, with the defaults ${defaults}`, async () => {
+    const { server, env } = startMockProvider({ intercept: stream(HALF, end("stop")) });
+    await using _ = server;
+    for (const [name, value] of Object.entries(env)) Deno.env.set(name, value);
+    const { client } = createTestNode({
+      handlers: [chat],
+      patienceMs: 120_000,
+      ...defaults && { defaults },
+    });
+    const job = await client.submit(chat, { question: "Why?" });
+    assert.equal(await job.result(), "Half");
+    assert.deepEqual([job.warnings, await linesOfJobs(client, /^\S+ piece /)], [undefined, []]);
+  });
+}

@@ -27,6 +27,7 @@ def test_only_a_committed_request_leaves_jobs(logs: dict[str, Path]) -> None:
         (listed,) = eventually(lambda: list(client.jobs(name=task.name)))  # noqa: B023
         job = client.job(listed.id).wait(HANGS_AFTER)
         assert (job.state, job.payload["order_id"]) == ("completed", order)
+        assert client.job(listed.id).logs() == []
     assert Order.objects.get().invoiced == Decimal("39.80")
     assert "We are packing 2 of globe." in logs["threads"].read_text()
 
