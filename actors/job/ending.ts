@@ -45,7 +45,7 @@ import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
-import { expiryOf, isExpired } from "./deadlines/expiry.ts";
+import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import {
@@ -143,7 +143,7 @@ export function ended(
   const hasProgress = progress !== undefined &&
     (job.cooldowns ?? job.postponements) !== undefined &&
     (message.hasProgressed || hasOtherPassed({ id, job }, outcome, progress));
-  const decided = conclude({
+  const step = conclude({
     id,
     job: hasProgress ? afterProgress(judged, progress) : judged,
     running,
@@ -156,6 +156,7 @@ export function ended(
     holds,
     ignoresProgress: hasProgress && !progress.resetsPostponements,
   }, outcome);
+  const decided = withLogLine(step, outlivedExpiryLine(job, step.state, nowMs));
   const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
   const concluded = hasPassed ? withPassage(decided) : decided; // (job.PP2)
   if (running.worker === undefined && message.log === undefined) return concluded;
@@ -554,7 +555,8 @@ function returned(ending: Ending, { error, noWorker, isSurplus }: End<"interrupt
 
 function withLogLine(step: JobStep, line: string | undefined): JobStep {
   if (!line) return step;
-  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: [line] } } };
+  const texts = [...step.carries?.lines?.texts ?? [], line];
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }
 
 /**

@@ -55,3 +55,17 @@ export function expiryOf(job: JobState, nowMs: number): JobPatch {
   };
   return { state: "cancelled", finishedAtMs: nowMs, waiting: null, error };
 }
+
+/** The line for the log of a job whose retry or postponement is its first to be due after its expiry (job.J14). */
+export function outlivedExpiryLine(
+  before: JobState,
+  { state, runAtMs, waits }: JobState,
+  nowMs: number,
+): string | undefined {
+  const byMs = expiresAtMs(before.spec);
+  const isPutOff = state === "retrying" || state === "scheduled" && !waits?.suspended;
+  if (byMs === null || !isPutOff || before.runAtMs >= byMs || runAtMs < byMs) return undefined;
+  return `${new Date(nowMs).toISOString()} the job will run again after its expiry at ` +
+    `${new Date(byMs).toISOString()}, because "expires" only limits its first start. If late ` +
+    "work does harm, put the deadline into the payload, and check it in the handler";
+}
