@@ -11,6 +11,7 @@ import { Job, jobOf } from "./job.ts";
 import { addressOf } from "./link.ts";
 import type { QueueBaseOptions } from "./options.ts";
 import { Connected, QueueBase } from "./queue_base.ts";
+import { warnOfMissingDefaults } from "./queue_defaults.ts";
 import { submit } from "./submission.ts";
 import { type Carry, traced } from "./telemetry.ts";
 
@@ -97,6 +98,7 @@ export class FlowProducer extends Connected<FlowProducerListener> {
   #treeOf(flow: FlowJob, more: Partial<FlowOpts> & { readonly carry: Carry }): JobNode {
     const queue = this.#queueOf(flow);
     const opts = { ...more.queuesOptions?.[flow.queueName]?.defaultJobOptions, ...flow.opts };
+    warnOfMissingDefaults(queue.qualifiedName, opts);
     const job = new Job(queue, flow.name, flow.data, more.carry(opts), newId(flow.opts ?? {}));
     const parent = { id: job.id!, queue: queue.qualifiedName };
     const children = flow.children?.map((child) =>

@@ -26,6 +26,7 @@ import type {
   RepeatOptions,
 } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
+import { noteDefaults } from "./queue_defaults.ts";
 import { isPlain, QueueGetters, rangeOf } from "./queue_getters.ts";
 import { removeJob } from "./retries.ts";
 import * as schedulers from "./schedulers.ts";
@@ -63,6 +64,7 @@ export class Queue<
     super(name, opts);
     warnOfOptions(opts, "tuning", ["streams"]);
     this.jobsOpts = opts.defaultJobOptions ?? {};
+    noteDefaults(this.qualifiedName, this.jobsOpts);
   }
 
   get defaultJobOptions(): JobsOptions {
