@@ -51,6 +51,7 @@ export function nextRun(
       ...NO_WAITS,
       mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)
       keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
+      ...(waits.warnedOfFill && { warnedOfFill: true }),
       continuedAtMs: nowMs,
       ...(waits.endedSignals && { endedSignals: waits.endedSignals }),
       ...(waits.reruns && { reruns: waits.reruns }), // (rerun.R1)

@@ -114,13 +114,28 @@ Deno.test("a mailbox that fills with repetitions says so in time, and takes sign
     warned.push((await pay(round, body)).some((text) => HALF_FULL.test(text)));
     await pass("2m");
   }
-  assert.deepEqual(warned, [false, false, true, true, true]);
+  assert.deepEqual(warned, [false, false, true, false, false]);
   assert.equal((await log("j")).filter((line) => HALF_FULL.test(line)).length, 1);
   assert.match(only(await pay(6, body)), /^409 the job's mailbox is full.*drop-signals/);
   await pay(7);
   assert.equal(await orrery("drop-signals j paid --older-than 1m"), "0 j  signal paid: 5 dropped");
   assert.deepEqual([await pay(6, body), await unread()], [[], ["7", "6"]]);
   assert.equal((await log("j")).at(-1), 'a request has dropped 5 unread signals "paid"');
+});
+
+Deno.test("a mailbox that hovers around the half warns once, and again after it has been emptied", async () => {
+  const { pay, pass, log, job } = await jobOf("account");
+  const warns = async () => (await pay(0, "x".repeat(50_000))).some((text) => HALF_FULL.test(text));
+  const fill = async () => [await warns(), await warns(), await warns()];
+  await pay(0);
+  assert.deepEqual(await fill(), [false, false, true]);
+  for (let round = 0; round < 3; round++) {
+    await pass("61s");
+    assert.deepEqual([(await job.timeline()).signals.length, await warns()], [2, false]);
+  }
+  await job.dropSignals("paid");
+  assert.deepEqual(await fill(), [false, false, true]);
+  assert.equal((await log("j")).filter((line) => HALF_FULL.test(line)).length, 2);
 });
 
 Deno.test("signals are dropped by name and key, also from a finished job", async () => {

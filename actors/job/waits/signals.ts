@@ -32,7 +32,7 @@ export function receiveSignal(
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
   const change = new WaitsChange(job, nowMs);
-  const { mailbox, keys } = change.waits;
+  const { mailbox, keys, warnedOfFill } = change.waits;
   const refuse = (reason: SignalRefusal, why: string) =>
     unchanged(job, { kind: "refused", state: job.state, why, reason });
   const entry = idempotency && `${idempotency.key}:${idempotency.request}`;
@@ -64,13 +64,17 @@ export function receiveSignal(
   if (change.isSuspended) change.settle(true);
   const fill = fillOf(change.waits.mailbox);
   if (fill <= 1) {
-    if (fill > 0.5 && fillOf(mailbox) <= 0.5) change.warn(HALF_FULL);
+    // A mailbox that hovers around the half would cross it with every signal.
+    const hasWarned = warnedOfFill === true && fillOf(mailbox) > 0.25;
+    const warns = fill > 0.5 && !hasWarned;
+    if (warns) change.warn(HALF_FULL);
+    if (warns || warnedOfFill) change.set({ warnedOfFill: warns || hasWarned || undefined });
     const isAmbiguous = isForAnyKey(signal) && keyedWaits > 0;
     return change.step({
       kind: "done",
       ...(isAmbiguous && { keyedWaits }),
       ...(notTaken && { notTaken }),
-      ...(fill > 0.5 && { crowded: HALF_FULL }),
+      ...(warns && { crowded: HALF_FULL }),
     });
   }
   return refuse(

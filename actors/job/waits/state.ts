@@ -258,6 +258,8 @@ export interface JobWaits {
   readonly mailbox: readonly Signal[];
   /** The line for its log about the run's first doubtful signal (signal_keys.ts); empty: it is logged. */
   readonly signalWarning?: string | undefined;
+  /** It has warned that its mailbox is half full (signals.ts). */
+  readonly warnedOfFill?: true | undefined;
   /** Hashes of the signals and keys of its latest ended waits with a key, also in earlier runs (signal_keys.ts). */
   readonly endedSignals?: readonly string[] | undefined;
   /** For each signal with an idempotency key: a hash of the key, a colon, and a hash of the request. */
