@@ -44,7 +44,8 @@ import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
-import { expiryOf, isExpired } from "./deadlines/expiry.ts";
+import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
+import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import {
@@ -100,6 +101,7 @@ interface EndTerms {
   readonly beginTrace?: BeginTrace | undefined;
   readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
   readonly progress?: ProgressTerms | undefined;
+  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
 }
 
 /** A job whose attempt has just ended. */
@@ -122,7 +124,7 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
-  { beginTrace, maxPostponementsOf, progress }: EndTerms = {},
+  { beginTrace, maxPostponementsOf, progress, runsAtMostOnce }: EndTerms = {},
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
@@ -141,7 +143,7 @@ export function ended(
   const hasProgress = progress !== undefined &&
     (job.cooldowns ?? job.postponements) !== undefined &&
     (message.hasProgressed || hasOtherPassed({ id, job }, outcome, progress));
-  const decided = conclude({
+  const step = conclude({
     id,
     job: hasProgress ? afterProgress(judged, progress) : judged,
     running,
@@ -150,9 +152,11 @@ export function ended(
     chance,
     beginTrace,
     maxPostponementsOf,
+    runsAtMostOnce,
     holds,
     ignoresProgress: hasProgress && !progress.resetsPostponements,
   }, outcome);
+  const decided = withLogLine(step, outlivedExpiryLine(job, step.state, nowMs));
   const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
   const concluded = hasPassed ? withPassage(decided) : decided; // (job.PP2)
   if (running.worker === undefined && message.log === undefined) return concluded;
@@ -386,7 +390,6 @@ function attemptFailed(
 ): JobStep {
   const { nowMs } = ending;
   const past = { ...counted(ending, how, error), ...withRerun(ending, rerun) };
-  if (ending.job.spec.delivery === "at-most-once") return failed(ending, past, error);
   const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;
   const failures = job.counted + 1 - spentBefore;
@@ -395,7 +398,12 @@ function attemptFailed(
     { ...judged, errorName: error.name, bases, failures },
     ending.chance,
   );
-  const step = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
+  if (job.spec.delivery === "at-most-once") {
+    const step = failed(ending, past, error);
+    if (verdict.kind === "give-up") return step;
+    return withLogLine(step, idleRetryLine(job, { ...ending, handlerAttempts: retry?.attempts }));
+  }
+  const next = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
     job,
     {
       ...OVER,
@@ -407,7 +415,17 @@ function attemptFailed(
     },
     ending,
   );
-  return job === ending.job ? step : { ...step, carries: { body: encodeSpec(job) } };
+  const isUnlisted = verdict.kind === "give-up" && verdict.why === "not-listed";
+  const step = how === "timeout" && isUnlisted && failures < job.spec.retry.attempts
+    ? withLogLine(next, unlistedTimeoutLine(nowMs))
+    : withLogLine(next, verdict.kind === "give-up" ? undefined : repetitionLine(job, ending));
+  if (job === ending.job) return step;
+  return { ...step, carries: { ...step.carries, body: encodeSpec(job) } };
+}
+
+function unlistedTimeoutLine(nowMs: number): string {
+  return `${new Date(nowMs).toISOString()} the attempt timed out, and is not retried, because ` +
+    `the retry rule "on" doesn't list timeouts. To retry them, add ${TIMEOUT_ERROR_NAME} to that list`;
 }
 
 /** (job.J26) Only the latest such try stays in the history, and losses between tries don't add up. */
@@ -447,11 +465,8 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
     });
   }
   const suspect = ran && { suspicion: afterLoss(job.suspicion, ran) };
-  return transitionTo(
-    job,
-    { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error },
-    ending,
-  );
+  const patch = { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error };
+  return withLogLine(transitionTo(job, patch, ending), repetitionLine(job, ending));
 }
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
@@ -539,7 +554,9 @@ function returned(ending: Ending, { error, noWorker, isSurplus }: End<"interrupt
 }
 
 function withLogLine(step: JobStep, line: string | undefined): JobStep {
-  return line ? { ...step, carries: { lines: { stream: LOG_STREAM, texts: [line] } } } : step;
+  if (!line) return step;
+  const texts = [...step.carries?.lines?.texts ?? [], line];
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }
 
 /**

@@ -33,6 +33,24 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ["0.8.0"],
+    test: "amending a payload logs the previous one",
+    failure: /^- +'payload amended; the previous payload was 1',/m,
+    reason: "wrong: an amendment copied the payload that it was to remove into the job's log",
+  },
+  {
+    releases: ["0.8.0"],
+    test: "init sets the defaults only for a new project",
+    failure: /^\+ +defaults: '0.9'\n- +defaults: '0.8'/m,
+    reason: "wrong: the defaults that init gave a new project failed jobs that made progress",
+  },
+  {
+    releases: ["0.8.0"],
+    test: "the manual has the table of differences",
+    failure: /^- +'a scheduler whose only run is due at once',/m,
+    reason: "wrong: the table had no warning for a scheduler that each upsert runs again",
+  },
+  {
     releases: ["0.7.0"],
     test: "the manual has the table of differences",
     failure: /^\+ .*is all that `getRateLimitTtl` knows/m,
@@ -212,11 +230,11 @@ export const DIFFERENCES: readonly Difference[] = [
     isOccasional: true,
   },
   {
-    releases: ["0.4.0", "0.5.0", "0.6.0"],
+    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
     test: "is one small file without anything of a platform's own",
-    failure: /AssertionError: 11[0-3]\d{3} characters/,
+    failure: /AssertionError: 12[0-6]\d{3} characters/,
     reason:
-      "lifted: the client takes reruns, keys of signals, descendants, cooldowns and batches of unique jobs, which adds a few percent to it",
+      "lifted: the client takes reruns, keys of signals, descendants, cooldowns, batches of unique jobs and counts of whole selections, which adds to its size",
   },
   {
     releases: ["0.5.0"],

@@ -19,6 +19,11 @@ const RUNS = {
     await ctx.sleep("1m");
     await ctx.continueAsNew((round ?? 0) + 1);
   },
+  async account(ctx: HandlerContext) {
+    await ctx.waitFor("paid", { key: 0 });
+    await ctx.sleep("1m");
+    await ctx.continueAsNew(null);
+  },
 };
 
 async function jobOf(name: keyof typeof RUNS, { config = {}, delay = "0s" } = {}) {
@@ -46,8 +51,8 @@ for (const config of [{}, { defaults: "0.8" }]) {
   Deno.test(`a repeated signal is told that its wait has ended, with ${JSON.stringify(config)}`, async () => {
     const { pay, pass, log } = await jobOf("invoices", { config });
     assert.deepEqual(await pay(0), []);
-    assert.match(only(await pay(0)), ENDED);
     await pass("1m");
+    assert.match(only(await pay(0)), ENDED);
     assert.match(only(await pay(0)), ENDED);
     assert.match(only(await log("j")), ENDED);
   });
@@ -61,9 +66,27 @@ Deno.test("so is a signal after its wait's time-out", async () => {
 
 Deno.test("a repetition that comes before its wait is logged when that wait ends", async () => {
   const { pay, pass, log } = await jobOf("invoices", { delay: "1m" });
-  assert.deepEqual([await pay(0), await pay(0)], [[], []]);
+  assert.deepEqual([await pay(0), await pay(1), await pay(1)], [[], [], []]);
   await pass("2m");
-  assert.match(only(await log("j")), ENDED);
+  assert.match(only(await log("j")), /"1", because its wait has already ended/);
+});
+
+Deno.test("a loop with a new key in each round is told of a repetition, also of an earlier round", async () => {
+  const { pay, pass } = await jobOf("rounds");
+  assert.deepEqual(await pay(0), []);
+  await pass("2m");
+  assert.match(only(await pay(0)), ENDED);
+  assert.deepEqual(await pay(1), []);
+  assert.match(only(await pay(1)), /"1", because its wait has already ended/);
+});
+
+Deno.test("a loop with the same key in every round gets no warning", async () => {
+  const { pay, pass, log, unread } = await jobOf("account");
+  for (let round = 0; round < 3; round++) {
+    assert.deepEqual([await pay(0), await pay(0), await pay(0)], [[], [], []]);
+    await pass("5m");
+  }
+  assert.deepEqual([await unread(), (await log("j")).filter((line) => ENDED.test(line))], [[], []]);
 });
 
 Deno.test("early signals, known repetitions and a key with two named waits cause no warning", async () => {
@@ -91,13 +114,28 @@ Deno.test("a mailbox that fills with repetitions says so in time, and takes sign
     warned.push((await pay(round, body)).some((text) => HALF_FULL.test(text)));
     await pass("2m");
   }
-  assert.deepEqual(warned, [false, false, true, true, true]);
+  assert.deepEqual(warned, [false, false, true, false, false]);
   assert.equal((await log("j")).filter((line) => HALF_FULL.test(line)).length, 1);
   assert.match(only(await pay(6, body)), /^409 the job's mailbox is full.*drop-signals/);
   await pay(7);
   assert.equal(await orrery("drop-signals j paid --older-than 1m"), "0 j  signal paid: 5 dropped");
   assert.deepEqual([await pay(6, body), await unread()], [[], ["7", "6"]]);
   assert.equal((await log("j")).at(-1), 'a request has dropped 5 unread signals "paid"');
+});
+
+Deno.test("a mailbox that hovers around the half warns once, and again after it has been emptied", async () => {
+  const { pay, pass, log, job } = await jobOf("account");
+  const warns = async () => (await pay(0, "x".repeat(50_000))).some((text) => HALF_FULL.test(text));
+  const fill = async () => [await warns(), await warns(), await warns()];
+  await pay(0);
+  assert.deepEqual(await fill(), [false, false, true]);
+  for (let round = 0; round < 3; round++) {
+    await pass("61s");
+    assert.deepEqual([(await job.timeline()).signals.length, await warns()], [2, false]);
+  }
+  await job.dropSignals("paid");
+  assert.deepEqual(await fill(), [false, false, true]);
+  assert.equal((await log("j")).filter((line) => HALF_FULL.test(line)).length, 2);
 });
 
 Deno.test("signals are dropped by name and key, also from a finished job", async () => {
