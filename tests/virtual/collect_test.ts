@@ -181,14 +181,13 @@ Deno.test("searches, counts and purges see every item of an open list", async ()
   assert.notEqual(only(await addEach([1])), id);
 });
 
-Deno.test("a list closes when it is cancelled, moved or edited, and stays open through other changes", async () => {
+Deno.test("a list closes when it is cancelled or moved, and stays open through other changes", async () => {
   const { ask, addEach, job } = await scene();
   const changes: [string, string, Json | undefined, boolean][] = [
     ["PATCH", "", { priority: 5 }, true],
     ["PATCH", "", { delay: "1h" }, true],
     ["PATCH", "", { queue: "other" }, false],
     ["PATCH", "", { concurrencyKey: "eve" }, false],
-    ["PATCH", "", { payload: [0, 1] }, false],
     ["DELETE", "", undefined, false],
   ];
   for (const [at, [method, path, body, staysOpen]] of changes.entries()) {
@@ -198,9 +197,25 @@ Deno.test("a list closes when it is cancelled, moved or edited, and stays open t
     const ids = await addEach([20, 21], { collect });
     assert.equal(only(ids) === id, staysOpen, JSON.stringify(body));
     const { payload, collected } = await job(id);
-    assert.deepEqual(payload, body?.payload ?? numbers(staysOpen ? 22 : 20));
+    assert.deepEqual(payload, numbers(staysOpen ? 22 : 20));
     assert.deepEqual([collected.count, collected.open], [payload.length, staysOpen]);
   }
+});
+
+Deno.test("a list gets another payload only when it has closed, so no item is dropped unseen", async () => {
+  const { ask, addEach, job, send, until } = await scene();
+  const id = only(await addEach(numbers(20)));
+  const path = `/job/${encodeURIComponent(id)}`;
+  for (const line of [`PATCH ${path}`, `POST ${path}/amend`]) {
+    const { status, body } = await until(send(line, { payload: [0] }));
+    assert.equal(status, 409, line);
+    assert.match(JSON.stringify(body), /still takes items.*cancel the job/);
+  }
+  await ask(`DELETE ${path}`);
+  assert.deepEqual((await job(id)).payload, numbers(20));
+  await ask(`POST ${path}/retry`, { payload: [0, 1] });
+  const { payload, collected } = await job(id);
+  assert.deepEqual([payload, collected.count, collected.open], [[0, 1], 2, false]);
 });
 
 Deno.test("the lists of an ordered key run one after the other, before a later job", async () => {

@@ -88,23 +88,20 @@ function added(
 
 /**
  * `step`, which any other message has made of the job `before`, with what follows for its list. It closes when the job
- * starts or ends, or when a user changes its payload or whom it belongs to.
+ * starts or ends, or when a user changes whom it belongs to. A closed one may get another payload.
  */
 export function withListSettled(step: JobStep, before: JobState): JobStep {
   const { state } = step;
   const { spec } = state;
-  if (!before.spec.collect) return step;
-  if (state.purged || !spec.collect) return step;
-  const isReplaced = spec.payload !== before.spec.payload;
-  const counted = isReplaced
-    ? { ...spec, collect: { ...spec.collect, count: countOf(spec) } }
-    : spec;
-  if (!isOpen(counted)) {
-    return isReplaced ? withBody(withState(step, { ...state, spec: counted })) : step;
+  if (!spec.collect) return step;
+  if (!isOpen(spec)) {
+    if (spec.payload === before.spec.payload) return step;
+    const collect = { ...spec.collect, count: countOf(spec) };
+    return withBody(withState(step, { ...state, spec: { ...spec, collect } }));
   }
   const isMoved = spec.queue !== before.spec.queue ||
     spec.concurrencyKey !== before.spec.concurrencyKey;
-  if (isReplaced || isMoved || !isUntouched(state)) return closing(step, counted);
+  if (isMoved || !isUntouched(state)) return closing(step, spec);
   return step.carries?.body === undefined ? step : withState(step, { ...state, tail: undefined });
 }
 

@@ -111,3 +111,10 @@ export function notCollected(name: string, place: string): string {
   return `the job of ${place} can't be collected, as this request or the handler ${name} asks. ` +
     `To run it alone, ${AS_LIST}. To collect it, run a handler that passes it to ctx.submit`;
 }
+
+/** Why the job can't get this payload; undefined: it can. */
+export function whyNotReplaced(spec: JobSpec, payload = spec.payload): string | undefined {
+  if (!isOpen(spec) || payload === spec.payload) return undefined;
+  return "its list still takes items, and a new payload would drop those that have come since you " +
+    "read it: cancel the job, read its list again, and retry it with your payload";
+}

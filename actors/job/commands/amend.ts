@@ -4,6 +4,7 @@
  * @module
  */
 import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
+import { whyNotReplaced } from "../collect/list.ts";
 import type { JobAmendment } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
@@ -17,6 +18,8 @@ export function amend(
   { id, nowMs }: CommandContext,
 ): JobStep {
   if (parks && job.upfront === undefined) return refused(job, "the job is in no upfront flow");
+  const why = whyNotReplaced(job.spec, payload);
+  if (why !== undefined) return refused(job, why);
   const { isEarly: _, ...upfront } = job.upfront ?? { flows: [] };
   const parking = parks && { upfront: { ...upfront, isParked: true as const } };
   const spec = { ...job.spec, payload, retention: { ...job.spec.retention, ...retention } };

@@ -12,6 +12,7 @@
  */
 import { isBlockedBy } from "../blockers.ts";
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { whyNotReplaced } from "../collect/list.ts";
 import { changedPolicy, inheritedValues } from "../retry_policy.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
@@ -30,6 +31,8 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   if (changes.runAtMs !== undefined && isBlockedBy(job, "waits")) {
     return refused(job, "the job's handler is waiting, so its time can't be changed");
   }
+  const why = whyNotReplaced(job.spec, changes.payload);
+  if (why !== undefined) return refused(job, why);
   const spec = specWith(job, changes);
   const spent = job.maxAttempts - job.spec.retry.attempts;
   const had = job.counted - spent;
