@@ -11,8 +11,10 @@
 import type {
   AnyDefinition,
   AsJson,
+  AsList,
   BodyOf,
   ByUse,
+  ChildPayloadFor,
   DefinitionArguments,
   Deliverable,
   Forwarded,
@@ -21,7 +23,6 @@ import type {
   InPlaceOfName,
   Left,
   OnlyInCalls,
-  PayloadFor,
   PayloadOf,
   ResultOf,
   Signal,
@@ -225,6 +226,11 @@ interface OpenSubmit {
     payload: ValueFor<Handler>,
     ...rest: [options?: SubmitOptions]
   ): Promise<string>;
+  submit<Handler extends Left<Named, unknown>, _Undo extends unknown, Named extends unknown>(
+    handler: InPlaceOfName<Handler>,
+    payload: ValueFor<Handler, PayloadOf<Handler>>,
+    ...rest: [options: SubmitOptions & AsList]
+  ): Promise<string>;
   submit<Handler extends Left<Named, unknown>, _Undo, Named extends unknown>(
     handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
@@ -329,7 +335,7 @@ type Taking<Handler, Result> =
   & AnyDefinition
   & NoInfer<
     unknown extends Result ? unknown
-      : [Result] extends [PayloadFor<Handler>] ? unknown
+      : [Result] extends [ChildPayloadFor<Handler>] ? unknown
       : { readonly "its payload must be the result that it undoes": Result }
   >;
 
@@ -347,7 +353,9 @@ interface CheckedStepOptions<Result, Undo, Named>
     | DefinedUndo<Result, Undo, Named>
     | UndoJob & {
       readonly name: Named & AnyDefinition;
-      readonly payload: (result: Result) => NoInfer<PayloadFor<Named> | Promise<PayloadFor<Named>>>;
+      readonly payload: (
+        result: Result,
+      ) => NoInfer<ChildPayloadFor<Named> | Promise<ChildPayloadFor<Named>>>;
     };
 }
 
@@ -516,7 +524,7 @@ export interface HandlerContext extends Submit {
     handler: InPlaceOfName<Handler>,
     // As a list, so that the payload stays optional in a fake.
     ...rest: [
-      payload: ValueFor<Handler>,
+      payload: OnlyInCalls<Handler, NoInfer<ChildPayloadFor<Handler>>>,
       options?: CallOptionsFor<Handler, Undo, Named>,
     ]
   ): Promise<ChildResult<Handler>>;
@@ -557,7 +565,10 @@ export interface HandlerContext extends Submit {
   callEach<Handler extends unknown = unknown>(
     handler: InPlaceOfName<Handler>,
     items:
-      & (Iterable<NoInfer<PayloadFor<Handler>>> | AsyncIterable<NoInfer<PayloadFor<Handler>>>)
+      & (
+        | Iterable<NoInfer<ChildPayloadFor<Handler>>>
+        | AsyncIterable<NoInfer<ChildPayloadFor<Handler>>>
+      )
       & object,
     options?: CallEachOptions<StepKey>,
   ): Promise<FanOut<ChildResult<Handler>>>;
@@ -623,17 +634,41 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
 export type Unwind = "end" | "always" | "never";
 
 /** A definition whose schema, `run` and schedule agree: jobs are submitted with `Input`, and `run` gets `Payload`. */
-export interface DefinedJob<Payload, Result, Name extends string, Input>
-  extends JobDefinition<Payload, Result, Name> {
+export interface DefinedJob<
+  Payload,
+  Result,
+  Name extends string,
+  Input,
+  Collect extends CollectOption = CollectOption,
+> extends JobDefinition<Payload, Result, Name> {
+  /** `{ wait, size }`: `run` gets a list, and each submission is one of its items. A `schema` describes the list. */
+  readonly collect?: Collect;
   readonly schema?: StandardSchema<Input, Payload>;
   readonly schedule?: HandlerSchedule<NoInfer<Input>> & RequiredPayload<NoInfer<Input>>;
 }
 
 /** A definition as it is written. Its own type lists only names, so that its `retry` can be given to a job. */
-interface WrittenJob<Payload, Result, Name extends string, Input, Use>
-  extends Omit<DefinedJob<Payload, Result, Name, Input>, "retry"> {
+interface WrittenJob<
+  Payload,
+  Result,
+  Name extends string,
+  Input,
+  Use,
+  Collect extends CollectOption,
+> extends Omit<DefinedJob<Payload, Result, Name, Input>, "retry"> {
+  /** `{ wait, size }`: `run` gets a list, and each submission is one of its items. A `schema` describes the list. */
+  readonly collect?: Collect & NoInfer<TakingList<Collect, Input>>;
   readonly retry?: HandlerRetry | OnlyInCalls<Use, RetryWithClasses>;
 }
+
+type CollectOption = NonNullable<JobOptions["collect"]>;
+
+/** Nothing fits if the handler collects, and its `run` or its schema takes something other than a list. */
+type TakingList<Collect, Input> = [Collect] extends [{ readonly wait: DurationLike }]
+  ? unknown extends Input ? unknown
+  : [Input] extends [readonly unknown[] | undefined] ? unknown
+  : { readonly "run and schema must take a list of items": Input }
+  : unknown;
 
 /** What a worker or a test node runs. */
 export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
@@ -662,11 +697,12 @@ export function defineJob<
   Name extends string = string,
   Input = Payload,
   Use extends unknown = "call",
+  Collect extends CollectOption = CollectOption,
 >(
-  definition: WrittenJob<Payload, Result, Name, Input, Use>,
-): DefinedJob<Payload, Result, Name, Input> {
+  definition: WrittenJob<Payload, Result, Name, Input, Use, Collect>,
+): DefinedJob<Payload, Result, Name, Input, Collect> {
   Reflect.defineProperty(definition, DEFINED, { value: true });
-  return definition as DefinedJob<Payload, Result, Name, Input>;
+  return definition as DefinedJob<Payload, Result, Name, Input, Collect>;
 }
 
 /** Declares a signal. `ctx.waitFor` and `job.signal` take it in place of its name, and then know its body's type. */

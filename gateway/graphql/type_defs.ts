@@ -94,6 +94,8 @@ const NAMES: TypeHints["names"] = {
   "JobInput.unique": "UniqueInput",
   "JobInput.debounce": "DebounceInput",
   "JobInput.throttle": "ThrottleInput",
+  "JobInput.collect": "JSON",
+  "Job.collected": "Collected",
   RetryRequest: "RetryInput",
   "Flow.jobs": "FlowJob",
   "FlowJob.error": "JobError",

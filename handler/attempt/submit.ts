@@ -14,6 +14,7 @@ import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import type { HandlerContext } from "../define.ts";
 import type { Attempt } from "./attempt.ts";
 import { reportOf } from "./error_report.ts";
+import { withDeclaredRule } from "./item_options.ts";
 import { encodeJson, encodeValue, lostIfRepeated, type ValueLimit } from "./json.ts";
 import { handlerName } from "./names.ts";
 
@@ -26,8 +27,9 @@ export function createSubmit(
   return (handler, payload, options) => {
     const name = handlerName(handler);
     attempt.warnOfUnit("the timeout of ctx.submit", options?.timeout);
+    const sent = known(withDeclaredRule(handler, options));
     const submitted = submit(
-      callOf({ name, payload, options: known(options), isRepeated: attempt.isRepeated }, attempt),
+      callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),
     );
     submitted.catch(() => {}); // (handler.SU1)
     return submitted;

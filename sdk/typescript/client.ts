@@ -14,6 +14,7 @@
  * Not here: submitting (client/submitter.ts), what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { withDeclaredRule } from "../../handler/attempt/item_options.ts";
 import { handlerName } from "../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
@@ -28,6 +29,8 @@ import type {
   AnyDefinition,
   AnyHandlers,
   ByUse,
+  CollectingName,
+  DefinitionOf,
   Forwarded,
   IfOptional,
   IfText,
@@ -38,12 +41,14 @@ import type {
   JobResult,
   Left,
   NamedJob,
+  OnlyInCalls,
   PayloadOf,
   ResultOf,
   Right,
   SentPayload,
   Unchecked,
   ValueFor,
+  WithList,
 } from "./client/handler_types.ts";
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
@@ -201,7 +206,8 @@ export class Client<Handlers extends object = Unchecked> {
 
   /**
    * Submits a job; it is durable when this resolves (client.C2). With a shared key the job may be an earlier one.
-   * Concurrent calls share requests, and each has its own outcome. Of a handler's definition, only the name is sent.
+   * Concurrent calls share requests, and each has its own outcome. Of a handler's definition, only the name is sent, and
+   * what the call's `collect` leaves out. The handle of an item is that of its list.
    */
   submit<
     _Name extends Right<Late, JobName<Handlers>>,
@@ -212,6 +218,25 @@ export class Client<Handlers extends object = Unchecked> {
     payload: ValueFor<Handler>,
     options?: SubmitOptions,
   ): Promise<HandleOf<Handler>>;
+  // These two are for handlers that collect: a whole list, and an item by name.
+  submit<
+    _Name extends Left<Late, unknown>,
+    const Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
+    handler: InPlaceOfName<Handler, AnyDefinition | CollectingName<Handlers>>,
+    payload: ValueFor<Handler, PayloadOf<DefinitionOf<Handlers, Handler>>>,
+    options: WithList<SubmitOptions, _Name>,
+  ): Promise<HandleOf<DefinitionOf<Handlers, Handler>>>;
+  submit<
+    const Name extends Right<Late, JobName<Handlers>>,
+    Use extends unknown = "call",
+    Late extends unknown = unknown,
+  >(
+    name: OnlyInCalls<Use, Name & CollectingName<Handlers>>,
+    payload: OnlyInCalls<Use, NoInfer<SentPayload<Handlers, Name>>>,
+    options?: SubmitOptions,
+  ): Promise<HandleOf<DefinitionOf<Handlers, Name>>>;
   submit<
     _Name extends Right<Late, JobName<Handlers>>,
     Handler extends unknown = unknown,
@@ -256,46 +281,81 @@ export class Client<Handlers extends object = Unchecked> {
     payload?: unknown,
     options: SubmitOptions = {},
   ): Promise<JobHandle> {
-    const submission = await this.#submitter.submit(handlerName(handler), payload, options);
+    const submission = await this.#submitter.submit(handler, payload, options);
     return new JobHandle(this.#requester, submission.id, submission);
   }
 
   /**
    * Submits a job in a transaction of the PostgreSQL that is Orrery's store: the job exists if and only if that commits.
-   * No node is asked. Use the handle after the commit.
+   * No node is asked. Use the handle after the commit. That of an item names no job, because its list isn't known yet.
    */
-  submitIn<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+  submitIn<
+    _Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     handler: InPlaceOfName<Handler>,
     payload: ValueFor<Handler>,
     options?: TransactionOptions,
   ): Promise<HandleOf<Handler>>;
-  submitIn<_Name extends JobName<Handlers>, Handler extends unknown = unknown>(
+  // For a whole list.
+  submitIn<
+    _Name extends Left<Late, unknown>,
+    const Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
+    transaction: SqlTransaction,
+    handler: InPlaceOfName<Handler, AnyDefinition | CollectingName<Handlers>>,
+    payload: ValueFor<Handler, PayloadOf<DefinitionOf<Handlers, Handler>>>,
+    options: WithList<TransactionOptions, _Name>,
+  ): Promise<HandleOf<DefinitionOf<Handlers, Handler>>>;
+  submitIn<
+    _Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     handler: InPlaceOfName<Handler> & IfOptional<PayloadOf<Handler>>,
     payload?: undefined,
     options?: TransactionOptions,
   ): Promise<HandleOf<Handler>>;
-  submitIn<Name extends JobName<Handlers>, Handler extends unknown = "call">(
+  submitIn<
+    Name extends Right<Late, JobName<Handlers>>,
+    Handler extends unknown = "call",
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     name: Forwarded<Name, Handler>,
     payload: SentPayload<Handlers, Name> | ByUse<Handler, never, unknown>,
     options?: TransactionOptions,
   ): Promise<JobHandle<JobPayload<Handlers, Name>, JobResult<Handlers, Name>>>;
   // These two are only for a union with a client of other handlers.
-  submitIn<Name extends JobName<Handlers>, Use extends unknown = "call">(
+  submitIn<
+    Name extends Right<Late, JobName<Handlers>>,
+    Use extends unknown = "call",
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     name: Name,
     payload: Left<Use, SentPayload<Handlers, Name>>,
     options?: TransactionOptions,
   ): Promise<Unchecked>;
-  submitIn<Name extends JobName<Handlers>, Use extends unknown = "call">(
+  submitIn<
+    Name extends Right<Late, JobName<Handlers>>,
+    Use extends unknown = "call",
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     name: Name,
     payload: Right<Use, SentPayload<Handlers, Name>>,
     options?: TransactionOptions,
   ): Promise<Unchecked>;
-  submitIn<Name extends JobName<Handlers>, _Handler = unknown>(
+  submitIn<
+    Name extends Right<Late, JobName<Handlers>>,
+    _Handler = unknown,
+    Late extends unknown = unknown,
+  >(
     transaction: SqlTransaction,
     name: Name,
     payload: SentPayload<Handlers, Name>,
@@ -309,8 +369,12 @@ export class Client<Handlers extends object = Unchecked> {
   ): Promise<JobHandle> {
     const name = handlerName(handler);
     const { bigint } = writeJob({ payload });
-    const id = await submitInTransaction(transaction, { name, payload }, options);
-    return new JobHandle(this.#requester, id, { bigint, deduplicated: null });
+    const id = await submitInTransaction(
+      transaction,
+      { name, payload },
+      withDeclaredRule(handler, options),
+    );
+    return new JobHandle(this.#requester, id, { bigint, deduplicated: null, isFromSql: true });
   }
 
   /**
@@ -355,7 +419,11 @@ export class Client<Handlers extends object = Unchecked> {
     { signal }: CallOptions = {},
   ): Promise<readonly BulkOutcome[]> {
     const jobs = (given as readonly BulkJob<AnyHandlers>[])
-      .map((job) => typeof job.name === "string" ? job : { ...job, name: handlerName(job.name) });
+      .map((job) =>
+        typeof job.name === "string"
+          ? job
+          : { ...withDeclaredRule(job.name, job), name: handlerName(job.name) }
+      );
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
@@ -480,7 +548,7 @@ export class Client<Handlers extends object = Unchecked> {
     if (fate.kind === "unknown") return { ...fate, id };
     if (fate.kind === "exists") return { kind: "exists", problem: fate.problem };
     const submission = { bigint, deduplicated: null, warnings: fate.warnings };
-    return { kind: "accepted", job: new JobHandle(this.#requester, id, submission) };
+    return { kind: "accepted", job: new JobHandle(this.#requester, fate.id ?? id, submission) };
   }
 
   async #submitKeyed(

@@ -1,5 +1,6 @@
 /** Compiles a user's program whose types follow from its handlers, once as it should be and once with mistakes. */
 import { fileURLToPath } from "node:url";
+import { COLLECT_USES } from "../../tests/support/collect_uses.ts";
 import { definitionUses } from "../../tests/support/definition_uses.ts";
 import { nameUses, registeredNameUses } from "../../tests/support/name_uses.ts";
 import {
@@ -34,7 +35,8 @@ export const parent = defineJob({
     return { id, size: await ctx.call(mail, { to: "ada" }, { undo: sweep }) };
   },
 });
-export const handlers = [invoice, mail, sweep, done, parent];
+export const sum = defineJob({ name: "sum", collect: { wait: 1 }, run(_ctx, _: number[]) {} });
+export const handlers = [invoice, mail, sweep, done, parent, sum];
 export const anyHandlers: readonly JobDefinition<never>[] = handlers;
 
 declare module "orrery" {
@@ -58,6 +60,11 @@ declare const map: Client<{ resize: JobDefinition<{ px: number }>; mail: { defau
 const schema = z.object({ day: z.string().transform((text) => new Date(text)) });`;
 
 const LINES = [
+  'ctx.submit("sum", «1|[1]»)',
+  'ctx.submit("sum", [1]«, { collect: false }|»)',
+  "ctx.submit(jobs.sum, «1|[1]»)",
+  "ctx.submit(jobs.sum, [1]«, { collect: false }|»)",
+  'ctx.call("sum", [«1|"1"»], { collect: false })',
   'list.submit("«send-invoice|send-invoices»", { cents: "1" })',
   'list.submit("send-invoice", { cents: «"1"|1» })',
   'list.submit("mail", «{ to: "a" }|{ cents: "1" }»)',
@@ -130,6 +137,10 @@ Deno.test("a wrong name or payload fails the type check, wherever a job is submi
 
 Deno.test("only the right uses of definitions, signals and classes compile", async () => {
   await check(definitionUses("orrery"));
+});
+
+Deno.test("a handler that collects takes items, or a list with collect: false", async () => {
+  await check(COLLECT_USES);
 });
 
 Deno.test("programs that know only names compile, with their fakes and wrappers", async () => {

@@ -118,6 +118,7 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/**"],
     mayImport: [
       "sdk/**",
+      "handler/attempt/item_options.ts",
       "handler/attempt/json_writer.ts",
       "handler/attempt/names.ts",
       "handler/attempt/plain_value.ts",

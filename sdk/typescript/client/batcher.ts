@@ -44,7 +44,8 @@ export interface SubmitRequest extends WrittenRequest {
   readonly text: string;
   readonly retryAges: readonly [RetryAge];
   readonly trace: TraceContext;
-  readonly concurrencyKey: string | undefined;
+  /** As in {@link QueuedCall}. */
+  readonly orderKey: string | undefined;
   /** It has a unique, debounce or throttle key, whose order the node keeps only within a batch. */
   readonly sharesKey: boolean;
   /** It can't be part of a batch. */
@@ -101,7 +102,7 @@ export class Batcher {
   /** Runs while calls wait for a request. */
   #stallTimer: ReturnType<typeof setTimeout> | undefined;
   #charsMax = BATCH_CHARS_MAX;
-  /** Until then calls are sent alone, and at once unless one of their concurrency key is under way; as `Date.now()`. */
+  /** Until then calls are sent alone, and at once unless one of their order key is under way; as `Date.now()`. */
   #aloneUntilMs: number;
   #noFollowingUntilMs = 0;
 
@@ -115,21 +116,21 @@ export class Batcher {
     return this.#queue.size + this.#sent.length > 0;
   }
 
-  /** Tells whether a call with this concurrency key is unfinished. */
+  /** Tells whether a call with this order key is unfinished. */
   hasCallOf(key: string | undefined): boolean {
     return this.#queue.hasCallOf(key);
   }
 
   /** Sends a submission until it is answered, unless its `first` attempt was. Rejects as `Requester.send` does. */
   send(request: SubmitRequest, first?: EarlierAttempt<Accepted>): Promise<ApiAnswer<Accepted>> {
-    const { alone, text, headers, concurrencyKey, signal } = request;
+    const { alone, text, headers, orderKey, signal } = request;
     const chars = text.length + (headers?.["idempotency-key"]?.length ?? 0) + CALL_OVERHEAD_CHARS;
     const call: Call = {
       request,
       number: this.#calls++,
       signal,
       // With `batch: false`, calls have no order.
-      concurrencyKey: this.#requester.batches ? concurrencyKey : undefined,
+      orderKey: this.#requester.batches ? orderKey : undefined,
       chars: alone || chars > CALL_CHARS_MAX ? Infinity : chars,
       before: undefined,
       after: undefined,
@@ -138,7 +139,7 @@ export class Batcher {
     };
     this.#queue.begin(call);
     const answer = this.#requester.retrying(request, () => this.#attempt(call), first);
-    if (signal == null && concurrencyKey === undefined) return answer;
+    if (signal == null && orderKey === undefined) return answer;
     const unwatch = onAbort(signal, () => call.reject(signal?.reason));
     return answer.finally(() => {
       unwatch();
@@ -315,5 +316,5 @@ export function isAboutEveryCall(status: number): boolean {
   return status === 401 || status === 429 || (status >= 500 && status !== 501);
 }
 
-/** How the submission that gave a handle met an earlier job of its shared key. */
-export type Deduplicated = "kept" | "replaced" | "debounced" | "throttled";
+/** How the submission that gave a handle met an earlier job of its shared key or its list. */
+export type Deduplicated = "kept" | "replaced" | "debounced" | "throttled" | "collected";

@@ -42,13 +42,18 @@ export type ItemProblem =
 
 /** What became of one job: taken, refused, or `exists`: a job of ours has its id, perhaps by an earlier attempt of this call. */
 export type BulkItemOutcome =
-  | { readonly kind: "accepted"; readonly warnings?: readonly string[] }
+  /** `id`: that of its list, if it is an item. */
+  | { readonly kind: "accepted"; readonly id?: string; readonly warnings?: readonly string[] }
   | { readonly kind: "exists"; readonly problem: ItemProblem; readonly doubtful: boolean }
   | { readonly kind: "refused"; readonly problem: ItemProblem }
   | { readonly kind: "unknown"; readonly problem: ItemProblem };
 
 interface BulkAnswer {
-  readonly jobs: readonly { readonly index: number; readonly warnings?: readonly string[] }[];
+  readonly jobs: readonly {
+    readonly index: number;
+    readonly id: string;
+    readonly warnings?: readonly string[];
+  }[];
   readonly errors: readonly (ItemProblem & { readonly index: number })[];
 }
 
@@ -92,8 +97,6 @@ interface Sending {
   fate: BulkItemOutcome | undefined;
 }
 
-const ACCEPTED: BulkItemOutcome = { kind: "accepted" };
-
 async function submitChunk(
   requester: Requester,
   chunk: readonly BulkItem[],
@@ -126,8 +129,8 @@ async function submitChunk(
     }
     const { body, doubtful } = answer;
     if (doubtful) open.forEach((item) => item.isInDoubt = true);
-    for (const { index, warnings } of body.jobs) {
-      open[index]!.fate = warnings ? { kind: "accepted", warnings } : ACCEPTED;
+    for (const { index, id, warnings } of body.jobs) {
+      open[index]!.fate = warnings ? { kind: "accepted", id, warnings } : { kind: "accepted", id };
     }
     const again: Sending[] = [];
     for (const { index, ...problem } of body.errors) {

@@ -2,8 +2,8 @@
  * CallQueue: the calls of `submit` that wait to be sent, in the order in which they were made.
  *
  * Invariants: client.Q1. A call that is retried goes before later ones that still wait. client.Q2. A call that is aborted
- * while it waits is never sent. client.Q3. A call with a concurrency key, whose queue may be ordered, is sent only with or
- * after all earlier calls with that key, however long their retries take.
+ * while it waits is never sent. client.Q3. A call with an order key is sent only with or after all earlier calls
+ * with that key, however long their retries take.
  * @module
  */
 
@@ -15,10 +15,11 @@ export interface QueuedCall {
   /** Its place among all calls. */
   readonly number: number;
   readonly signal: AbortSignal | undefined;
-  readonly concurrencyKey: string | undefined;
+  /** Its concurrency key, whose queue may be ordered, or else a name for the list of an item. */
+  readonly orderKey: string | undefined;
   /** The characters that it takes in a batch; infinite if it must be sent alone. */
   chars: number;
-  /** Its neighbours among the unfinished calls with its concurrency key; the queue sets them. */
+  /** Its neighbours among the unfinished calls with its order key; the queue sets them. */
   before: QueuedCall | undefined;
   after: QueuedCall | undefined;
 }
@@ -39,17 +40,17 @@ export class CallQueue<Call extends QueuedCall> {
     return this.#waiting[0];
   }
 
-  /** Tells whether a call with this concurrency key is unfinished, be it between two attempts. */
+  /** Tells whether a call with this order key is unfinished, be it between two attempts. */
   hasCallOf(key: string | undefined): boolean {
     return key !== undefined && this.#lastOfKey.has(key);
   }
 
   /** A call is made. {@link finish} must follow. */
   begin(call: Call): void {
-    if (call.concurrencyKey === undefined) return;
-    call.before = this.#lastOfKey.get(call.concurrencyKey);
+    if (call.orderKey === undefined) return;
+    call.before = this.#lastOfKey.get(call.orderKey);
     if (call.before !== undefined) call.before.after = call;
-    this.#lastOfKey.set(call.concurrencyKey, call);
+    this.#lastOfKey.set(call.orderKey, call);
   }
 
   /** A call waits for its first attempt, or for another. */
@@ -59,16 +60,16 @@ export class CallQueue<Call extends QueuedCall> {
     waiting.push(call);
   }
 
-  /** A call makes no further attempt, so later ones with its concurrency key may go. Idempotent. */
+  /** A call makes no further attempt, so later ones with its order key may go. Idempotent. */
   finish(call: Call): void {
-    const { before, after, concurrencyKey } = call;
-    if (concurrencyKey === undefined) return;
+    const { before, after, orderKey } = call;
+    if (orderKey === undefined) return;
     call.before = call.after = undefined;
     if (before !== undefined) before.after = after;
     if (after !== undefined) after.before = before;
-    else if (this.#lastOfKey.get(concurrencyKey) === call) {
-      if (before === undefined) this.#lastOfKey.delete(concurrencyKey);
-      else this.#lastOfKey.set(concurrencyKey, before);
+    else if (this.#lastOfKey.get(orderKey) === call) {
+      if (before === undefined) this.#lastOfKey.delete(orderKey);
+      else this.#lastOfKey.set(orderKey, before);
     }
   }
 

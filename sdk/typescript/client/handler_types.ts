@@ -35,11 +35,34 @@ export type AnyHandlers = Readonly<
   Record<string, { run(ctx: never, payload: unknown): unknown }>
 >;
 
-/** What a handler's jobs are submitted with: the input of its schema, or else what `run` takes, or else `unknown`. */
+/** The payload of a handler's jobs: the input of its schema, or else what `run` takes, or else `unknown`. */
 export type PayloadOf<Source> = TypesOfSchema<Definition<Source>> extends
   { readonly input: infer Input; readonly output: infer Output }
   ? unknown extends Output ? RunPayload<Source> : Input
   : RunPayload<Source>;
+
+/** `Yes` for a handler that is known to declare `collect`. */
+type IfCollects<Source, Yes, No> = Definition<Source> extends { readonly collect?: infer Rule }
+  ? [NonNullable<Rule>] extends [never] ? No
+  : [NonNullable<Rule>] extends [{ readonly wait: number | string }] ? Yes
+  : No
+  : No;
+
+/** What `submit` takes for a handler: one item if it collects, or else its payload. */
+type SubmittedOf<Source> = IfCollects<Source, ItemOf<PayloadOf<Source>>, PayloadOf<Source>>;
+
+type ItemOf<List> = List extends readonly (infer Item)[] ? Item : List;
+
+/** The option that says that a payload is a whole list. */
+export interface AsList {
+  readonly collect: false;
+}
+
+/**
+ * `Options` with {@link AsList}. `Name` is a first type parameter that nothing is inferred for, so it is text only in a
+ * client's fake, which must see one type of options to spread them.
+ */
+export type WithList<Options, Name> = { text: Options; other: Options & AsList }[IfText<Name>];
 
 type TypesOfSchema<Handler> = Handler extends
   { readonly schema?: { readonly "~standard": { readonly types?: infer Types } } | undefined }
@@ -141,11 +164,14 @@ interface NotDeliveredByJson<Value> {
   readonly "JSON can't deliver this type: let the handler take what arrives": Value;
 }
 
-/** What may be sent as the payload of a job of this definition. */
-export type PayloadFor<Handler> = Deliverable<PayloadOf<Handler>>;
+/** What may be submitted to this definition: its payload, or one item if it collects. */
+export type PayloadFor<Handler> = Deliverable<SubmittedOf<Handler>>;
+
+/** What a child or an undo may get. It has {@link PayloadFor}, because generic functions pass that on. */
+export type ChildPayloadFor<Handler> = PayloadFor<Handler> | Deliverable<PayloadOf<Handler>>;
 
 /** A payload or a body, beside the definition `Given`. */
-export type ValueFor<Given, Value = PayloadOf<Given>> = OnlyInCalls<
+export type ValueFor<Given, Value = SubmittedOf<Given>> = OnlyInCalls<
   Given,
   NoInfer<Deliverable<Value>>
 >;
@@ -208,11 +234,18 @@ export type UndefinedOutsideFakes<Given> = {
 export type Unchecked = any;
 
 /** A job as an object, with a definition or with the name of one of `Handlers`. */
-export type JobOf<Handler, Handlers> = Handler extends AnyDefinition
-  ? IsOptional<PayloadOf<Handler>> extends true
-    ? { readonly name: Handler; readonly payload?: PayloadFor<Handler> }
-  : { readonly name: Handler; readonly payload: PayloadFor<Handler> }
+export type JobOf<Handler, Handlers> = Handler extends AnyDefinition ? IfCollects<
+    Handler,
+    ItemOrList<Handler, PayloadFor<Handler>, Deliverable<PayloadOf<Handler>>>,
+    IsOptional<PayloadOf<Handler>> extends true
+      ? { readonly name: Handler; readonly payload?: PayloadFor<Handler> }
+      : { readonly name: Handler; readonly payload: PayloadFor<Handler> }
+  >
   : NamedJob<Handlers, JobName<Handlers>>;
+
+type ItemOrList<Name, Item, List> =
+  | { readonly name: Name; readonly payload: Item; readonly collect?: object | undefined }
+  | { readonly name: Name; readonly payload: List } & AsList;
 
 /** Every node has these; flows, schedules and `ctx.submit` may use them beside the handlers. */
 type BuiltinName = "http" | "command" | "echo" | "noop" | "sleep" | "fail";
@@ -231,11 +264,23 @@ type ByName<Handlers> = unknown extends Handlers ? AnyHandlers
 type HandlerNamed<Handlers, Name> = Name extends keyof ByName<Handlers> ? ByName<Handlers>[Name]
   : unknown;
 
+/** `Given`, or the handler that it names. */
+export type DefinitionOf<Handlers, Given> = Given extends string ? HandlerNamed<Handlers, Given>
+  : Given;
+
 /** The names of the handlers. */
 export type JobName<Handlers = AnyHandlers> = keyof ByName<Handlers> & string;
 
-/** The payload of a job of this name: the input of its handler's schema, or else what its `run` takes. */
-export type JobPayload<Handlers, Name> = PayloadOf<HandlerNamed<Handlers, Name>>;
+/** What a job of this name is submitted with: the input of its handler's schema, or what its `run` takes, or one item of that. */
+export type JobPayload<Handlers, Name> = SubmittedOf<HandlerNamed<Handlers, Name>>;
+
+/** The payload of a job of this name, whose handler collects. */
+type JobList<Handlers, Name> = PayloadOf<HandlerNamed<Handlers, Name>>;
+
+/** The names of the handlers that collect. */
+export type CollectingName<Handlers, Name = JobName<Handlers>> = Name extends unknown
+  ? IfCollects<HandlerNamed<Handlers, Name>, Name, never>
+  : never;
 
 /** The result of a job of this name, as JSON keeps it. */
 export type JobResult<Handlers, Name> = ResultOf<HandlerNamed<Handlers, Name>>;
@@ -249,9 +294,13 @@ type IsOptional<Payload> = undefined extends Payload ? true : null extends Paylo
 
 /** The name and payload of any one job. */
 export type NamedJob<Handlers, Name = JobName<Handlers> | BuiltinName> = Name extends unknown
-  ? IsOptional<JobPayload<Handlers, Name>> extends true
-    ? { readonly name: Name; readonly payload?: SentPayload<Handlers, Name> }
-  : { readonly name: Name; readonly payload: SentPayload<Handlers, Name> }
+  ? IfCollects<
+    HandlerNamed<Handlers, Name>,
+    ItemOrList<Name, SentPayload<Handlers, Name>, Sendable<JobList<Handlers, Name>>>,
+    IsOptional<JobPayload<Handlers, Name>> extends true
+      ? { readonly name: Name; readonly payload?: SentPayload<Handlers, Name> }
+      : { readonly name: Name; readonly payload: SentPayload<Handlers, Name> }
+  >
   : never;
 
 /** The same of a flow's callback, to whose payload the node adds `flow`. */
@@ -267,10 +316,15 @@ type CallbackPayload<Payload> = Record<never, never> extends Payload
 
 /** The same as the arguments of a call. */
 export type SubmitArguments<Handlers, Options, Name = JobName<Handlers> | BuiltinName> =
-  Name extends unknown
-    ? IsOptional<JobPayload<Handlers, Name>> extends true
-      ? [name: Name, payload?: SentPayload<Handlers, Name>, options?: Options]
-    : [name: Name, payload: SentPayload<Handlers, Name>, options?: Options]
+  Name extends unknown ?
+      | (IsOptional<JobPayload<Handlers, Name>> extends true
+        ? [name: Name, payload?: SentPayload<Handlers, Name>, options?: Options]
+        : [name: Name, payload: SentPayload<Handlers, Name>, options?: Options])
+      | IfCollects<
+        HandlerNamed<Handlers, Name>,
+        [name: Name, payload: Sendable<JobList<Handlers, Name>>, options: Options & AsList],
+        never
+      >
     : never;
 
 /** The same with the definition of one of `Handlers`. */
@@ -279,6 +333,11 @@ export type DefinitionArguments<Handlers, Options, Name = JobName<Handlers>> = N
     handler: Definition<HandlerNamed<Handlers, Name>>,
     ...rest:
       | [payload: Deliverable<JobPayload<Handlers, Name>>, options?: Options]
-      | (IsOptional<JobPayload<Handlers, Name>> extends true ? [] : never),
+      | (IsOptional<JobPayload<Handlers, Name>> extends true ? [] : never)
+      | IfCollects<
+        HandlerNamed<Handlers, Name>,
+        [payload: Deliverable<JobList<Handlers, Name>>, options: Options & AsList],
+        never
+      >,
   ]
   : never;

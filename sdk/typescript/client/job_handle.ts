@@ -28,6 +28,8 @@ import {
 
 /** The wait between two looks at a job whose events do not come, ms. */
 const POLL_MS = 1_000;
+const OR_ITEM = ". Or it was an item for a list: submitIn can't know the list's job, so look for " +
+  "that by its handler";
 
 /** How a call may be given up. */
 export interface CallOptions {
@@ -46,13 +48,15 @@ export interface Submission {
   readonly warnings?: readonly string[] | undefined;
   /** Its payload held a BigInt: whole numbers beyond ±(2^53 - 1) are read as such. */
   readonly bigint: boolean;
+  /** It was made in a transaction, where an item gets an id that is no job's. */
+  readonly isFromSql?: true;
 }
 
 /** A job that may be waited for, followed and changed. Every call rejects as `Requester.send` does. */
 export class JobHandle<Payload = unknown, Result = unknown> {
   /**
-   * Set when the job was there before: `kept` is another submission's job as it is; the others are that job with what
-   * was submitted now.
+   * Set when the job was there before: `kept` is another submission's job as it is; `collected` is the list that an item
+   * has joined; the others are that job with what was submitted now.
    */
   readonly deduplicated: Deduplicated | null;
   /** What may surprise whoever submitted it so, as `timeout: 30`, which is 30 ms; undefined: nothing. */
@@ -99,10 +103,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       if (outcome.kind === "ended") return this.#read(outcome.text) as Job<Payload, Result>;
       if (outcome.kind === "missing") {
         const error = new RefusedError(this.#read(outcome.text) as ProblemDocument);
-        throw exists ? deletedOr(error, this.id) : error;
+        throw exists ? deletedOr(error, this.id, this.#submission) : error;
       }
       const job = await this.get(options).catch((error) => {
-        throw exists ? deletedOr(error, this.id) : error;
+        throw exists ? deletedOr(error, this.id, this.#submission) : error;
       });
       exists = true;
       if (isFinal(job.state)) return job;
@@ -345,10 +349,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 }
 
 /** A bare 404 for a job that there was says neither what became of it nor what to do. */
-function deletedOr(error: unknown, id: string): unknown {
+function deletedOr(error: unknown, id: string, submission: Submission | undefined): unknown {
   if (!(error instanceof RefusedError && error.status === 404)) return error;
   const detail =
     `job ${id} has finished and was already deleted: set a longer \`retention\` to read its ` +
-    "result";
+    `result${submission?.isFromSql ? OR_ITEM : ""}`;
   return new RefusedError({ ...error.problem, detail }, error.doubtful);
 }

@@ -2,11 +2,14 @@
  * Submitter: one call of `submit`, from its arguments to its job.
  *
  * Intuition: a job whose id the client chose can't be made twice, and costs the store no more than any other. So a job
- * that has no id, Idempotency-Key or shared key gets an id here. If a retry finds that id taken, the job is there.
+ * that has no id, Idempotency-Key or shared key gets an id here. If a retry finds that id taken, the job is there. For
+ * an item, that id only lets the node recognise a repetition, and the answer has the id of its list.
  *
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
  */
+import { withDeclaredRule } from "../../../handler/attempt/item_options.ts";
+import { handlerName } from "../../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
@@ -35,6 +38,8 @@ export interface Submitted {
 export class Submitter {
   readonly #requester: Requester;
   readonly #batcher: Batcher;
+  /** The handlers that have turned out to collect, although a call had only their name. */
+  readonly #collecting = new Set<string>();
 
   constructor(requester: Requester) {
     this.#requester = requester;
@@ -53,11 +58,13 @@ export class Submitter {
 
   /** Resolves when the job is durable (client.C2). Rejects as `Requester.send` does. */
   async submit(
-    name: string,
+    handler: unknown,
     payload: unknown,
-    { idempotencyKey, signal, ...how }: SubmitOptions,
+    options: SubmitOptions,
     first?: FirstAttempt,
   ): Promise<Submission & { readonly id: string }> {
+    const name = handlerName(handler);
+    const { idempotencyKey, signal, ...how } = withDeclaredRule(handler, options);
     const isNamed = how.id !== undefined || sharesKey(how);
     const generated = isNamed
       ? undefined
@@ -78,7 +85,7 @@ export class Submitter {
       retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),
-      concurrencyKey: how.concurrencyKey,
+      orderKey: how.concurrencyKey ?? this.#listOf(handler, how),
       sharesKey: sharesKey(how),
       alone: "schedule" in how || first !== undefined,
     };
@@ -86,7 +93,10 @@ export class Submitter {
       const answer = await this.#batcher.send(request, first);
       const { id, warnings, deduplicated } = answer.body;
       const header = answer.headers.get("deduplicated") as Deduplicated | null;
-      return { id, bigint, deduplicated: deduplicated ?? header, warnings };
+      const merged = deduplicated ?? header;
+      const isItem = merged === "collected" || generated !== undefined && id !== generated;
+      if (isItem && how.collect === undefined) this.#collecting.add(name);
+      return { id, bigint, deduplicated: merged, warnings };
     } catch (error) {
       const isNew = generated !== undefined && idempotencyKey == null;
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
@@ -104,6 +114,13 @@ export class Submitter {
       if (earlier === undefined) throw error;
       return { id: earlier, bigint, deduplicated: null };
     }
+  }
+
+  /** The order key of a call that is known to be an item (client.Q3). Lists of different queues share it. */
+  #listOf(handler: unknown, { collect }: SubmitOptions): string | undefined {
+    const name = handlerName(handler);
+    const isItem = collect ?? (this.#collecting.has(name) || Object(handler).collect);
+    return isItem ? `\n${name}\n${collect && collect.key || ""}` : undefined;
   }
 
   /** Tells whether the job is the one that was submitted, by its name and payload; undefined: it was deleted since. */

@@ -1,0 +1,16 @@
+/**
+ * ItemOptions: what the client and `ctx.submit` take from a definition that declares `collect`.
+ * @module
+ */
+
+/**
+ * Completes a call's `collect` from the definition, because no node knows the declaration before a worker has had it.
+ * A call without `collect` stays as it is: the handlers that run now may take no lists yet.
+ */
+export function withDeclaredRule<Options>(handler: unknown, options: Options): Options {
+  const own = (options as { readonly collect?: unknown } | null | undefined)?.collect;
+  const declared = own && Object(handler).collect;
+  if (!declared || typeof own !== "object") return options;
+  const { wait = declared.wait, size = declared.size } = own as Record<string, unknown>;
+  return { ...options, collect: { ...own, wait, size } };
+}
