@@ -52,6 +52,7 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
   assert.ok(job?.properties !== undefined);
   assert.deepEqual(Object.keys(job.properties).sort(), [
     ...[
+      "collect",
       "concurrencyKey",
       "debounce",
       "delay",
