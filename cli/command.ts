@@ -39,6 +39,8 @@ export interface RequestPlan extends GlobalArguments {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | null;
   readonly show: (answer: Answer) => string;
+  /** What to say of an answer beside it, on standard error. */
+  readonly remarks?: (answer: Answer) => readonly string[];
   /** Tells whether the answer says that what was asked for did not happen. */
   readonly failed?: (answer: Answer) => boolean;
   /** For a request that is repeated: sends it and shows the answers itself. */
@@ -64,7 +66,9 @@ const FORMS: typeof OPTIONS & Readonly<Record<string, OptionForm>> = OPTIONS;
 export type Values = ReturnType<typeof parseCommand>["values"];
 /** What a command adds to a plan. */
 export type Request =
-  & Partial<Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "failed" | "send">>
+  & Partial<
+    Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "remarks" | "failed" | "send">
+  >
   & Pick<RequestPlan, "path" | "show">
   & { readonly next?: (answer: Answer) => Pick<ProgramPlan, "operands" | "run"> };
 

@@ -61,6 +61,7 @@ async function send(plan: RequestPlan, world: World): Promise<ExitCode> {
   const shown = plan.json ? text.trimEnd() : plan.show(answer);
   if (shown !== "") world.print(shown);
   if (Array.isArray(answer["warnings"])) tell(answer["warnings"], plan, world);
+  tell(plan.remarks?.(answer) ?? [], plan, world);
   if (plan.failed?.(answer)) return EXIT.refused;
   const next = plan.next?.(answer);
   return next === undefined ? EXIT.done : await next.run(next, world);

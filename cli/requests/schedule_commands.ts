@@ -160,7 +160,9 @@ export const SCHEDULE_COMMANDS: Commands = {
         const more = next === null ? [] : [`backfill is incomplete: continue from ${next}`];
         return [...jobIds as string[], ...more].join("\n");
       }, range);
-      return { ...request, notes };
+      const remarks = ({ jobIds, next }: Answer) =>
+        (jobIds as string[]).length === 0 && next === null ? [NOTHING_BACKFILLED] : [];
+      return { ...request, notes, remarks };
     },
   },
   "schedule delete": {
@@ -170,6 +172,11 @@ export const SCHEDULE_COMMANDS: Commands = {
     request: ([id]) => ({ method: "DELETE", path: schedule(id), show: scheduleLine }),
   },
 };
+
+const NOTHING_BACKFILLED =
+  "no job was created: the schedule's times in this period have had their jobs, or there are " +
+  "none. An interval or an rrule has no times before the schedule's creation, unless you give it " +
+  "an earlier --start-at";
 
 const SCHEDULE_COLUMNS = ["ID", "STATE", "NEXT", "RULE", "JOB", "NOTE"];
 const ENTRY_COLUMNS = ["LINE", "TIME", "DECISION", "JOB"];

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { execute } from "../execute.ts";
+import { fakeWorld } from "../testing/fake_world.ts";
 import { planned as plannedOf, problemOf } from "../testing/planned.ts";
 
 const planned = (...args: string[]) => plannedOf(args);
@@ -153,6 +155,18 @@ Deno.test("triggers and backfills show the jobs that they made", () => {
     show({ jobIds: ["a@x"], next: "2027-01-01T00:00:00.000Z" }),
     "a@x\nbackfill is incomplete: continue from 2027-01-01T00:00:00.000Z",
   );
+});
+
+Deno.test("a backfill that creates nothing says so, but not among the ids", async () => {
+  for (const jobIds of [[], ["a@x"]]) {
+    const { world, printed, complaints } = fakeWorld({
+      fetch: () => Promise.resolve(Response.json({ jobIds, next: null }, { status: 202 })),
+    });
+    const args = ["schedule", "backfill", "a", "2027-01-01T00:00:00Z", "2027-01-04T00:00:00Z"];
+    assert.equal(await execute(args, world, { version: "1" }), 0);
+    assert.deepEqual(printed, jobIds);
+    assert.equal(/no job was created.*--start-at/.test(complaints.join()), jobIds.length === 0);
+  }
 });
 
 Deno.test("commands of two words say what is wrong with them", () => {
