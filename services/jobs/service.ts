@@ -40,6 +40,8 @@ export type Naming =
   & {
     /** An earlier try may have made it so long ago that it is deleted: if the name is free, it is `untraceable`. */
     readonly mayBeDeleted?: boolean;
+    /** For an item: the client that has generated its id sends it for the first time. */
+    readonly isFirstTry?: true;
   };
 
 /** A job may also share a key with others. */

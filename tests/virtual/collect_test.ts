@@ -166,6 +166,24 @@ Deno.test("a client's repetition adds nothing, and one that is too late to tell 
   assert.deepEqual([late.status, late.body.repeatable], [504, false]);
 });
 
+Deno.test("a repetition finds the job that its first try made before the handler collected", async () => {
+  const { post, lists, workerOf } = await scene();
+  const tries: [Json, Record<string, string>][] = [
+    [{ payload: 1 }, { "idempotency-key": "a" }],
+    [{ payload: 2, id: "0".padEnd(26, "a") }, { "retry-age": "1" }],
+  ];
+  const ids = () =>
+    Array.fromAsync(
+      tries,
+      async ([job, headers]) => (await post({ ...job, collect: undefined }, headers)).body.id,
+    );
+  const first = await ids();
+  await workerOf("w", { handlers: [{ name: "greet", collect: { wait: "5m" } }] }).poll(0, 0);
+  assert.deepEqual(await ids(), first);
+  assert.deepEqual((await lists()).map(({ payload }) => payload), [1, 2]);
+  assert.equal((await post({ collect: undefined })).body.collected.count, 1);
+});
+
 Deno.test("searches, counts and purges see every item of an open list", async () => {
   const { ask, addEach, lists, world } = await scene();
   const id = only(await addEach(numbers(30).map((n) => ({ customer: `customer-${n}` }))));

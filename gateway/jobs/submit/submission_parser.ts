@@ -5,7 +5,7 @@
  * @module
  */
 import { isItem } from "../../../actors/job/collect/list.ts";
-import { receiptKeptMs } from "../../../actors/job/collect/receipts_driver.ts";
+import { isClientsId, receiptKeptMs } from "../../../actors/job/collect/receipts_driver.ts";
 import { errorsOfItem } from "../collect_request.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
@@ -106,6 +106,9 @@ export class SubmissionParser {
       if (errors.length > 0) return invalid(errors);
       const keptMs = receiptKeptMs(spec, id);
       const naming = namingOf(id, idempotencyKey, prints);
+      if (ageS === 0 && id !== undefined && isClientsId(id)) {
+        return { spec, naming: { ...naming, isFirstTry: true } };
+      }
       return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
         ? { spec, naming: { ...naming, mayBeDeleted: true } }
         : { spec, naming };

@@ -41,9 +41,9 @@ import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.t
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
-import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
-import type { Draft } from "../../../runtime/snapshot.ts";
+import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { Refused } from "../../refused.ts";
@@ -54,6 +54,7 @@ import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
+import { namedId } from "./submission.ts";
 
 /** The items of one round: as many as one commit has room for the receipts of. */
 const ROUND_ITEMS_MAX = SUBMITTED_ACTORS_MAX;
@@ -119,6 +120,23 @@ function idOf(naming: JobNaming): string | undefined {
   return naming.kind === "idempotent" ? itemIdOf(`key ${naming.key}`) : undefined;
 }
 
+/**
+ * The job that an earlier try has made if the handler didn't collect yet. A client's first try can't have one, and most
+ * items are such.
+ */
+function plainIdOf({ naming }: Request): ActorId | undefined {
+  if (naming.kind === "gated" || naming.kind === "own" && naming.isFirstTry) return undefined;
+  const id = namedId(naming);
+  return id !== undefined && isActorId(id) ? id : undefined;
+}
+
+/** Undefined: the record is something else, such as the relay that brings the item. */
+function asReceipt(plain: Snapshot, { spec }: Request): Receipt | undefined {
+  const made = plain.kind === JOB_KIND ? decodeJob(plain).spec : undefined;
+  if (made?.name !== spec.name || made.queue !== spec.queue) return undefined;
+  return { jobId: plain.id, fingerprint: made.fingerprint ?? undefined };
+}
+
 /** What is known of a key. */
 interface Latest {
   /** The key has a record. */
@@ -180,13 +198,16 @@ class ListsOfKey {
     const named = items.filter(({ id }) => id !== undefined);
     if (named.length === 0) return items;
     const confirm = deps.system.beginReads?.();
-    const found = await deps.system.readAll(named.map(({ id }) => receiptId(this.hash, id!)));
+    const receiptIds = named.map(({ id }) => receiptId(this.hash, id!));
+    const plainIds = named.map(plainIdOf);
+    const ids = [...receiptIds, ...plainIds.filter((id) => id !== undefined)];
+    const found = await deps.system.readAll(ids);
     const outcomes = new Map<Request, SubmitOutcome>();
     const records = new Map<string, JobRecord>();
     for (const [at, item] of named.entries()) {
-      const stored = found[at];
-      if (stored !== undefined) {
-        const receipt = decodeReceipt(stored);
+      const plain = plainIds[at] && found[ids.indexOf(plainIds[at])];
+      const receipt = found[at] ? decodeReceipt(found[at]) : plain && asReceipt(plain, item);
+      if (receipt) {
         const record = records.get(receipt.jobId) ??
           await shownRecord(item, actorId(receipt.jobId));
         records.set(receipt.jobId, record);
