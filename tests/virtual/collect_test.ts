@@ -178,7 +178,7 @@ Deno.test("a repetition finds the job that its first try made before the handler
       async ([job, headers]) => (await post({ ...job, collect: undefined }, headers)).body.id,
     );
   const first = await ids();
-  await workerOf("w", { handlers: [{ name: "greet", collect: { wait: "5m" } }] }).poll(0, 0);
+  await workerOf("w", { handlers: [{ name: "greet", collect: { wait: "5m" } }] }).poll(2);
   assert.deepEqual(await ids(), first);
   assert.deepEqual((await lists()).map(({ payload }) => payload), [1, 2]);
   assert.equal((await post({ collect: undefined })).body.collected.count, 1);
