@@ -139,7 +139,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 
 // callHandler also marks the handler's goroutine: callerIn looks for it on the stack.
 func (a *attempt) callHandler(ctx context.Context, handler Handler) (string, error) {
-	result, err := handler.run(ctx, a.Payload)
+	result, err := handler.run(ctx, handler.payloadOf(a.assignment))
 	if err != nil && asError[*continuation](err) == nil {
 		escaped := a.escapedSteps(err)
 		a.returnsStepError.Store(len(escaped) > 0)

@@ -21,6 +21,7 @@ var fieldVersions = map[string][]int{
 	"concurrencyKey":   {0, 6, 0},
 	"metadata":         {0, 6, 0},
 	"maxPostponements": {0, 8, 0},
+	"collect":          {0, 9, 0},
 }
 
 var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?(\w+)$`)
@@ -46,6 +47,10 @@ func withUpgradeAdvice(err error) error {
 	if needed == nil {
 		return err
 	}
-	return fmt.Errorf("%w; in JobType.Defaults and Schedule.Options, %s needs nodes of %d.%d.%d or later",
-		err, option, needed[0], needed[1], needed[2])
+	place := "JobType.Defaults and Schedule.Options"
+	if option == "Collect" {
+		place = "a JobType"
+	}
+	return fmt.Errorf("%w; in %s, %s needs nodes of %d.%d.%d or later",
+		err, place, option, needed[0], needed[1], needed[2])
 }

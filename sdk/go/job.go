@@ -56,6 +56,7 @@ type Job struct {
 	StartedAt   time.Time         `json:"startedAt"`
 	FinishedAt  time.Time         `json:"finishedAt"`
 	Waiting     *Waiting          `json:"waiting"`
+	Collected   *Collected        `json:"collected"` // nil unless its payload was collected from items
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`

@@ -17,6 +17,10 @@ type JobType[P, R any] struct {
 	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
 	Schedule *Schedule     // created when a worker with this handler starts
 
+	// Collect makes P the type of one item. Submitted items are gathered in lists, and each list runs as one job
+	// of the handler that [JobType.HandleList] makes. It needs Wait, has no Key, and is sent with each item.
+	Collect *Collect
+
 	// Defaults are further options for jobs without their own: Priority, Expires, SLA, AtMostOnce, Tags,
 	// Retention, ConcurrencyKey, Metadata and MaxPostponements. Workers declare them, so they apply
 	// whoever submits the job.
@@ -43,6 +47,7 @@ type Handler struct {
 	grace       time.Duration
 	strict      bool
 	notStrict   bool
+	takesLists  bool
 	declaration object
 	run         func(ctx context.Context, payload string) (result string, err error)
 }
@@ -54,6 +59,13 @@ const defaultGrace = 5 * time.Second
 // A payload that doesn't fit P fails the job at once. So does an error from the method
 // `Validate() error`, if P has one. A panic in run fails the attempt like an error.
 func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error)) Handler {
+	return newHandler(t, readPayload[P], run)
+}
+
+// newHandler makes the handler whose function takes what read makes of a payload.
+func newHandler[P, R, Payload any](
+	t JobType[P, R], read func(text string) (Payload, error), run func(context.Context, Payload) (R, error),
+) Handler {
 	declaration := object{}
 	if t.Defaults != nil {
 		declaration = t.Defaults.fields()
@@ -64,6 +76,9 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 	set(declaration, "grace", millis(t.Grace))
 	if t.Retry != nil {
 		declaration["retry"] = t.Retry.fields()
+	}
+	if t.Collect != nil {
+		declaration["collect"] = t.Collect.value()
 	}
 	if t.Schedule != nil {
 		declaration["schedule"] = t.Schedule.fields()
@@ -77,7 +92,7 @@ func (t JobType[P, R]) Handle(run func(ctx context.Context, payload P) (R, error
 		notStrict:   t.NotStrict,
 		declaration: declaration,
 		run: func(ctx context.Context, text string) (string, error) {
-			payload, err := readPayload[P](text)
+			payload, err := read(text)
 			if err != nil {
 				return "", Permanent(Named("InvalidPayloadError", fmt.Errorf("invalid payload: %w", err)))
 			}
@@ -122,6 +137,7 @@ func (t JobType[P, R]) Request(payload P, options *SubmitOptions) JobRequest {
 		job.Options = *options
 	}
 	job.Options.Queue = cmp.Or(job.Options.Queue, t.Queue)
+	job.Options.Collect = job.Options.Collect.withDeclared(t.Collect)
 	if t.SendDefaults && t.Defaults != nil {
 		job.Options = job.Options.withDefaults(*t.Defaults)
 	}

@@ -26,6 +26,7 @@ type SubmitOptions struct {
 	Unique         *Unique
 	Debounce       *Debounce
 	Throttle       *Throttle
+	Collect        *Collect // its zero fields come from the handler's
 
 	// MaxPostponements fails the job if its handler postpones it more often than this.
 	// Default: the handler's limit, or none.
@@ -167,6 +168,9 @@ func (o SubmitOptions) fields() object {
 	}
 	if o.Throttle != nil {
 		fields["throttle"] = object{"key": o.Throttle.Key, "every": millis(o.Throttle.Every)}
+	}
+	if o.Collect != nil {
+		fields["collect"] = o.Collect.value()
 	}
 	return fields
 }

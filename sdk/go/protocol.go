@@ -61,6 +61,7 @@ type assignment struct {
 	Name            string            `json:"name"`
 	Queue           string            `json:"queue"`
 	Payload         string            `json:"payload"`
+	IsList          bool              `json:"isList"` // the payload is a list of items
 	Attempt         int               `json:"attempt"`
 	MaxAttempts     int               `json:"maxAttempts"` // 0 from nodes of 0.3.0
 	IdempotencyKey  string            `json:"idempotencyKey"`

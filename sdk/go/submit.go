@@ -24,7 +24,7 @@ type Accepted struct {
 	ID       string   `json:"id"`
 	Warnings []string `json:"warnings"` // possible mistakes in the submission
 
-	// Deduplicated is "kept", "replaced", "debounced" or "throttled" if ID is an earlier job's.
+	// Deduplicated is "kept", "replaced", "debounced", "throttled" or "collected" if ID is an earlier job's.
 	Deduplicated string `json:"-"`
 }
 

@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -107,6 +108,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 	var answer struct {
 		Jobs []struct {
 			Index    int      `json:"index"`
+			ID       string   `json:"id"`
 			Warnings []string `json:"warnings"`
 		} `json:"jobs"`
 		Errors []struct {
@@ -128,6 +130,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 	for _, job := range answer.Jobs {
 		if job.Index >= 0 && job.Index < len(items) {
 			items[job.Index].outcome.Err = nil
+			items[job.Index].outcome.ID = cmp.Or(job.ID, items[job.Index].outcome.ID) // an item gets its list's
 			items[job.Index].outcome.Warnings = job.Warnings
 		}
 	}

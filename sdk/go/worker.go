@@ -181,6 +181,9 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		if handler.strict && handler.notStrict {
 			return nil, fmt.Errorf("orrery: the handler %q has both Strict and NotStrict; set only one", handler.name)
 		}
+		if err := handler.checkCollect(); err != nil {
+			return nil, err
+		}
 		w.handlers[handler.name] = handler
 	}
 	if w.connection, err = newConnection(client, options.URLs, w.declare(options)); err != nil {

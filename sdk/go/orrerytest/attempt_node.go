@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/http"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -128,6 +129,7 @@ func (n *attemptNode) assignment(handler declaration) object {
 		"attempt": number, "fence": number, "maxAttempts": attempts, "scheduledForMs": time.Now().UnixMilli(),
 		"payload": n.payload, "checkpoint": n.checkpoint, "tags": handler.Tags, "metadata": metadata,
 		"concurrencyKey": cmp.Or(n.options.ConcurrencyKey, handler.ConcurrencyKey),
+		"isList":         strings.HasPrefix(n.payload, "["),
 	}
 }
 

@@ -172,3 +172,13 @@ func TestRecorderHasAllJobsInOrder(t *testing.T) {
 	equal(t, Payloads(t, jobs, mail), []string{"a", "b", "c", "d"})
 	equal(t, Payloads(t, jobs, bill), []int{1<<60 + 1})
 }
+
+func TestAHandlerThatCollectsNeverGetsABareItem(t *testing.T) {
+	digest := orrery.JobType[string, []string]{Name: "digest", Collect: &orrery.Collect{Wait: time.Minute}}
+	handler := digest.HandleList(func(_ context.Context, items []string) ([]string, error) { return items, nil })
+	for want, payload := range map[string]any{`["a","b"]`: []string{"a", "b"}, `["a"]`: "a"} {
+		if outcome := Run(t, handler, payload, nil); string(outcome.Result) != want {
+			t.Errorf("got %s and %v, want %s", outcome.Result, outcome.Err, want)
+		}
+	}
+}

@@ -3,8 +3,8 @@
 // [Run] runs one attempt of a handler in a real worker. A [Recorder] has a client that only records its jobs,
 // and [SubmittedIn] and [SubmittedPgx] read those of a transaction.
 //
-// Nothing here schedules: no job is retried or deduplicated, no submitted job or undo runs, and options aren't
-// checked. A call that only a node could answer, such as a wait, fails the test.
+// Nothing here schedules: no job is retried, deduplicated or collected, no submitted job or undo runs, and options
+// aren't checked. A call that only a node could answer, such as a wait, fails the test.
 package orrerytest
 
 import (
@@ -55,7 +55,8 @@ type Outcome struct {
 }
 
 // Run runs one attempt of handler, and returns when that has ended. The payload travels as JSON, and the
-// JobType's Timeout applies. options may be nil.
+// JobType's Timeout applies. options may be nil. For a handler that collects, payload is the whole list; any
+// other value is a list of one.
 //
 // The test fails if the handler sleeps, waits for a signal, calls children, retries a step or continues as new.
 func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Outcome {

@@ -45,6 +45,10 @@ def options_of(fields: Action) -> Any:
         options["delay"] = timedelta(milliseconds=fields["delayMs"])
     if "uniqueKey" in fields:
         options["unique"] = {"key": fields["uniqueKey"]}
+    if "collect" in fields:
+        rule = options["collect"] = fields["collect"] and dict(fields["collect"])
+        if rule and "waitMs" in rule:
+            rule["wait"] = timedelta(milliseconds=rule.pop("waitMs"))
     return options
 
 
@@ -408,6 +412,9 @@ async def work(settings: dict[str, Any]) -> None:
             schedule={"cron": "0 3 1 1 *", "priority": 8, "metadata": {"origin": "schedule"}},
         )
         handlers.append(with_options(scripts))
+    if settings.get("collect"):
+        collects = orrery.handler(f"{prefix}collects", collect={"wait": "1h", "size": 3})
+        handlers.append(collects(echoes))
     terminated = asyncio.Event()
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminated.set)
     worker = orrery.Worker(
@@ -433,12 +440,13 @@ async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> An
     match call["call"]:
         case "submit":
             return (await done(client.submit(call["name"], call["payload"], **options_of(call)))).id
-        case "submitMany":
+        case "submitMany" | "submitManyIds":
             jobs: Any = [
                 {"name": job["name"], "payload": job["payload"], **options_of(job)}
                 for job in call["jobs"]
             ]
-            return [outcome.kind for outcome in await done(client.submit_many(jobs))]
+            outcomes = await done(client.submit_many(jobs))
+            return [one.kind if call["call"] == "submitMany" else one.id for one in outcomes]
         case "together":
             calls = [outcome_of(client, one) for one in call["jobs"]]
             if isinstance(client, orrery.AsyncClient):

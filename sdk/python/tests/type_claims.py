@@ -1,5 +1,6 @@
 """What mypy must make of `ctx.step`. It is never run; an `ignore` that isn't needed is an error."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import IntEnum
@@ -109,3 +110,32 @@ def with_signatures(client: orrery.Client) -> None:
     confirm.s(7)  # type: ignore[call-overload]
     confirm.si("hello")  # type: ignore[arg-type, call-arg]
     remind.s(1).set(countdown="5")  # type: ignore[arg-type]
+
+
+@orrery.handler(collect={"wait": "5m"})
+def digest(ctx: orrery.Context, bookings: list[Booking]) -> int:
+    return len(bookings)
+
+
+@orrery.handler(queue="mail", collect={"wait": "5m", "size": 100}, priority=1)
+async def digest_async(ctx: orrery.AsyncContext, bookings: Sequence[Booking]) -> str:
+    return ""
+
+
+def with_lists(client: orrery.Client, ctx: orrery.Context, booking: Booking) -> None:
+    assert_type(digest_async, orrery.CollectingHandler[Booking, str])
+    assert_type(client.submit(digest, booking, collect={"key": "ann"}).result(), int)
+    assert_type(client.submit(digest.whole_list, [booking], delay="1h").result(), int)
+    assert_type(ctx.call(digest.whole_list, [booking]), int)
+    ctx.submit(digest_async, booking)
+    client.submit(digest, [booking])  # type: ignore[misc]
+    client.submit(digest.whole_list, booking)  # type: ignore[misc]
+    orrery.handler(collect={"size": 100})  # type: ignore[call-overload]
+    orrery.handler(collect={"wait": "5m"})(takes_one)  # type: ignore[arg-type]
+
+
+def takes_one(ctx: orrery.Context, booking: Booking) -> None: ...
+
+
+def with_unknown_options(options: dict[str, Any]) -> None:
+    assert_type(orrery.handler(**options)(takes_one), orrery.Handler[Booking, None])

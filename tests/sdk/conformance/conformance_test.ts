@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { hasRedis } from "../../../tools/redis.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
+import { COLLECT_CASES } from "./collect_cases.ts";
 import { COMPAT_CASES } from "./compat_cases.ts";
 import { EXCHANGE_CASES } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
@@ -59,6 +60,7 @@ async function checkLanguage(
     ...UNDO_CASES,
     ...STEP_CASES,
     ...OPTION_CASES,
+    ...COLLECT_CASES,
     ...EXCHANGE_CASES,
     ...COMPAT_CASES,
   }).values();

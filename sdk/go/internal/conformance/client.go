@@ -17,7 +17,7 @@ type anyJob = orrery.JobType[json.RawMessage, json.RawMessage]
 
 type call struct {
 	Call, Name, ID, Queue, UniqueKey, IdempotencyKey string
-	Payload                                          json.RawMessage
+	Payload, Collect                                 json.RawMessage
 	Key                                              any
 	Priority                                         int
 	DelayMs                                          milliseconds
@@ -26,10 +26,25 @@ type call struct {
 
 func (c call) options() *orrery.SubmitOptions {
 	options := &orrery.SubmitOptions{ID: c.ID, Queue: c.Queue, Priority: c.Priority, Delay: c.DelayMs.duration()}
+	options.Collect = collectOf(c.Collect)
 	if c.UniqueKey != "" {
 		options.Unique = &orrery.Unique{Key: c.UniqueKey}
 	}
 	return options
+}
+
+// collectOf reads the option collect, which may be absent.
+func collectOf(text json.RawMessage) *orrery.Collect {
+	if text == nil {
+		return nil
+	}
+	var rule struct {
+		Key    string
+		WaitMs milliseconds
+		Size   int
+	}
+	isFalse := json.Unmarshal(text, &rule) != nil
+	return &orrery.Collect{Key: rule.Key, Wait: rule.WaitMs.duration(), Size: rule.Size, WholeList: isFalse}
 }
 
 func runClient(client *orrery.Client) error {
@@ -55,6 +70,13 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		return job.ID, nil
 	case "submitMany":
 		return submitMany(ctx, client, c.Jobs)
+	case "submitManyIds":
+		outcomes, err := client.SubmitMany(ctx, requestsOf(c.Jobs))
+		var ids []string
+		for _, outcome := range outcomes {
+			ids = append(ids, outcome.ID)
+		}
+		return ids, err
 	case "together":
 		answers := make([]any, len(c.Jobs))
 		var calls sync.WaitGroup
@@ -98,12 +120,15 @@ func idOf(job *orrery.Job, err error) (any, error) {
 	return job.ID, nil
 }
 
-func submitMany(ctx context.Context, client *orrery.Client, calls []call) (any, error) {
-	var jobs []orrery.JobRequest
+func requestsOf(calls []call) (jobs []orrery.JobRequest) {
 	for _, c := range calls {
 		jobs = append(jobs, anyJob{Name: c.Name}.Request(c.Payload, c.options()))
 	}
-	outcomes, err := client.SubmitMany(ctx, jobs)
+	return jobs
+}
+
+func submitMany(ctx context.Context, client *orrery.Client, calls []call) (any, error) {
+	outcomes, err := client.SubmitMany(ctx, requestsOf(calls))
 	if outcomes == nil {
 		return nil, err
 	}

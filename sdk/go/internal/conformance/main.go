@@ -18,7 +18,7 @@ type settings struct {
 	URL, Key, Prefix string
 	URLs, Queues     []string
 	Concurrency      int
-	Options          bool
+	Options, Collect bool
 	LeaseMs, StopMs  milliseconds
 }
 
@@ -90,6 +90,14 @@ func runWorker(client *orrery.Client, s settings) error {
 				Cron: "0 3 1 1 *", Options: &orrery.SubmitOptions{Priority: 8, Metadata: map[string]string{"origin": "schedule"}},
 			},
 		}.Handle(runScript))
+	}
+	if s.Collect {
+		collects := orrery.JobType[json.RawMessage, []json.RawMessage]{
+			Name: s.Prefix + "collects", Collect: &orrery.Collect{Wait: time.Hour, Size: 3},
+		}
+		handlers = append(handlers, collects.HandleList(func(_ context.Context, items []json.RawMessage) ([]json.RawMessage, error) {
+			return items, nil
+		}))
 	}
 	var err error
 	worker, err = orrery.NewWorker(client, orrery.WorkerOptions{

@@ -24,7 +24,7 @@ type action struct {
 	Attempt, Attempts, Times            int
 	On                                  []string
 	Fresh                               bool
-	Value, Payload                      json.RawMessage
+	Value, Payload, Collect             json.RawMessage
 	Percent                             float64
 	Ms, DelayMs                         milliseconds
 	RetryAfterMs                        *milliseconds
@@ -146,7 +146,7 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		}
 		return nil, orrery.Postpone(a.Ms.duration())
 	case "submit":
-		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration()}
+		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration(), Collect: collectOf(a.Collect)}
 		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
 	case "step":
 		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration()}

@@ -49,9 +49,10 @@ from ._handler.context.step_types import Json, from_json
 from ._handler.context.sync_context import Context, Pending
 from ._handler.decorator import handler
 from ._handler.definition import Handler
+from ._handler.lists import CollectingHandler
 from ._handler.middleware import Middleware
 from ._handler.step_options import StepWith, Undo
-from ._job import Job, JobState
+from ._job import Collected, Job, JobState
 from ._protocol.metadata import job_metadata
 from ._protocol.options import NO_KEY, NewJob, Retry, SubmitOptions
 from ._protocol.task_settings import Submission, configure_tasks
@@ -86,6 +87,8 @@ __all__ = [
     "ChildError",
     "Chord",
     "Client",
+    "Collected",
+    "CollectingHandler",
     "Context",
     "ContinueRefusedError",
     "CurrentStep",

@@ -11,6 +11,18 @@ JobState = Literal[
 
 
 @dataclass(frozen=True)
+class Collected:
+    """The list of a job whose items were collected."""
+
+    key: str | None
+    count: int
+    size: int
+    """The most items that it takes."""
+    open: bool
+    """It still takes items."""
+
+
+@dataclass(frozen=True)
 class Job:
     """A job at the moment when it was read. `raw` has all fields of `GET /job/{id}`."""
 
@@ -43,6 +55,12 @@ class Job:
         """The key of its option `unique`."""
         key: str | None = self.raw.get("uniqueKey")
         return key
+
+    @property
+    def collected(self) -> Collected | None:
+        """Its list, if its payload was collected from items."""
+        shown = self.raw.get("collected")
+        return shown and Collected(shown["key"], shown["count"], shown["size"], shown["open"])
 
     @property
     def retrying_group(self) -> str | None:

@@ -32,6 +32,7 @@ interface Settings {
   readonly leaseMs: number;
   readonly stopMs: number;
   readonly options?: boolean;
+  readonly collect?: boolean;
 }
 
 /** Each `op` has only some of the fields. */
@@ -75,6 +76,9 @@ interface Submission {
   readonly priority?: number;
   readonly delayMs?: number;
   readonly uniqueKey?: string;
+  readonly collect?:
+    | { readonly key?: string; readonly waitMs?: number; readonly size?: number }
+    | false;
 }
 
 interface Call extends Submission {
@@ -87,7 +91,8 @@ interface Call extends Submission {
 /** The value of an action that gives none. */
 const NOTHING = Symbol("nothing");
 
-function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission) {
+function optionsOf({ id, key, queue, priority, delayMs, uniqueKey, collect }: Submission) {
+  const { waitMs, ...rule } = collect || {};
   return {
     ...(id !== undefined && { id }),
     ...(key !== undefined && { key }),
@@ -95,6 +100,8 @@ function optionsOf({ id, key, queue, priority, delayMs, uniqueKey }: Submission)
     ...(priority !== undefined && { priority }),
     ...(delayMs !== undefined && { delay: delayMs }),
     ...(uniqueKey !== undefined && { unique: { key: uniqueKey } }),
+    ...(collect !== undefined &&
+      { collect: collect && { ...rule, ...(waitMs && { wait: waitMs }) } }),
   };
 }
 
@@ -337,6 +344,16 @@ async function work(settings: Settings): Promise<void> {
       run: runScript,
     }));
   }
+  if (settings.collect) {
+    handlers.push(
+      defineJob({
+        name: `${prefix}collects`,
+        bigint: true,
+        collect: { wait: "1h", size: 3 },
+        run: echo,
+      }),
+    );
+  }
   worker = createWorker({
     url: settings.urls ?? url,
     key: key ?? undefined,
@@ -354,13 +371,15 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
   switch (call.call) {
     case "submit":
       return (await client.submit(call.name, call.payload, optionsOf(call))).id;
-    case "submitMany": {
+    case "submitMany":
+    case "submitManyIds": {
       const jobs = call.jobs.map((job) => ({
         name: job.name,
         payload: job.payload,
         ...optionsOf(job),
       }));
-      return (await client.submitMany(jobs)).map(({ kind }) => kind);
+      const outcomes = await client.submitMany(jobs);
+      return outcomes.map(({ kind, id }) => call.call === "submitMany" ? kind : id);
     }
     case "together":
       return await Promise.all(

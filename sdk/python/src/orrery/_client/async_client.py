@@ -190,7 +190,7 @@ class AsyncJobHandle(Generic[R]):
     ) -> None:
         self.id = submitted.id
         self.deduplicated = submitted.deduplicated
-        """`kept`, `replaced`, `debounced` or `throttled`, if this is an earlier job."""
+        """For an earlier job: `kept`, `replaced`, `debounced`, `throttled` or `collected`."""
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
         self._client = client._or_stand_in()

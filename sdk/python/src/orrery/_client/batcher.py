@@ -31,7 +31,7 @@ STALL_SECONDS = 2
 _FEW_CALLS = 16
 _FOLLOW_SECONDS = 0.01
 """While only few calls are under way, the next request follows after this long."""
-_KEYED = re.compile(rb'"(?:concurrencyKey|unique|debounce|throttle)"')
+_KEYED = re.compile(rb'"(?:concurrencyKey|unique|debounce|throttle|collect)"')
 """The order of such jobs matters, so no request follows theirs early."""
 
 Answer = Future[Response | None]

@@ -33,6 +33,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
+from .item_ids import item_id, needs_item_id
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
 
@@ -83,7 +84,7 @@ class Outcome:
     """What became of one job of `submit_many`.
 
     `exists`: another job of yours has its id. `unknown`: it may have been accepted; submit it again
-    with this `id`.
+    with this `id`. For an accepted item of a list, `id` is that of the list's job.
     """
 
     kind: Literal["accepted", "exists", "refused", "unknown"]
@@ -152,6 +153,16 @@ def _to_repeat_untraced(items: list[_BulkItem]) -> list[_BulkItem]:
     return left
 
 
+def _to_repeat_as_items(items: list[_BulkItem]) -> list[_BulkItem]:
+    """Gives another id to those that were refused for the form of their generated one."""
+    generated = (one for one in items if not one.has_own_id)
+    left = [one for one in generated if needs_item_id(one.request["id"], one.outcome.problem)]
+    for item in left:
+        item.request["id"] = item_id(item.request["id"])
+        item.body = to_bytes(item.request)
+    return left
+
+
 def _way_of(request: Mapping[str, Any]) -> Literal["bulk", "serial", "alone"]:
     """How a job of a list is sent."""
     if not any(name in request for name in _SHARED_KEYS):
@@ -201,9 +212,13 @@ class Calls:
             return (yield from self._submit(request, key))
         # A job whose id the client chose can't be made twice, and costs the store less than a key.
         job_id = earlier[1] if earlier else new_id()
+        if isinstance(request.get("collect"), Mapping):
+            job_id = item_id(job_id)
         try:
             return (yield from self._submit({**request, "id": job_id}, None, compares=False))
         except (RefusedError, UnreachableError) as error:
+            if isinstance(error, RefusedError) and needs_item_id(job_id, error.problem):
+                return (yield from self.submit(request, key_for_id(item_id(job_id))))
             if not _is_final(error):
                 error.idempotency_key = key_for_id(job_id)
             if not (isinstance(error, RefusedError) and _is_id_taken(error.problem)):
@@ -279,6 +294,8 @@ class Calls:
             else:
                 yield from self._submit_batch(batch)
                 if again := _to_repeat_untraced(batch):
+                    yield from self._submit_batch(again)
+                if again := _to_repeat_as_items(batch):
                     yield from self._submit_batch(again)
         return [item.outcome for batch in batches for item in batch]
 
@@ -572,7 +589,7 @@ class Calls:
                     kind: Any = "unknown" if error.doubtful or item.doubtful else "refused"
                     item.outcome = Outcome(kind, item.request["id"], error.problem)
                 return
-            accepted = {job["index"] for job in response.body["jobs"]}
+            accepted = {job["index"]: job.get("id") for job in response.body["jobs"]}
             problems = {problem["index"]: problem for problem in response.body["errors"]}
             again = []
             for at, item in enumerate(items):
@@ -582,7 +599,7 @@ class Calls:
                 if unknown:
                     item.retry_age.start(began)
                 item.doubtful = item.doubtful or doubtful or unknown
-                item.outcome = yield from self._outcome(item, problem)
+                item.outcome = yield from self._outcome(item, problem, accepted.get(at))
                 if status in (429, 503) or (
                     unknown and (problem or {}).get("repeatable") is not False
                 ):
@@ -592,10 +609,12 @@ class Calls:
             items = again
             yield _backoff(attempt)
 
-    def _outcome(self, item: _BulkItem, problem: Mapping[str, Any] | None) -> Call[Outcome]:
+    def _outcome(
+        self, item: _BulkItem, problem: Mapping[str, Any] | None, accepted_id: str | None
+    ) -> Call[Outcome]:
         job_id = item.request["id"]
         if problem is None:
-            return Outcome("accepted", job_id)
+            return Outcome("accepted", accepted_id or job_id)
         if _is_id_taken(problem):
             ours = not item.has_own_id or (
                 item.doubtful and (yield from self._is_same(job_id, item.request))

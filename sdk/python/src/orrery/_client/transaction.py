@@ -118,7 +118,7 @@ def _values(
     trace = request.pop("traceContext", None)
     return (
         name,
-        to_text(payload_for(job, payload), "the payload"),
+        to_text(payload_for(job, payload, collect=request.get("collect")), "the payload"),
         idempotency_key,
         to_text(request, "the options"),
         to_text(trace, "the trace context") if trace else "",

@@ -36,6 +36,7 @@ from .defaults import NO_DEFAULTS, Defaults
 from .definition import Handler
 from .guesses.warnings import REPLAY_WARNING
 from .hooks import NO_HOOKS, Hooks
+from .lists import with_list
 from .replay.checkpoints import Checkpoints
 from .replay.guard import ReplayGuard, Work
 from .replay.step_errors import StepErrors
@@ -90,7 +91,7 @@ class Attempt:
         """Its timeout counts from then. With `steps_restart_timeout`, each step moves it on."""
         self.handler = handler
         self.hooks = hooks if handler._hooks is None else hooks.plus(handler._hooks)
-        self.data = data
+        self.data = with_list(handler, data)
         self.token: str = data["token"]
         self.deadline = math.inf
         """When it times out or, after it was told to stop, when its grace period ends."""

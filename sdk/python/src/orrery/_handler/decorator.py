@@ -3,35 +3,52 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Mapping
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, overload
 
-from .._protocol.options import JobDefaults, Retry
+from .._protocol.options import DeclaredCollect, JobDefaults, Retry
 from .._protocol.task_settings import Delivery
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
 from .definition import Handler, Schedules, checked_defaults, declared_of
+from .lists import CollectingHandler
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 P = TypeVar("P")
 R = TypeVar("R")
+Collects = TypeVar("Collects")
 
 
-class _Decorator:
+class _Decorator(Generic[Collects]):
+    """One class for both kinds, so that type checkers still know it after `handler(**options)`."""
+
     def __init__(self, name: str | None, declared: Mapping[str, Any]) -> None:
         self._name = name
         self._declared = declared
 
     @overload
     def __call__(
-        self, function: Callable[[AsyncContext, P], Coroutine[Any, Any, R]]
+        self: _Decorator[Literal[False]],
+        function: Callable[[AsyncContext, P], Coroutine[Any, Any, R]],
     ) -> Handler[P, R]: ...
     @overload
-    def __call__(self, function: Callable[[Context, P], R]) -> Handler[P, R]: ...
+    def __call__(
+        self: _Decorator[Literal[False]], function: Callable[[Context, P], R]
+    ) -> Handler[P, R]: ...
+    @overload
+    def __call__(
+        self: _Decorator[Literal[True]],
+        function: Callable[[AsyncContext, list[P]], Coroutine[Any, Any, R]],
+    ) -> CollectingHandler[P, R]: ...
+    @overload
+    def __call__(
+        self: _Decorator[Literal[True]], function: Callable[[Context, list[P]], R]
+    ) -> CollectingHandler[P, R]: ...
     def __call__(self, function: Callable[..., Any]) -> Handler[Any, Any]:
-        return Handler(function, self._name, self._declared)
+        kind = CollectingHandler if "collect" in self._declared else Handler
+        return kind(function, self._name, self._declared)
 
 
 @overload
@@ -50,7 +67,21 @@ def handler(
     strict: bool | None = None,
     delivery: Delivery | None = None,
     **defaults: Unpack[JobDefaults],
-) -> _Decorator: ...
+) -> _Decorator[Literal[False]]: ...
+@overload
+def handler(
+    name: str | None = None,
+    *,
+    collect: DeclaredCollect,
+    queue: str | None = None,
+    retry: Retry | None = None,
+    timeout: Duration | None = None,
+    grace: Duration | None = None,
+    schedule: Schedules | None = None,
+    strict: bool | None = None,
+    delivery: Delivery | None = None,
+    **defaults: Unpack[JobDefaults],
+) -> _Decorator[Literal[True]]: ...
 def handler(
     name: str | Callable[..., Any] | None = None,
     *,
@@ -61,8 +92,9 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    collect: DeclaredCollect | None = None,
     **defaults: Unpack[JobDefaults],
-) -> Handler[Any, Any] | _Decorator:
+) -> Handler[Any, Any] | _Decorator[Any]:
     """Makes a handler of a function `(ctx, payload)`, with `def` or `async def`.
 
     Args:
@@ -75,10 +107,16 @@ def handler(
             several, each has an `id`. It takes the options of jobs too, except `queue`.
         strict: its replays follow fixed rules and never guess. Default: as the worker says.
         delivery: of jobs without their own.
+        collect: such as `{"wait": "5m", "size": 100}`. Each submission is then one item, and the
+            function gets a list of them.
         defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key`,
             `metadata` and `max_postponements`.
     """
     if callable(name):
+        if collect is not None:
+            raise TypeError(
+                "handler(function) takes no options: write handler(collect=…)(function)"
+            )
         return Handler(name, None, {})
     declared = declared_of(
         queue=queue,
@@ -88,6 +126,7 @@ def handler(
         schedule=schedule,
         strict=strict,
         delivery=delivery,
+        collect=collect,
         **checked_defaults(defaults, "handler"),
     )
     return _Decorator(name, declared)

@@ -23,7 +23,7 @@ from .._values.durations import milliseconds
 from .._values.problems import Change, Problem
 from .._values.records import Record
 from .._values.sets import in_stable_order
-from .._values.shapes import Shape
+from .._values.shapes import ANY, Items, Shape
 from .hooks import Hooks
 
 logger = logging.getLogger("orrery")
@@ -45,6 +45,8 @@ class Handler(Generic[P, R]):
     """`discover` has left this task out, and its caller may not know."""
     _hooks: Hooks | None = None
     """For its own jobs, after the worker's."""
+    _whole_list_of: Handler[Any, Any] | None = None
+    """Set if this is that handler's `whole_list`."""
 
     def __init__(
         self, function: Callable[..., Any], name: str | None, declared: Mapping[str, Any]
@@ -139,6 +141,22 @@ class Handler(Generic[P, R]):
                     return None
             raise UnsendableError(why_refused(problem, what, "payload")) from None
 
+    def _write_item(self, item: object, what: str) -> object:
+        """As `_write_payload`, for one item of the function's list."""
+        try:
+            return for_handler(write, item, self._item_shape())
+        except Problem as problem:
+            why = why_refused(problem, f"{what}, which is one item of a list,", "item")
+            raise UnsendableError(why) from None
+
+    def _item_shape(self) -> Shape:
+        if (shape := self._payload_shape) is not ANY and type(shape) is not Items:
+            raise TypeError(
+                f"with collect, the handler {self.name} gets a list of items: annotate its"
+                f" parameter {self._payload.name} as list[…]"
+            )
+        return ANY if shape is ANY else shape.parts[0]
+
     def _payload_of_one(self, value: object) -> object:
         """The payload that gives the function this one value. May raise `ValueError`."""
         return value
@@ -213,6 +231,7 @@ def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any
     for one in handlers:
         if not isinstance(one, Handler):
             raise TypeError(f"{one!r} is not a handler: decorate it with @orrery.task")
+        one = one._whole_list_of or one
         if named.setdefault(one.name, one) is not one:
             raise ValueError(f"two handlers are named {one.name}")
     return named

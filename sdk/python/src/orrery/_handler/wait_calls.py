@@ -36,6 +36,8 @@ class ChildOptions(JobSettings, total=False):
     delivery: Literal["at-least-once", "at-most-once"]
     retention: Retention
     max_postponements: int
+    collect: Literal[False]
+    """The payload is a whole list, for a handler that collects."""
 
 
 @dataclass

@@ -19,8 +19,16 @@ def new_id() -> str:
     order = _last_order = max(_last_order + 1, time.time_ns() // 1_000_000 << 15)
     if task_settings.ids == "uuid":
         return _uuid7(order)
-    number = order << 70 | secrets.randbits(70)
+    return short_id(order << 70 | secrets.randbits(70))
+
+
+def short_id(number: int) -> str:
+    """The usual form of an id, for up to 130 bits."""
     return "".join([_DIGITS[number >> shift & 31] for shift in range(125, -1, -5)])
+
+
+def is_short_id(text: str) -> bool:
+    return len(text) == 26 and not text.strip(_DIGITS)
 
 
 def _uuid7(order: int) -> str:

@@ -71,6 +71,24 @@ class Throttle(TypedDict):
     every: Duration
 
 
+class Collect(TypedDict, total=False):
+    """Makes the payload an item of a list. What is left out comes from the handler."""
+
+    key: str
+    wait: Duration
+    size: int
+
+
+class _HasWait(TypedDict):
+    wait: Duration
+
+
+class DeclaredCollect(_HasWait, total=False):
+    """A handler's list is due `wait` after its first item, or when it has `size` items."""
+
+    size: int
+
+
 class Sla(TypedDict, total=False):
     start_within: Duration
     finish_within: Duration
@@ -108,6 +126,8 @@ class JobOptions(JobSettings, total=False):
     unique: Unique
     metadata: Metadata
     max_postponements: int
+    collect: Collect | Literal[False]
+    """`False`: the payload is a whole list."""
 
 
 class SubmitOptions(JobOptions, total=False):
@@ -152,7 +172,7 @@ def camel_case(name: str) -> str:
     return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
 
 
-_DEFAULTED = tuple(map(camel_case, JobDefaults.__annotations__))
+_DEFAULTED = (*map(camel_case, JobDefaults.__annotations__), "collect")
 
 
 def with_defaults(request: dict[str, Any], declaration: Mapping[str, Any]) -> dict[str, Any]:
@@ -188,9 +208,14 @@ def _value(name: str, value: Any, within: str) -> object:
     return for_api(value, name) if isinstance(value, Mapping) else value
 
 
-def payload_for(job: object, payload: object, what: str = "the payload") -> object:
-    """What to write for the payload. A handler refuses one that wouldn't reach it as it is."""
-    write = getattr(job, "_write_payload", None)
+def payload_for(
+    job: object, payload: object, what: str = "the payload", collect: object = False
+) -> object:
+    """What to write for the payload. A handler refuses one that wouldn't reach it as it is.
+
+    With `collect` as the rule of a submission, the payload is one item of the handler's list.
+    """
+    write = getattr(job, "_write_item" if isinstance(collect, Mapping) else "_write_payload", None)
     return payload if write is None else write(payload, what)
 
 
@@ -201,8 +226,13 @@ def job_request(
 
     A node knows these too, but only once a worker has declared them.
     """
+    declaration = getattr(job, "declaration", {})
+    if getattr(job, "_whole_list_of", None) is not None:
+        options = {**options, "collect": False}
+    if (collect := options.get("collect")) is None:
+        collect = declaration.get("collect")
     if "payload" in options:
-        options = {**options, "payload": payload_for(job, options["payload"], what)}
+        options = {**options, "payload": payload_for(job, options["payload"], what, collect)}
     if (node := stand_in.active) is not None:
         node._note(job)
     given = ((name, value) for name, value in options.items() if value is not None)
@@ -214,7 +244,7 @@ def job_request(
     if delivery_for is not None and (delivery := delivery_for(request.get("retry"))):
         request.setdefault("delivery", delivery)
     request = request if "schedule" in request else with_caller(request)
-    return with_defaults(request, getattr(job, "declaration", {}))
+    return with_defaults(request, declaration)
 
 
 def child_job_request(job: str | Named, options: Mapping[str, Any]) -> dict[str, Any]:

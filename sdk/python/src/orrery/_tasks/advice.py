@@ -48,6 +48,14 @@ _INSTEAD_OF_OPTION = {
 }
 
 
+def why_not_collected(task: str) -> str:
+    return (
+        f"{task} can't have collect, because a task gets arguments, not a list. Write a function"
+        ' (ctx, items) with @orrery.handler(collect={"wait": "5m"}), and submit each item with'
+        " orrery.default_client().submit(handler, item)"
+    )
+
+
 def refuse_celery_options(options: Mapping[str, object]) -> None:
     """Raises one `TypeError` with advice for all options that only Celery's decorator has."""
     unknown = sorted(options.keys() - JobDefaults.__annotations__.keys())

@@ -30,7 +30,7 @@ from .._client.calls import Submitted
 from .._client.default_client import default_async_client, default_client
 from .._client.sync_client import JobHandle
 from .._client.transaction import submit_in, submit_in_async
-from .._errors import JobError
+from .._errors import JobError, UnsendableError
 from .._handler.attempt import current_attempt
 from .._handler.context.base import value_bytes_max
 from .._handler.definition import (
@@ -52,6 +52,7 @@ from .advice import (
     refuse_celery_options,
     warn_of_ignored_options,
     warn_of_wrong_name,
+    why_not_collected,
 )
 from .arguments import ArgumentError, Arguments
 from .celery_options import CeleryOptions, SignatureOptions, from_celery, listed_args, without_links
@@ -329,6 +330,9 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
             return payload
         return compressed(self._arguments.check(expanded(payload)))
 
+    def _write_item(self, item: object, what: str) -> object:
+        raise UnsendableError(why_not_collected(f"the task {self.name}"))
+
     def _payload_of_one(self, value: object) -> object:
         return self._arguments.payload([value], {})
 
@@ -442,6 +446,8 @@ def task(
         base=base,
         **defaults,
     )
+    if "collect" in defaults:
+        raise TypeError(why_not_collected("a task"))
     if callable(name):
         made = cast("Task[..., Any]", _Decorator(None, {})(name))
         warn_of_ignored_options(made.name, declared)

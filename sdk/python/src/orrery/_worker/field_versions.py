@@ -15,6 +15,7 @@ FIELD_VERSIONS: Final = {
     "concurrencyKey": (0, 6, 0),
     "metadata": (0, 6, 0),
     "maxPostponements": (0, 8, 0),
+    "collect": (0, 9, 0),
 }
 
 

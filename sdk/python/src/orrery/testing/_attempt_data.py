@@ -9,6 +9,7 @@ from .._handler.definition import Handler, allows_retries
 from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
 from ._jobs import derived_id, outcome_of
+from ._lists import has_list
 from ._stored_job import StoredJob
 
 _REVISION = 5
@@ -53,6 +54,8 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults)
         data["restoresStatus"] = True
         if job.history.status_before_error is not None:
             data["initialStatus"] = job.history.status_before_error
+    if has_list(job):
+        data["isList"] = True
     if job.parents is not None:
         data["parents"] = job.parents
     declared = defaults.with_timeout(handler.declaration)

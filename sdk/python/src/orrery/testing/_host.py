@@ -25,6 +25,7 @@ from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._default_advice import strict_advice, timeout_advice, with_advice
 from ._history import wait_id
 from ._jobs import Jobs
+from ._lists import refuse_item
 from ._stored_job import StoredJob
 from ._submissions import submit
 
@@ -307,6 +308,7 @@ class Host:
 def _check_child(terms: Mapping[str, Any]) -> None:
     request = json.loads(terms["request"])
     check(request, terms["payload"])
+    refuse_item(request, "a call or an undo")
     for name in request.keys() & {"id", "unique", "debounce", "throttle"}:
         raise Refusal(422, "is not available for a child job", name)
 

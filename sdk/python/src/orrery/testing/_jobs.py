@@ -40,6 +40,8 @@ class Jobs:
         self.defaults = Defaults()
         self.is_strict_by_default = False
         self.passages = Passages()
+        self.with_items: set[str] = set()
+        """The handlers for which items of lists were submitted."""
         self.by_id: dict[str, StoredJob] = {}
         self.by_key: dict[tuple[str, str], StoredJob] = {}
         self.unfinished: dict[StoredJob, None] = {}

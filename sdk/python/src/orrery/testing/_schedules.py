@@ -6,6 +6,7 @@ from typing import Any
 from .._protocol.ids import new_id
 from .._tasks.job_rules import Refusal, check
 from .._values.json_text import to_text
+from ._lists import refuse_item
 from ._requests import not_modelled, read_body
 
 
@@ -48,6 +49,7 @@ class Schedules:
             raise Refusal(400, "a schedule needs one of cron, every and rrule, and a job's name")
         request, payload = read_body(to_text(body["job"], "the job"))
         check(request, payload or "null")
+        refuse_item(request, "a schedule")
         before = self._by_id.get(schedule_id, {})
         self._by_id[schedule_id] = body | {
             "id": schedule_id,

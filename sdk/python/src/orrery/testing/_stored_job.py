@@ -38,6 +38,8 @@ class StoredJob:
     finished_ms: int | None = None
     incarnation: str | None = None
     """It tells its idempotency keys from those of earlier jobs with its id."""
+    has_item: bool = False
+    """It was submitted as an item, so its payload became a list of one."""
     run: int = 1
     fence: int = 0
     counted: int = 0

@@ -9,6 +9,7 @@ from .._protocol import ids
 from .._tasks.job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
 from ._jobs import Jobs
+from ._lists import as_job, begin_list
 from ._stored_job import StoredJob
 
 
@@ -21,6 +22,7 @@ def submit(
     new_id: str | None = None,
 ) -> tuple[StoredJob, str | None]:
     """Returns the job, and how the submission was deduplicated. The request has been checked."""
+    request, payload = as_job(jobs, request, payload)
     kind = next((kind for kind in SHARED_KEYS if kind in request), None)
     job_key = None if key is None else ("idempotency", key)
     if kind is not None:
@@ -42,6 +44,7 @@ def submit(
     follows = earlier is not None and kind == "unique" and _has_key(earlier)
     job_id = request.get("id") or new_id or ids.new_id()
     job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
+    begin_list(jobs, job)
     if "id" in request:
         job.incarnation = jobs.new_incarnation()
     if job_key is not None:

@@ -46,9 +46,10 @@ class SubmitCalls:
             # The call is stored, and must survive a rollback. Its job inherits the trace instead.
             request = untraced(request)
         try:
+            written = payload_for(job, payload, collect=request.get("collect"))
             call: Call = {
                 "request": child_text(request, attempt.revision),
-                "payload": to_text(payload_for(job, payload), "the payload"),
+                "payload": to_text(written, "the payload"),
             }
         except ValueError as error:
             self._refuse({"message": str(error)})

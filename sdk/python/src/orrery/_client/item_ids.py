@@ -1,0 +1,25 @@
+"""The ids by which a node recognises a repeated item of a list.
+
+It takes only our short form, because a UUID may be the user's own id for a job. So with
+`ids="uuid"`, an item's id is rewritten. If only its handler declares `collect`, the client learns
+from the refusal that it is an item.
+"""
+
+import uuid
+from collections.abc import Mapping
+from typing import Any
+
+from .._protocol.ids import short_id
+
+
+def item_id(generated: str) -> str:
+    """The same for each repetition."""
+    return short_id(uuid.UUID(generated).int) if "-" in generated else generated
+
+
+def needs_item_id(generated: str, problem: Mapping[str, Any] | None) -> bool:
+    """Whether an item was refused for the form of the id that the client gave it."""
+    return "-" in generated and any(
+        error.get("path") == "id" and "with collect" in error.get("message", "")
+        for error in (problem or {}).get("errors", ())
+    )

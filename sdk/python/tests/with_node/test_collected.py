@@ -1,0 +1,112 @@
+"""Typed items and lists on a real node. The conformance suite has the cases of all languages."""
+
+import uuid
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import date
+from typing import Any
+
+import pytest
+from rig import failure_of, result_of, until, until_waiting
+
+import orrery
+from orrery._protocol.task_settings import task_settings
+
+
+@dataclass
+class Event:
+    day: date
+
+
+EVENTS = [Event(date(2030, 1, day)) for day in (1, 2, 3)]
+
+
+def days(ctx: orrery.Context, events: list[Event]) -> list[int]:
+    return [event.day.day for event in events]
+
+
+async def days_async(ctx: orrery.AsyncContext, events: Sequence[Event]) -> list[int]:
+    return [event.day.day for event in events]
+
+
+def collecting(function: Any = days) -> orrery.CollectingHandler[Event, list[int]]:
+    return orrery.handler(uuid.uuid4().hex, collect={"wait": "1h", "size": 3})(function)
+
+
+@pytest.mark.parametrize("function", [days, days_async])
+def test_items_join_a_list_before_any_worker_has_declared_it(function: Any) -> None:
+    digest = collecting(function)
+    with orrery.Client() as client:
+        jobs = [client.submit(digest, one, collect={"key": "ann"}) for one in EVENTS[:2]]
+        assert [job.deduplicated for job in jobs] == [None, "collected"]
+        assert jobs[1].get().collected == orrery.Collected("ann", count=2, size=3, open=True)
+        last: orrery.NewJob = {"name": digest, "payload": EVENTS[2], "collect": {"key": "ann"}}
+        assert [outcome.id for outcome in client.submit_many([last])] == [jobs[0].id]
+        with orrery.Worker([digest]):
+            assert result_of(jobs[1]) == [1, 2, 3]
+
+
+def test_child_processes_get_each_list_once_wrapped() -> None:
+    digest = collecting()
+    with orrery.Client() as client:
+        bare, wrong = client.submit(digest.name, EVENTS[0]), client.submit(digest.name, {"day": 1})
+        whole = client.submit(digest.whole_list, EVENTS)
+        with orrery.Worker([digest], processes=1):
+            assert (result_of(bare), result_of(whole)) == ([1], [1, 2, 3])
+            assert "InvalidPayloadError: payload[0].day" in failure_of(wrong)[1]
+        assert whole.get().collected is None
+
+
+def test_a_handler_submits_items_and_calls_with_whole_lists() -> None:
+    digest = collecting()
+
+    @orrery.handler(uuid.uuid4().hex)
+    def parent(ctx: orrery.Context, _: None) -> list[int]:
+        ctx.submit(digest, EVENTS[0], collect={"key": "ann"})
+        return ctx.call(digest.whole_list, EVENTS[1:])
+
+    handlers: list[Any] = [digest, digest.whole_list, parent]
+    with orrery.Client() as client, orrery.Worker(handlers):
+        assert result_of(client.submit(parent, None)) == [2, 3]
+        until(lambda: any(job.collected for job in client.jobs(name=digest.name)))
+        client.submit(digest, EVENTS[1], collect={"key": "ann"})
+        assert result_of(client.submit(digest, EVENTS[2], collect={"key": "ann"})) == [1, 2, 3]
+
+
+def test_items_are_taken_when_jobs_have_uuids(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(task_settings, "ids", "uuid")
+    digest = collecting()
+    with orrery.Client() as client, orrery.Worker([digest]):
+        client.submit(digest, EVENTS[0])
+        client.submit(digest.name, EVENTS[1])
+        by_name: orrery.NewJob = {"name": digest.name, "payload": EVENTS[2]}
+        by_handler: orrery.NewJob = {"name": digest, "payload": EVENTS[0]}
+        whole: orrery.NewJob = {"name": digest.whole_list, "payload": []}
+        outcomes = client.submit_many([by_name, by_handler, whole, by_name, by_handler])
+        ids = [outcome.id or "" for outcome in outcomes]
+        first, second = [1, 2, 3], [1, 3, 1]
+        assert [result_of(client.job(one)) for one in ids] == [first, second, [], second, second]
+        assert uuid.UUID(ids[2]).version == 7
+        with pytest.raises(orrery.RefusedError, match="id: can't be used with collect"):
+            client.submit(digest, EVENTS[0], id=ids[2])
+
+
+def test_a_trial_replay_gets_lists() -> None:
+    seen = []
+
+    def waits(ctx: orrery.Context, events: list[Event]) -> None:
+        seen.append(events)
+        ctx.wait_for("go")
+
+    digest = collecting(waits)
+    with orrery.Client() as client:
+        jobs = [client.submit(digest.name, EVENTS[0])]
+        jobs += [client.submit(digest, event) for event in EVENTS]
+        with orrery.Worker([digest]):
+            for job in jobs:
+                until_waiting(job, "go")
+        seen.clear()
+        assert orrery.Worker([digest]).replay().replayed == 2
+        assert sorted(seen, key=len) == [EVENTS[:1], EVENTS]
+        for job in jobs[:2]:
+            job.cancel()
