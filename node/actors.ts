@@ -41,7 +41,7 @@ export interface ActorsOptions extends
     | "valueBytesMax"
   >,
   Pick<RemoteWorkersOptions, "usesProbation" | "retriesOnProbation">,
-  Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce" | "maxPostponementsOf">,
+  Pick<JobOptions, "failsOnMismatch" | "runsAtMostOnce" | "maxPostponementsOf" | "collects">,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
   readonly keyRules: KeyRules;
@@ -139,6 +139,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     failsOnMismatch: options.failsOnMismatch,
     runsAtMostOnce: options.runsAtMostOnce,
     maxPostponementsOf: options.maxPostponementsOf,
+    collects: options.collects,
     progress: passages,
   });
   const keyed = withInheritedKeys(jobs, keyRules);

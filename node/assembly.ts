@@ -148,6 +148,8 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     maxPostponementsOf: ({ name, queue }): number | undefined =>
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
+    collects: ({ name, queue }): boolean =>
+      declarations.optionsOf(name, queue)?.collect !== undefined,
     progressResetsPostponements: config.jobs.progressResetsPostponements,
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),

@@ -28,6 +28,7 @@ import type { BeginTrace } from "./job_trace.ts";
 import { decodeJob, encodeJob, JOB_KIND, LABEL_WAITS_FOR_HANDLER, parseTally } from "./codec.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { collect, withListSettled } from "./collect/additions.ts";
+import type { Collects } from "./collect/list.ts";
 import { dropJournals, withoutEarlierRun } from "./continuing.ts";
 import { type RunsAtMostOnce, withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
@@ -83,6 +84,7 @@ export interface JobOptions {
   readonly runsAtMostOnce: RunsAtMostOnce;
   /** For jobs that were accepted before their handler declared a limit. */
   readonly maxPostponementsOf: DeclaredMaxPostponements;
+  readonly collects: Collects;
   readonly progress: ProgressTerms;
   readonly isForWorkers: IsForWorkers;
   /** Asks this node for a sandbox for a job that is about to start. */
@@ -104,6 +106,7 @@ export function jobBehaviour(
     isPaused,
     runsAtMostOnce,
     maxPostponementsOf,
+    collects,
     progress: progressTerms,
     isForWorkers,
     claimSandbox,
@@ -120,6 +123,7 @@ export function jobBehaviour(
     claimSandbox,
     beginTrace,
     maxPostponementsOf,
+    collects,
     progress: progressTerms,
   };
   return {

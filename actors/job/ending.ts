@@ -40,6 +40,7 @@ import { backoffErrorOf } from "./waits/step_backoff.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { withHandlerRules } from "./retry_policy.ts";
+import { type Collects, withContinuedList } from "./collect/list.ts";
 import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
@@ -102,6 +103,7 @@ interface EndTerms {
   readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
   readonly progress?: ProgressTerms | undefined;
   readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
+  readonly collects?: Collects | undefined;
 }
 
 /** A job whose attempt has just ended. */
@@ -124,7 +126,7 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
-  { beginTrace, maxPostponementsOf, progress, runsAtMostOnce }: EndTerms = {},
+  { beginTrace, maxPostponementsOf, progress, runsAtMostOnce, collects }: EndTerms = {},
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
@@ -153,6 +155,7 @@ export function ended(
     beginTrace,
     maxPostponementsOf,
     runsAtMostOnce,
+    collects,
     holds,
     ignoresProgress: hasProgress && !progress.resetsPostponements,
   }, outcome);
@@ -318,7 +321,8 @@ function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSig
     return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
   }
   const last = recorded(ending, "interrupted").attempts.at(-1)!;
-  const spec = nextSpec(job.spec, { jobId, payload: outcome.result, beginTrace });
+  const next = nextSpec(job.spec, { jobId, payload: outcome.result, beginTrace });
+  const spec = withContinuedList(next, ending.collects);
   const patch = { ...OVER, ...laneAfter(ending), ...nextRun(job, { last, unread }) };
   return withBody(submitting({ ...ending, job: { ...job, spec } }, outcome, patch));
 }

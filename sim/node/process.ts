@@ -181,6 +181,7 @@ export class SimProcess {
       pauses: new NamedPauses(),
       runsAtMostOnce: () => false,
       maxPostponementsOf: () => undefined,
+      collects: () => false,
       progressResetsPostponements: true,
       keyRules: {
         inherits: () => false,

@@ -12,7 +12,7 @@ import { MemoryStore } from "../../runtime/store/memory.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { WINDOW_BOUNDS } from "../../runtime/wakeups/window_events.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
-import { type Json, only } from "../support/protocol_node.ts";
+import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 import type { Run } from "../support/workflow_node.ts";
 
 const COLLECT = { wait: "5m" };
@@ -172,6 +172,17 @@ Deno.test("a list continues as new with the rest of its items", async () => {
   assert.deepEqual(got, [numbers(9), numbers(5, 4), [8]]);
   const { state, collected } = await ask(`GET ${pathOf(id)}`);
   assert.deepEqual([state, collected?.count, collected?.open], ["completed", 1, false]);
+});
+
+Deno.test("a job from before its handler collected continues as new with a whole list", async () => {
+  for (const collect of [COLLECT, undefined]) {
+    const { submit, workerOf } = await protocolNode();
+    await submit({ payload: "bare" });
+    const worker = workerOf("w", { handlers: [{ name: "greet", collect }], leaseMs: 60_000 });
+    await worker.report(only(await worker.poll()), { kind: "continued", payload: "[1,2]" });
+    const { payload, isList } = only(await worker.poll());
+    assert.deepEqual([payload, isList], ["[1,2]", collect && true]);
+  }
 });
 
 Deno.test("a purge by where finds an item of a tail, and leaves nothing of the list", async () => {

@@ -45,6 +45,18 @@ export function hasList({ collect, payload }: Pick<JobSpec, "collect" | "payload
   return collect !== undefined && payload.startsWith("[");
 }
 
+/** Tells whether the job's handler declares `collect`. */
+export type Collects = (job: Pick<JobSpec, "name" | "queue">) => boolean;
+
+/**
+ * The spec of a job that continues as new with this payload. A handler that collects has got a list, even if the job is
+ * from before its declaration, so the list that it passes on is a whole one.
+ */
+export function withContinuedList(spec: JobSpec, collects: Collects | undefined): JobSpec {
+  const isUnmarked = spec.collect === undefined && spec.payload.startsWith("[");
+  return isUnmarked && collects?.(spec) ? { ...spec, collect: false } : spec;
+}
+
 /** What came of offering items to a list. */
 export interface Offer {
   /** The first items, as far as they fit and are new. */

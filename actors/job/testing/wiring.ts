@@ -27,6 +27,7 @@ export function plainJobBehaviour(
     isPaused: () => false,
     runsAtMostOnce: () => false,
     maxPostponementsOf: () => undefined,
+    collects: () => false,
     progress: { resetsPostponements: false, lastPassed: () => undefined },
     isForWorkers: () => false,
     claimSandbox: () => "ready",
