@@ -17,12 +17,16 @@ interface Mail {
 const page = new ManualExamples("collect.md");
 const EXAMPLES = {
   digest: "mailer.send",
-  event: "client.submit(digest",
+  event: "await client.submit(digest",
   curl: "curl ",
   index: "search.bulk",
   documents: "client.submitMany(",
 };
 Object.values(EXAMPLES).forEach((part) => page.block(part));
+// tests/sdk/collect_examples_test.ts runs these.
+["def digest", 'collect={"key"', "var digestHandler", "digest.Submit("].forEach((part) =>
+  page.block(part)
+);
 page.assertAllUsed();
 
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);

@@ -379,7 +379,8 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
         ...optionsOf(job),
       }));
       const outcomes = await client.submitMany(jobs);
-      return outcomes.map(({ kind, id }) => call.call === "submitMany" ? kind : id);
+      if (call.call === "submitMany") return outcomes.map(({ kind }) => kind);
+      return outcomes.map((outcome) => outcome.kind === "accepted" && outcome.job.id);
     }
     case "together":
       return await Promise.all(
