@@ -79,6 +79,8 @@ Deno.test("schedules, their previews and flows tell it of their jobs", async () 
   const jobs = [{ job: PLAIN }, { key: "b", job: JOB }];
   const flow = await ask("POST /flow", { body: { jobs, callback: { name: "x", timeout: 30 } } });
   assert.deepEqual(flowResponseSchema.parse(flow.json).warnings, [
+    "retention: the jobs of an ordinary flow are kept for at least three days. To delete them " +
+    "sooner, purge them when the flow has ended, or use an upfront flow",
     ...[`jobs[1].job.${SECONDS}`, `jobs[1].job.${DAYS}`, `callback.${SECONDS}`],
   ]);
   const ofFlow = await ask("PUT /schedule/f", { body: { every: "1h", flow: { jobs } } });

@@ -80,6 +80,7 @@ nodeSuite("the command line", {
     await done(context, "signal", "w1", "approval", '{"by":"ann"}');
     assert.match(await done(context, "timeline", "w1"), /signal +approval +unread +\{"by":"ann"\}/);
     assert.match(await done(context, "waits", "--name", "greet"), /^no job waits/);
+    assert.match(await done(context, "drop-signals", "w1", "approval"), /approval: 1 dropped$/);
     await done(context, "cancel", "w1");
     assert.equal((await cli(context, "signal", "w1", "approval")).code, 1);
   },

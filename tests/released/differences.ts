@@ -163,6 +163,12 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "lifted: these were refused as unknown commands",
   },
   {
+    releases: ["0.7.0", "0.8.0"],
+    test: "the command line > has tried every command",
+    failure: /\+ +'drop-signals'/,
+    reason: "lifted: these were refused as unknown commands",
+  },
+  {
     releases: ["0.4.0"],
     test: "test_mistakes_are_refused_at_the_call",
     failure: /^> +untyped\.apply_async/m,
