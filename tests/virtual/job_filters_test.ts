@@ -288,5 +288,9 @@ Deno.test("Python's list of jobs has every filter of its route", () => {
   );
   // It reads all pages by itself.
   const ofPages = ["limit", "cursor", "before"];
-  assert.deepEqual([...names, ...ofPages].toSorted(), fieldsOf("GET /jobs").toSorted());
+  const ownArguments = ["state", "name", "queue", "tag"];
+  assert.deepEqual(
+    [...names, ...ownArguments, ...ofPages].toSorted(),
+    fieldsOf("GET /jobs").toSorted(),
+  );
 });

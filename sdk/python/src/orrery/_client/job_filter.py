@@ -4,17 +4,12 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Literal, TypedDict
 
-from .._job import JobState
 from .._protocol.options import camel_case
 
 
 class JobFilter(TypedDict, total=False):
-    """The parameters of `GET /jobs`, in snake case. Those that are None are left out."""
+    """The further parameters of `GET /jobs`, in snake case. Those that are None are left out."""
 
-    state: JobState | None
-    name: str | None
-    queue: str | None
-    tag: str | None
     concurrency_key: str | None
     schedule_id: str | None
     flow_id: str | None

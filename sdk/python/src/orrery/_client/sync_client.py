@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
 
 from .._errors import UnreachableError
 from .._handler.definition import Handler
-from .._job import Job
+from .._job import Job, JobState
 from .._protocol import stand_in
 from .._protocol.http import Response, Transport
 from .._protocol.keys import Key
@@ -111,9 +111,17 @@ class Client:
         """Cancels the job of `find_unique`, and returns it. `None`: there is none."""
         return self._run(self._calls.by_unique_key("DELETE", key, queue))
 
-    def jobs(self, **filters: Unpack[JobFilter]) -> Iterator[Job]:
+    def jobs(
+        self,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+        **filters: Unpack[JobFilter],
+    ) -> Iterator[Job]:
         """The jobs that match, read page by page."""
-        query = list_query(filters)
+        query = {"state": state, "name": name, "queue": queue, "tag": tag, **list_query(filters)}
         cursor = None
         while True:
             jobs, cursor = self._run(self._calls.page_of_jobs(query, cursor))
