@@ -7,6 +7,7 @@ import type { AnyHandlers, BulkJob, BulkOutcome } from "../../sdk/typescript/cli
 import type { BatchAnswer } from "../../sdk/typescript/client/api_types.ts";
 import type { ItemProblem } from "../../sdk/typescript/client/bulk.ts";
 import { isOutcomeUnknown, isTransient } from "../../sdk/typescript/client/failures.ts";
+import { isJobId } from "../../sdk/typescript/client/job_ids.ts";
 import { writeJson } from "../../sdk/typescript/client/json_text.ts";
 import type { Requester } from "../../sdk/typescript/client/requester.ts";
 
@@ -35,6 +36,42 @@ export function isItemWithId(outcome: BulkOutcome): boolean {
   const [error, ...others] = outcome.kind === "refused" ? outcome.problem.errors ?? [] : [];
   return others.length === 0 && error?.path === "id" &&
     error.message.startsWith("can't be used with collect");
+}
+
+/** Items with ids are sent after the other jobs of their request, so no later item of their handler may be among those. */
+export class ItemOrder {
+  /** The handlers, each with a queue, that have taken a job with an id, and so don't collect. */
+  readonly #plain = new Set<string>();
+
+  /** The first of the jobs, as far as they can be sent together; at least one. */
+  firstOf(jobs: readonly BulkJob<AnyHandlers>[]): readonly BulkJob<AnyHandlers>[] {
+    const withIds = new Set<string>();
+    for (const [at, job] of jobs.entries()) {
+      if (!(job.collect ?? !this.#plain.has(placeOf(job)))) continue;
+      if (hasOwnId(job)) withIds.add(job.name);
+      else if (withIds.has(job.name)) return jobs.slice(0, at);
+    }
+    return jobs;
+  }
+
+  /** Notes what the node's answers tell of the handlers. */
+  learn(jobs: readonly BulkJob<AnyHandlers>[], outcomes: readonly BulkOutcome[]): void {
+    for (const [at, job] of jobs.entries()) {
+      const isTaken = ["accepted", "exists"].includes(outcomes[at]!.kind);
+      if (isTaken && hasOwnId(job) && job.collect === undefined) {
+        this.#plain.add(placeOf(job));
+      }
+    }
+  }
+}
+
+/** An item may keep an id of the form that clients generate. */
+function hasOwnId({ id }: BulkJob<AnyHandlers>): boolean {
+  return id !== undefined && !isJobId(id);
+}
+
+function placeOf({ name, queue = "" }: BulkJob<AnyHandlers>): string {
+  return `${name} ${queue}`;
 }
 
 /** Submits the items in their order. Rejects as `Requester.send` does. */

@@ -25,7 +25,7 @@ import { Progress } from "../progress.ts";
 import { table } from "../table.ts";
 import type { FileInput } from "../../services/import/file_input.ts";
 import type { World } from "../world.ts";
-import { isItemWithId, type LineOutcome, submitItems } from "./import_items.ts";
+import { isItemWithId, ItemOrder, type LineOutcome, submitItems } from "./import_items.ts";
 import { rehearsal } from "../../gateway/jobs/submit/rehearsal.ts";
 
 /** Refused lines that are told one by one, and warnings; the rest are counted. */
@@ -129,13 +129,22 @@ function submitter(
   world: World,
 ): (jobs: readonly BulkJob<AnyHandlers>[]) => Promise<LineOutcome[]> {
   const [client, requester] = [connect(plan, world), new Requester(clientOptions(plan, world))];
-  return async (jobs) => {
+  const order = new ItemOrder();
+  const submit = async (jobs: readonly BulkJob<AnyHandlers>[]) => {
     const outcomes = await client.submitMany(jobs);
+    order.learn(jobs, outcomes);
     const items = jobs.filter((_, at) => isItemWithId(outcomes[at]!));
     const ofItems = (await submitItems(requester, items)).values();
     return outcomes.map((outcome) =>
       isItemWithId(outcome) ? ofItems.next().value! : outcome as LineOutcome
     );
+  };
+  return async (jobs) => {
+    const outcomes: LineOutcome[] = [];
+    while (outcomes.length < jobs.length) {
+      outcomes.push(...await submit(order.firstOf(jobs.slice(outcomes.length))));
+    }
+    return outcomes;
   };
 }
 

@@ -101,6 +101,20 @@ Deno.test("with ids, an import of items can be repeated (cli.I2)", async () => {
   assert.deepEqual((await payloads()).filter((payload) => payload !== null), [items]);
 });
 
+Deno.test("items keep the order of the file when only some have ids, and other jobs their batches", async () => {
+  const { run, payloads } = await scene();
+  const fileOf = (name: string) =>
+    [1, 2, 3, 4, 5, 6].map((payload) =>
+      JSON.stringify({ name, payload, id: payload % 2 === 1 ? `${name}-${payload}` : undefined })
+    ).join("\n");
+  assert.match((await run("import file", fileOf("digest"))).out, /^6 accepted {2}0 refused/);
+  assert.deepEqual(await payloads(), [[1, 2, 3, 4, 5, 6]]);
+  let requests = 0;
+  const { out } = await run("import file", fileOf("mail"), (one, ask) => (requests++, ask(one)));
+  assert.match(out, /^6 accepted {2}0 refused/);
+  assert.equal(requests, 2);
+});
+
 Deno.test("items that meet a busy node or lose their answer are imported once, in order", async () => {
   const { run, payloads } = await scene();
   const lines = [1, 2, 3, 4].map((payload) => JSON.stringify({ name: "digest", payload }));
