@@ -35,6 +35,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
+import { watchForMixedCollect } from "./mixed_collect.ts";
 
 /** The pause after a write that failed or had to wait, ms. */
 const RETRY_AFTER_MS = 1_000;
@@ -66,6 +67,7 @@ export interface DeclarationWriterDeps {
 /** One per node. */
 export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
+  readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
   /** Since when something has been gone (monotonic, ms), in the last pass and in this one. */
@@ -77,6 +79,7 @@ export class DeclarationWriter {
 
   constructor(deps: DeclarationWriterDeps) {
     this.#deps = deps;
+    this.#checkCollect = watchForMixedCollect(deps.log);
   }
 
   get isBusy(): boolean {
@@ -115,6 +118,7 @@ export class DeclarationWriter {
     [this.#goneBefore, this.#gone] = [this.#gone, new Map()];
     if (!mayWrite()) return this.#writeIn(RETRY_AFTER_MS);
     const live = [...declarations.live()];
+    this.#checkCollect(live);
     this.#notes = new Map(live.map(ownerKey).map((key) => [key, this.#notes.get(key) ?? {}]));
     for (const one of live) {
       try {

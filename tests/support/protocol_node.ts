@@ -7,7 +7,7 @@ import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { defineJob, type JobDefinition } from "../../handler/define.ts";
 import type { z } from "../../deps.ts";
 import type { workAnswerSchema, workerListSchema } from "../../gateway/workers/worker_views.ts";
-import { makeWorld } from "../../node/test_node/test_node.ts";
+import { makeWorld, type TestParts } from "../../node/test_node/test_node.ts";
 import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
 
 export type Json = Record<string, unknown>;
@@ -36,8 +36,10 @@ const endless = defineJob({ name: "endless", run: () => new Promise<never>(() =>
 export async function protocolNode(
   config: Record<string, unknown> = {},
   handlers: readonly JobDefinition<never>[] = [],
+  parts: Pick<TestParts, "log"> = {},
 ) {
   const world = makeWorld({
+    ...parts,
     handlers: [endless, ...handlers],
     config,
     startMs: Date.parse("2027-01-01T00:00:00Z"),

@@ -3,7 +3,7 @@
  * from the commit that completed the submitting job on, and is tried again until it is done.
  *
  * Invariant: continuation.RL1. What a relay makes is kept for `RELAYED_KEPT_MIN_MS` at least, so that a relay that is
- * repeated finds it, and makes no second one.
+ * repeated finds it, and makes no second one. Of an item, only the receipt is kept so long.
  * Not here: how it is made (services/jobs/submit/relay_handler.ts).
  * @module
  */
@@ -55,7 +55,7 @@ export function relayJob(
   { id, gate, nowMs }: Pick<Relay, "gate"> & { readonly id: ActorId; readonly nowMs: number },
 ): JobSpec {
   const { completedMs, failedMs } = spec.retention;
-  const retention = {
+  const retention = isItem(spec) ? spec.retention : {
     completedMs: Math.max(completedMs, RELAYED_KEPT_MIN_MS),
     failedMs: Math.max(failedMs, RELAYED_KEPT_MIN_MS),
   }; // (continuation.RL1)

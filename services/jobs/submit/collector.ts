@@ -247,7 +247,7 @@ class ListsOfKey {
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
     const { taken, isNextKnown } = asked.reply.list!;
-    this.#answer(taken, () => ({ kind: "merged", how: "collected", record }));
+    this.#answer(taken, (at) => joinedOutcome(items[at]!, record));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
@@ -289,8 +289,7 @@ class ListsOfKey {
     const record = recordOfState({ ...job, spec: withoutItems(spec) }, place, { nowMs, queues });
     this.#answer(
       taken.length,
-      (at) =>
-        at === 0 ? { kind: "accepted", record } : { kind: "merged", how: "collected", record },
+      (at) => at === 0 ? { kind: "accepted", record } : joinedOutcome(items[at]!, record),
     );
   }
 
@@ -332,6 +331,23 @@ async function shownRecord({ deps, spec }: Request, id: ActorId): Promise<JobRec
   const job = stored === undefined || stored.purged ? newJob(alone, nowMs) : stored;
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
   return recordOfState({ ...job, spec: withoutItems(job.spec) }, place, { nowMs, queues });
+}
+
+/** An item is told if it has asked for other terms of when it runs, and with how many others. */
+function joinedOutcome({ spec }: Request, record: JobRecord): SubmitOutcome {
+  const outcome = { kind: "merged", how: "collected", record } as const;
+  const { collect, priority } = record.job.spec;
+  if (!collect) return outcome;
+  const others = [
+    collect.waitMs !== spec.collect.waitMs && "collect.wait",
+    collect.size !== spec.collect.size && "collect.size",
+    priority !== spec.priority && "priority",
+  ].filter(Boolean);
+  if (others.length === 0) return outcome;
+  const warning = `the item has joined a list that has another ${others.join(" and ")}, ` +
+    "because a list has the options of its first item. To keep such items apart, give them " +
+    "another collect.key";
+  return { ...outcome, warning };
 }
 
 function repeatedOutcome(

@@ -52,6 +52,10 @@ async function collectRelayed(
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
   const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
+  if (spec.submittedBy !== undefined && "warning" in outcome) {
+    const line = `${new Date(deps.clock.wallMs()).toISOString()} ${spec.name}: ${outcome.warning}`;
+    await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines: [line] });
+  }
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
 }
 
