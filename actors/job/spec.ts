@@ -76,8 +76,11 @@ export interface ItemList {
   readonly bytesMax: number;
   /** 0: this is the submission of an item, which is the payload. */
   readonly count: number;
-  /** Present while it takes items: the ids of those that it has, and how many lines of its journal it includes. */
-  readonly open?: { readonly ids: string; readonly lines: number };
+  /**
+   * Present while it takes items: the ids of those that it has, how many lines of its journal it includes, and its size,
+   * which would be dear to count for each item.
+   */
+  readonly open?: { readonly ids: string; readonly lines: number; readonly bytes: number };
 }
 
 /** An accepted job. */

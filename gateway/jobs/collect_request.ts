@@ -2,7 +2,7 @@
  * CollectRequest: the option `collect`, and what it can't be combined with.
  * @module
  */
-import { AS_LIST, LIST_ITEMS_MAX, notCollected } from "../../actors/job/collect/list.ts";
+import { AS_LIST, LIST_ITEMS_MAX, NO_ITEMS, notCollected } from "../../actors/job/collect/list.ts";
 import { isClientsId } from "../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -12,7 +12,8 @@ import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { duration, whole } from "../schemas/fields.ts";
 import { type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
-const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
+const KEY_RULE =
+  `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters. Leave it out only if all items are to share a list`;
 const DECLARED_RULE =
   'must be an object such as {"wait":"5m","size":100}; to collect nothing, leave it out';
 
@@ -29,7 +30,15 @@ const rule = z.strictObject({
 /** The option of a job. */
 export const collectOption = z.union(
   [rule, z.literal(false)],
-  'must be false, or an object such as {"key":"user-7","wait":"5m","size":100}',
+  {
+    // A union reports a field of the wrong type as a fault of the whole.
+    error: ({ errors }) => {
+      const wrong = errors?.[0]?.find(({ path }) => path.length > 0);
+      return wrong
+        ? `${String(wrong.path[0])} ${wrong.message}`
+        : 'must be false, or an object such as {"key":"user-7","wait":"5m","size":100}';
+    },
+  },
 ).optional().meta({
   description:
     "Adds the payload as an item to a list, which runs as one job. What is left out comes from the " +
@@ -82,7 +91,7 @@ export function collectOf(
   }
   return {
     ok: true,
-    value: { key, waitMs, size, bytesMax, count: 0, open: { ids: "", lines: 0 } },
+    value: { key, waitMs, size, bytesMax, count: 0, open: NO_ITEMS },
   };
 }
 

@@ -9,8 +9,12 @@
  */
 export function withDeclaredRule<Options>(handler: unknown, options: Options): Options {
   const own = (options as { readonly collect?: unknown } | null | undefined)?.collect;
-  const declared = own && Object(handler).collect;
-  if (!declared || typeof own !== "object") return options;
-  const { wait = declared.wait, size = declared.size } = own as Record<string, unknown>;
-  return { ...options, collect: { ...own, wait, size } };
+  if (!own || typeof own !== "object") return options;
+  const declared = Object(handler).collect;
+  const { key = null, wait = declared?.wait, size = declared?.size } = own as Record<
+    string,
+    unknown
+  >;
+  // JSON would leave out a key that is undefined by mistake, and all users would share a list. The node refuses null.
+  return { ...options, collect: { ...own, ...("key" in own && { key }), wait, size } };
 }

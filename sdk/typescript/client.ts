@@ -421,7 +421,7 @@ export class Client<Handlers extends object = Unchecked> {
     const jobs = (given as readonly BulkJob<AnyHandlers>[])
       .map((job) =>
         typeof job.name === "string"
-          ? job
+          ? withDeclaredRule(job.name, job)
           : { ...withDeclaredRule(job.name, job), name: handlerName(job.name) }
       );
     // All before the first is sent: what cannot be written spoils the call, not half of it.

@@ -2,6 +2,7 @@
  * Senders: submit items as the gateway does, and repeat a batch through other nodes until all of it is acknowledged.
  * @module
  */
+import { NO_ITEMS } from "../../actors/job/collect/list.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
@@ -108,7 +109,7 @@ function submissionOf(sender: PlannedSender, item: ItemPayload, nowMs: number): 
     idempotent: { kind: "idempotent", key: name },
     none: { kind: "generated" },
   };
-  const open = { ids: "", lines: 0 };
+  const open = NO_ITEMS;
   return {
     spec: {
       ...sender.spec,

@@ -1,6 +1,7 @@
 /** Collected jobs beside the other features: quotas, rates, workflows, purges, copies and rollbacks. */
 import assert from "node:assert/strict";
 import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
+import { NO_ITEMS } from "../../actors/job/collect/list.ts";
 import { relayJob } from "../../actors/job/submitting/relay.ts";
 import { checkRollback } from "../../node/doctor/rollback.ts";
 import { copyStore } from "../../node/copy/copy_store.ts";
@@ -245,7 +246,7 @@ Deno.test("the doctor names open lists and items on their way before a rollback,
   assert.deepEqual(await errors(), []);
 
   const { spec } = decodeJob((await world.store.load([actorId(id)]))[0]!);
-  const open = { ids: "", lines: 0 };
+  const open = NO_ITEMS;
   const collect = { key: null, waitMs: 0, size: 9, bytesMax: 99, count: 0, open };
   const made = { id: actorId("relay"), gate: null, nowMs: START_MS };
   const draft = draftOfJob(relayJob({ ...spec, collect }, made), made);

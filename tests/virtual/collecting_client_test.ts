@@ -134,6 +134,16 @@ Deno.test("an item with an id of the user's own is refused, and spoils no other"
   assert.deepEqual(await items(), [2]);
 });
 
+Deno.test("a key that is undefined is refused, so that different users' items don't share a list", async () => {
+  const { client, items } = scene();
+  const collect = { key: undefined as unknown as string };
+  const message = /collect: key must be a string .* all items are to share a list/;
+  await assert.rejects(client.submit(list, 0, { collect }), { status: 400, message });
+  const [outcome] = await client.submitMany([{ name: "list", payload: 1, collect }]);
+  assert.equal(outcome!.kind, "refused");
+  assert.deepEqual(await items(), []);
+});
+
 Deno.test("submitIn completes collect, and its handle says why an item has no job", async () => {
   const { client } = scene();
   const sent: (string | null)[] = [];

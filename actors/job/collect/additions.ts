@@ -26,6 +26,7 @@ import {
   closed,
   hasList,
   isOpen,
+  NO_ITEMS,
   offer,
   type OpenSpec,
   withAddition,
@@ -50,7 +51,7 @@ export function collect(job: JobState, message: Offered, context: ReducerContext
 
 /** The spec for the answer to a sender, whose cost must not grow with the list. */
 export function withoutItems(spec: JobSpec): JobSpec {
-  const open = isOpen(spec) && { collect: { ...spec.collect, open: { ids: "", lines: 0 } } };
+  const open = isOpen(spec) && { collect: { ...spec.collect, open: NO_ITEMS } };
   return { ...spec, ...open, payload: "null" };
 }
 

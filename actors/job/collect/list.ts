@@ -12,6 +12,9 @@ import type { ItemList, JobSpec } from "../spec.ts";
 /** Each addition may take a line of a journal, which keeps no more than this. */
 export const LIST_ITEMS_MAX = 1_000;
 
+/** What is open of a list before its first item. */
+export const NO_ITEMS: Required<ItemList>["open"] = { ids: "", lines: 0, bytes: "[".length };
+
 /** One event on its way into a list. */
 export interface Item {
   /** JSON text. */
@@ -68,9 +71,9 @@ export interface Offer {
 }
 
 /** (collect.L1, collect.L2) An empty list takes its first item whatever its size, which was checked when it came. */
-export function offer(spec: OpenSpec, items: readonly Item[]): Offer {
-  const { count, size, bytesMax, open } = spec.collect;
-  let bytes = count === 0 ? 1 : utf8Bytes(spec.payload);
+export function offer({ collect }: OpenSpec, items: readonly Item[]): Offer {
+  const { count, size, bytesMax, open } = collect;
+  let { bytes } = open;
   for (const [at, { id, payload }] of items.entries()) {
     const isNextKnown = id !== undefined && open.ids.includes(id);
     bytes += utf8Bytes(payload) + 1;
@@ -102,7 +105,8 @@ export function additionOf(items: readonly Item[]): Addition {
 export function withAddition(spec: OpenSpec, addition: Addition, lines: number): OpenSpec {
   const { payload, collect } = spec;
   const before = collect.count === 0 ? "[" : `${payload.slice(0, -1)},`;
-  const open = { ids: collect.open.ids + addition.ids, lines };
+  const bytes = collect.open.bytes + utf8Bytes(addition.payloads) + 1;
+  const open = { ids: collect.open.ids + addition.ids, lines, bytes };
   return {
     ...spec,
     payload: `${before}${addition.payloads}]`,

@@ -27,11 +27,22 @@ export interface Receipt {
   readonly fingerprint?: string | undefined;
 }
 
+/** Of the latest item: the next one often has the same key. */
+let latest = { shared: "", hash: "" };
+
 /** Names what items must have in common to share a list. A handler can submit what its job's API key may, so that counts too. */
 export function listKeyHash(spec: OpenSpec): string {
   const { name, queue, concurrencyKey, collect, namespaces, limits } = spec;
-  const shared = [name, queue, concurrencyKey, collect.key, namespaces, limits?.handlers];
-  return `c${sha256(JSON.stringify(shared), "base64url")}`;
+  const shared = JSON.stringify([
+    name,
+    queue,
+    concurrencyKey,
+    collect.key,
+    namespaces,
+    limits?.handlers,
+  ]);
+  if (shared !== latest.shared) latest = { shared, hash: `c${sha256(shared, "base64url")}` };
+  return latest.hash;
 }
 
 export function isClientsId(id: string): boolean {

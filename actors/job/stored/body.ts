@@ -23,7 +23,7 @@ const WHAT = "job body";
  * c concurrency key · x trace id · f fingerprint · e schedule · d first run after its nominal time, ms ·
  * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
- * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines].
+ * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines, bytes].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
@@ -66,7 +66,9 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   if (spec.submittedBy !== undefined) options.b = spec.submittedBy;
   if (spec.limits !== undefined) options.L = [spec.limits.waitingMax, spec.limits.handlers];
   const { collect } = spec;
-  if (collect && collect.open) options.O = [collect.open.ids, collect.open.lines];
+  if (collect && collect.open) {
+    options.O = [collect.open.ids, collect.open.lines, collect.open.bytes];
+  }
   const annotated = annotate(JSON.stringify(options), {
     C: collect && [collect.key, collect.waitMs, collect.size, collect.bytesMax, collect.count],
     m: spec.namespaces,
@@ -161,11 +163,11 @@ function decodeList(annotations: Fields, fields: Fields): ItemList | false {
   const [waitMs, size, bytesMax, count] = numbers as [number, number, number, number];
   const list = { key, waitMs, size, bytesMax, count };
   if (fields.raw("O") === undefined) return list;
-  const [ids, lines] = fields.list("O");
-  if (typeof ids === "string" && typeof lines === "number") {
-    return { ...list, open: { ids, lines } };
+  const [ids, lines, bytes] = fields.list("O");
+  if (typeof ids === "string" && typeof lines === "number" && typeof bytes === "number") {
+    return { ...list, open: { ids, lines, bytes } };
   }
-  throw fields.wrong("O", "text and number");
+  throw fields.wrong("O", "text and two numbers");
 }
 
 function namespacesIn(fields: Fields): readonly string[] | undefined {

@@ -14,6 +14,7 @@ import {
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
+import { isOpen } from "../collect/list.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
@@ -220,7 +221,8 @@ function sizeExponentOf({ state, spec, result, checkpoint, waits }: JobState): n
   if (state === "running") return exponentOf(journals + largeInputChars(spec));
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;
-  const bytes = signals + utf8Bytes(payload) + utf8Bytes(parents) + utf8Bytes(result) +
+  const payloadBytes = isOpen(spec) ? spec.collect.open.bytes : utf8Bytes(payload);
+  const bytes = signals + payloadBytes + utf8Bytes(parents) + utf8Bytes(result) +
     utf8Bytes(checkpoint) + bytesOfCaller(spec);
   return exponentOf(bytes + journals);
 }
