@@ -287,7 +287,10 @@ class World {
       if (this.#failure || nowMs > healedAtMs + HEALING_MS_MAX) return true;
       if (nowMs < nextLookMs) return false;
       nextLookMs = nowMs + 200;
-      if (!this.#machines.every(({ steady }) => steady)) this.#unsteadyMs = nowMs;
+      // A node that was paused just before the healing may be left out as slow for a while.
+      const isBack = ({ steady, process }: Machine) =>
+        steady && process?.system.participation.exclusion?.reason !== "slow";
+      if (!this.#machines.every(isBack)) this.#unsteadyMs = nowMs;
       return restless(this.#ledger, dueBeforeMs).length === 0 &&
         nowMs > Math.max(healedAtMs, this.#unsteadyMs) + STRAGGLERS_MS;
     });
