@@ -17,7 +17,9 @@ from kombu.common import Broadcast
 from kombu.exceptions import OperationalError
 
 import orrery
+from orrery.celery._chords import tell_of_success
 from orrery.celery._lost_tasks import _hand_back
+from orrery.celery._settings import warn_of_ignored_settings
 
 MONTH = 30 * 86_400
 
@@ -364,6 +366,43 @@ def test_a_purge_leaves_other_jobs(site: Site) -> None:
         assert connection.default_channel.queue_declare("celery", passive=True).message_count == 1
     other = client.submit("other", queue=f"{site.prefix}celery")
     assert (site.app.control.purge(), other.get().state) == (1, "pending")
+
+
+@pytest.mark.parametrize("countdown", [None, MONTH])
+def test_a_purge_warns_once_if_it_deletes_delayed_tasks(
+    site: Site, countdown: int | None, caplog: pytest.LogCaptureFixture
+) -> None:
+    client.submit("other", queue=f"{site.prefix}celery", delay="1d")
+    for _ in range(2):
+        site.send("add", 1, countdown=countdown)
+    assert site.app.control.purge() == 2
+    assert caplog.text.count("queue celery also deletes") == bool(countdown)
+
+
+def test_a_worker_names_the_settings_that_have_no_effect(tmp_path: Path) -> None:
+    options = {"visibility_timeout": 60, "socket_timeout": 5, "lease": "6s", "max_retries": 3}
+    with Site(tmp_path, options, worker_cancel_long_running_tasks_on_connection_loss=True) as site:
+        site.worker("-P solo")
+        assert site.log().count("options: socket_timeout, visibility_timeout.") == 1
+        assert site.log().count("Orrery ignores worker_cancel_long_running_tasks") == 1
+
+
+def test_only_an_ignored_setting_is_named_and_only_once(
+    site: Site, caplog: pytest.LogCaptureFixture
+) -> None:
+    warn_of_ignored_settings(site.app.conf)
+    assert caplog.text == ""
+    site.app.conf.broker_transport_options["confirm_publish"] = True
+    for _ in range(2):
+        warn_of_ignored_settings(site.app.conf)
+    assert caplog.text.count("confirm_publish") == 1
+
+
+def test_a_chord_that_may_stall_is_named(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    with Site(tmp_path, result_backend="cache+memory://") as site:
+        request = mock.Mock(id="member", group="group-7", task=site.app.tasks["add"])
+        tell_of_success(request)
+    assert "Check that the callback of its chord group-7 runs" in caplog.text
 
 
 def test_a_repeated_publication_makes_one_job(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -23,6 +23,7 @@ from ._lost_tasks import watch_lost_tasks
 from ._messages import due_time, message_of
 from ._names import job_name
 from ._nodes import Nodes, logger
+from ._settings import warn_of_ignored_settings
 
 _FIRST_FENCE_MAX = 2
 """A job with a higher one has been delivered or changed before."""
@@ -34,6 +35,7 @@ class TaskConsumer:
     def __init__(self, channel: Any, nodes: Nodes, inbox: Inbox, worker: Any) -> None:
         if type(worker.pool).__module__ == "celery.concurrency.eventlet":
             raise ImproperlyConfigured("Orrery doesn't support eventlet. Use --pool gevent.")
+        warn_of_ignored_settings(worker.app.conf)
         self._channel = channel
         self._nodes = nodes
         self._leases = Leases(nodes.lease)

@@ -1,5 +1,6 @@
 """The kombu transport: what Celery asks of a broker, and which part of this package does it."""
 
+import contextlib
 import functools
 from collections.abc import Callable
 from typing import Any
@@ -8,6 +9,7 @@ import celery
 from amqp.protocol import queue_declare_ok_t
 from celery._state import _get_active_apps
 from celery.exceptions import ImproperlyConfigured
+from kombu.exceptions import OperationalError
 from kombu.transport import TRANSPORT_ALIASES, virtual
 
 from .._version import SDK_NAME
@@ -16,7 +18,7 @@ from ._control import broadcast, listen
 from ._inbox import Inbox
 from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._messages import ONLY_TASKS, Message, submit_task
-from ._nodes import NodeAwayError, Nodes
+from ._nodes import NodeAwayError, Nodes, logger
 from ._replies import put_back, put_reply, reader_of, take_reply
 
 if celery.VERSION[:2] < (5, 3):
@@ -155,7 +157,15 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     def _purge(self, queue: str) -> int:
         if reader_of(queue):
             return 0  # Late replies expire.
-        terms = {"queue": self.nodes.queue(queue), "queued": True, "where": ONLY_TASKS}
+        tasks = {"queue": self.nodes.queue(queue), "where": ONLY_TASKS}
+        with contextlib.suppress(OperationalError):  # The key may not read.
+            if any(self.nodes.jobs(**tasks, state="scheduled", limit=1)):
+                logger.warning(
+                    "The purge of the queue %s also deletes its tasks with a countdown or an ETA,"
+                    " because they wait in Orrery, not in a worker. Send again those you need.",
+                    queue,
+                )
+        terms = {**tasks, "queued": True}
         count = 0
         while terms.get("cursor", "") is not None:
             page = self.nodes.request("POST", "/jobs/purge", terms)
