@@ -33,8 +33,10 @@ export interface ImportTerms {
   readonly wallMs: () => number;
   /** Of all jobs from this kind of source. */
   readonly tag: string;
-  /** Of the schedules' ids, if the source is a file, which has all of them. */
-  readonly filePrefix?: string | undefined;
+  /** Of the schedules' ids. */
+  readonly idPrefix: string;
+  /** Its name in Orrery, if only one queue of the source is read. */
+  readonly onlyQueue?: string | undefined;
   /** Schedules and queue settings that differ from the source's are replaced. */
   readonly overwrites: boolean;
 }
@@ -91,17 +93,17 @@ export class Importer {
 
   /** A removed entry's schedule goes on. An edited or renamed entry has a new id, and would fire twice. */
   async #noteLeftovers(): Promise<void> {
-    const { filePrefix, tag } = this.terms;
-    if (!filePrefix) return;
+    const { idPrefix, onlyQueue, tag } = this.terms;
     const ids = new Set(this.report.schedules.map(({ id }) => id));
-    const query = { search: filePrefix, state: "active" } as const;
+    const query = { ...(idPrefix && { search: idPrefix }), state: "active" } as const;
     let page = await this.client.schedules.list(query);
     while (true) {
       for (const { id, job } of page.schedules) {
-        if (ids.has(id) || !id.startsWith(filePrefix) || !job?.tags?.includes(tag)) continue;
+        if (ids.has(id) || !id.startsWith(idPrefix) || !job?.tags?.includes(tag)) continue;
+        if (onlyQueue !== undefined && job.queue !== onlyQueue) continue;
         this.report.note(id, [
-          "was imported earlier, isn't part of this import, and keeps firing: if you have removed, " +
-          "edited or renamed its entry, delete it with orrery schedule delete ID",
+          "was imported earlier, isn't part of this import, and keeps firing: if it should have " +
+          "ended when its entry was removed, edited or renamed, delete it with orrery schedule delete ID",
         ]);
       }
       if (page.cursor === null) return;

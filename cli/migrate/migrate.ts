@@ -4,6 +4,8 @@
  */
 import { namedZone } from "../../actors/schedule/recurrence/zone.ts";
 import { TextError } from "../../runtime/files/text.ts";
+import { queueNameOf } from "../../sdk/typescript/bullmq/names.ts";
+import { nameOf } from "../../sdk/typescript/foreign.ts";
 import { EXIT, type ExitCode, type ProgramPlan } from "../command.ts";
 import { connect } from "../connection.ts";
 import { FileError } from "../../services/import/file_error.ts";
@@ -33,7 +35,8 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
   const importer = new Importer(connect(plan, world), report, {
     wallMs: world.wallMs,
     tag: `import:${source}`,
-    filePrefix: FILE_SOURCES.includes(source) ? idPrefixOf(source, plan) : undefined,
+    idPrefix: idPrefixOf(source, plan),
+    onlyQueue: onlyQueueOf(source, plan),
     overwrites: values.overwrite === true,
   });
   const progress = new Progress(world);
@@ -68,6 +71,13 @@ export async function migrate(source: Source, plan: ProgramPlan, world: World): 
 
 function idPrefixOf(source: Source, { values }: Pick<ProgramPlan, "values">): string {
   return values["id-prefix"] ?? `${source}:`;
+}
+
+/** With a file, `--queue` says where the jobs go, and leaves out no entry. */
+function onlyQueueOf(source: Source, { values }: Pick<ProgramPlan, "values">): string | undefined {
+  const { queue, prefix } = values;
+  if (queue === undefined || FILE_SOURCES.includes(source)) return undefined;
+  return values["keep-ids"] ? queueNameOf(queue, prefix) : nameOf(queue);
 }
 
 async function entriesOf(

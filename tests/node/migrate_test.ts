@@ -41,6 +41,13 @@ async function importTwice(url: string, ...args: string[]): Promise<string[]> {
   return skipped.map(({ from }: { from: string }) => from).sort();
 }
 
+/** The schedules that a dry run names as no longer in the source. */
+async function leftovers(url: string, ...args: string[]): Promise<string[]> {
+  const { out, err } = await runCli("import", ...args, "--url", url, "--dry-run");
+  assert.match(out, /would be imported/, err);
+  return out.match(/\S+(?=: was imported earlier)/g) ?? [];
+}
+
 /** The jobs of a queue by the numbers in their payloads, each of which must be there once. */
 async function numbered(url: string, queue: string) {
   const jobs = [];
@@ -124,6 +131,12 @@ async function fromBullMq(url: string): Promise<void> {
   await client.queues.put("mail", { paused: false, concurrency: 1 });
   assert.deepEqual(await again(), [false, 1, ["keeps its own paused, concurrency"]]);
   assert.deepEqual(await again("--overwrite"), [true, 5, null]);
+
+  await ticks.removeJobScheduler("leap");
+  for (const only of [[], ["--queue", "{ticks}"]]) {
+    assert.deepEqual(await leftovers(url, redis.url, ...only), ["bullmq:ticks:leap"]);
+  }
+  assert.deepEqual(await leftovers(url, redis.url, "--queue", "mail"), []);
 }
 
 async function fromPgBoss(url: string): Promise<void> {
@@ -164,7 +177,9 @@ async function fromPgBoss(url: string): Promise<void> {
   assert.match(String(nextAt), /-02-28T17:00:00/);
   assert.deepEqual((job as { payload: unknown }).payload, { all: true });
   const { out } = await runCli("import", postgres.url, "--url", url, "--dry-run");
-  assert.doesNotMatch(out, /differs|keeps its own/);
+  assert.doesNotMatch(out, /differs|keeps its own|imported earlier/);
+  await boss.unschedule("bill", "leap");
+  assert.deepEqual(await leftovers(url, postgres.url), ["pg-boss:bill:leap"]);
 }
 
 async function fromCrontab(url: string): Promise<void> {
