@@ -5,7 +5,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
-import { compensationWarnings } from "../../services/jobs/in_flow/warnings.ts";
+import { compensationWarnings, failedSinceWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
@@ -109,7 +109,8 @@ function getRoute(): Route {
     responses: { 200: { description: "The flow", schema: flowResponseSchema } },
     handle: async ({ params: { id } }, { flows }) => {
       const record = await flows.get(id);
-      return record === undefined ? missing("flow", id) : flowView(record);
+      if (record === undefined) return missing("flow", id);
+      return shown(record, failedSinceWarnings(await flows.failedSince(record)));
     },
   });
 }

@@ -99,6 +99,7 @@ function tracedFlows(traces: SpanMaker, flows: FlowService): FlowService {
         (trace) => flows.create({ ...plan, ...trace }, naming),
       ),
     get: "passes",
+    failedSince: "passes",
     parents: "passes",
     list: "passes",
     detach: "passes",

@@ -83,6 +83,7 @@ function flowsWithCallerName(flows: FlowService, by: string): FlowService {
     cancel: (id) => flows.cancel(id, { by }),
     retry: (id) => flows.retry(id, { by }),
     get: "passes",
+    failedSince: "passes",
     parents: "passes",
     list: "passes",
     detach: "passes",

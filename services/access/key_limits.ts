@@ -198,6 +198,7 @@ function limitedFlows(
       return await flows.retry(id, asked);
     },
     get: "passes",
+    failedSince: "passes",
     parents: "passes",
     list: "passes",
     cancel: "passes",

@@ -23,6 +23,7 @@ import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { RequestedBy } from "../jobs/requests.ts";
@@ -117,6 +118,22 @@ class Flows implements FlowService {
   async get(id: string): Promise<FlowRecord | undefined> {
     const snapshot = isFlowId(id) ? await this.deps.system.read(flowActorId(id)) : undefined;
     return snapshot?.kind === FLOW_KIND ? recordOf(snapshot) : undefined;
+  }
+
+  async failedSince({ id, flow: { nodes, spec } }: FlowRecord): Promise<string[]> {
+    // An upfront flow follows the reruns of its jobs.
+    if (spec.jobIds !== undefined || !nodes.includes("c")) return [];
+    const { snapshots } = await this.deps.system.find({
+      kind: JOB_KIND,
+      labels: [label.flow(id), label.state("failed")],
+      order: "newest",
+      limit: FIND_LIMIT_MAX,
+      indexOnly: true,
+    });
+    const failed = new Set<string>(snapshots.map((job) => job.id));
+    return spec.nodes.map(({ key }) => key).filter((key, at) =>
+      nodes[at] === "c" && failed.has(flowJobId(id, key))
+    );
   }
 
   async parents(id: string, query: ParentsQuery): ReturnType<FlowService["parents"]> {

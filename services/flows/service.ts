@@ -71,6 +71,8 @@ export interface ParentsPage {
 export interface FlowService {
   create(plan: FlowPlan, naming: Naming): Promise<FlowCreation>;
   get(id: string): Promise<FlowRecord | undefined>;
+  /** The keys of the jobs that the flow counts as completed, and that have failed in a rerun since. */
+  failedSince(record: FlowRecord): Promise<string[]>;
   /** Undefined: there is no such upfront flow, or it lacks that job. */
   parents(id: string, query: ParentsQuery): Promise<ParentsPage | undefined>;
   /** The newest first. */

@@ -227,6 +227,7 @@ export function withVersionGate(
         return await flows.revoke(id, key);
       },
       get: "passes",
+      failedSince: "passes",
       parents: "passes",
       list: "passes",
       cancel: "passes",

@@ -99,6 +99,27 @@ for (const upfront of [false, true]) {
     assert.equal((await get(idOf("a"))).result, "new b a");
   });
 
+  for (const [state, fails] of [["completed", []], ["failed", ["other"]]] as const) {
+    Deno.test(`${kind} that has ${state} tells of a job for as long as its rerun has failed`, async () => {
+      const { run, jobsOf, told, pass, terms } = pipeline();
+      const shown = async () => {
+        const text = await told("flow get f");
+        return [/^ +b +(\w+)/m.exec(text)?.[1], /in a rerun since: (.*?)\./.exec(text)?.[1]];
+      };
+      terms.fails = [...fails];
+      await run({ upfront, jobs: jobsOf({ ...CHAIN, other: ["source"] }, upfront) });
+      assert.deepEqual(await shown(), ["completed", undefined]);
+      terms.fails = ["b"];
+      await told("retry-all --flow f --state completed --from-start --yes");
+      await pass("2m");
+      assert.deepEqual(await shown(), upfront ? ["failed", undefined] : ["completed", "b"]);
+      terms.fails = [];
+      await told(`retry ${idOf("b")}`);
+      await pass("2m");
+      assert.deepEqual(await shown(), ["completed", undefined]);
+    });
+  }
+
   Deno.test(`a job of ${kind} that waits for a rerun can be cancelled, or run with a warning`, async () => {
     const { run, jobsOf, told, pass, get, ran } = pipeline();
     await run({ upfront, jobs: jobsOf({ ...CHAIN, c: ["source"] }, upfront) });

@@ -50,6 +50,10 @@ export class NamespacedFlows implements FlowService {
     return record !== undefined && this.#isVisible(record) ? record : undefined;
   }
 
+  async failedSince(record: FlowRecord): Promise<string[]> {
+    return this.#isVisible(record) ? await this.flows.failedSince(record) : [];
+  }
+
   async parents(...asked: Parameters<FlowService["parents"]>): ReturnType<FlowService["parents"]> {
     return await this.get(asked[0]) && await this.flows.parents(...asked);
   }

@@ -4,7 +4,7 @@
  */
 import type { FlowState } from "../../../actors/flow/state.ts";
 
-const COMPENSATIONS_NAMED_MAX = 10;
+const JOBS_NAMED_MAX = 10;
 
 /** Each warning is built around one of these. */
 export const FLOW_WARNINGS = {
@@ -38,8 +38,19 @@ export function compensationWarnings({ graph, nodes }: FlowState): string[] {
     graph.edgesOf(node).some(({ parent, policy }) =>
       policy === "compensate" && nodes[parent] !== "c"
     );
-  return graph.nodes.filter((_, node) => isLeft(node)).slice(0, COMPENSATIONS_NAMED_MAX)
+  return graph.nodes.filter((_, node) => isLeft(node)).slice(0, JOBS_NAMED_MAX)
     .map(({ key }) => `the compensation ${key} ${FLOW_WARNINGS.started}`);
+}
+
+/** Of an ordinary flow, which doesn't learn how a rerun of a completed job ends. */
+export function failedSinceWarnings(keys: readonly string[]): string[] {
+  if (keys.length === 0) return [];
+  const named = keys.slice(0, JOBS_NAMED_MAX).join(", ");
+  const more = keys.length > JOBS_NAMED_MAX ? " and others" : "";
+  return [
+    `the flow shows these jobs as completed, but they have failed in a rerun since: ${named}${more}. ` +
+    "Retry these jobs, not the flow",
+  ];
 }
 
 /** Those about flows, for a key that may not read. No text of `warnings` gets through (auth.WR1). */
