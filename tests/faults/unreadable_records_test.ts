@@ -21,6 +21,8 @@ const ADMIN = "a".repeat(40);
 const STILL = { name: "echo", queue: "still" };
 const UNIQUE = { ...STILL, unique: { key: "one" } };
 
+const itemOf = (id: string) => ({ ...STILL, id: id.padEnd(26, "0"), collect: { wait: "1h" } });
+
 const ORDERED = { name: "echo", queue: "ordered", concurrencyKey: "a" };
 
 async function ask(
@@ -68,6 +70,7 @@ async function fill(client: Client, receiver: Receiver): Promise<void> {
     job: { name: "echo" },
   });
   await client.submit(UNIQUE);
+  await client.submit(itemOf("a"));
   await client.complete([await client.submit({ name: "echo", queue: "paced" })]);
   await client.finish(
     (await client.submit({ name: "stepwise", id: "stepped", retry: { attempts: 1 } })).id,
@@ -81,6 +84,7 @@ async function damage(path: string): Promise<Snapshot[]> {
   const shared = [
     "limiter",
     "unique",
+    "item",
     "alert-settings",
     "incident",
     "history",
@@ -167,6 +171,11 @@ async function repair(
   const { record } = await ask(client, "POST /job", 500, UNIQUE);
   await ask(client, `DELETE /unreadable/${record}`, 204);
   await client.submit(UNIQUE);
+  const { record: ofList } = await ask(client, "POST /job", 500, itemOf("b"));
+  await ask(client, `DELETE /unreadable/${ofList}`, 204);
+  const { errors, jobs } = (await client.bulk([itemOf("a"), itemOf("b")])).body;
+  assert.deepEqual(errors?.map(({ index, status }) => [index, status]), [[0, 500]]);
+  assert.equal(jobs?.length, 1);
   const { record: key } = await ask(client, "POST /job", 500, ORDERED);
   await ask(client, `DELETE /unreadable/${encodeURIComponent(String(key))}`, 204);
   await client.complete([await client.submit(ORDERED)]);

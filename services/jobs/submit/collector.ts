@@ -130,6 +130,15 @@ function plainIdOf({ naming }: Request): ActorId | undefined {
   return id !== undefined && isActorId(id) ? id : undefined;
 }
 
+/** One that can't be read fails only the repetitions of its own item. */
+function receiptIn(stored: Snapshot): Receipt | Error {
+  try {
+    return decodeReceipt(stored);
+  } catch (error) {
+    return errorOf(error);
+  }
+}
+
 /** Undefined: the record is something else, such as the relay that brings the item. */
 function asReceipt(plain: Snapshot, { spec }: Request): Receipt | undefined {
   const made = plain.kind === JOB_KIND ? decodeJob(plain).spec : undefined;
@@ -202,12 +211,13 @@ class ListsOfKey {
     const plainIds = named.map(plainIdOf);
     const ids = [...receiptIds, ...plainIds.filter((id) => id !== undefined)];
     const found = await deps.system.readAll(ids);
-    const outcomes = new Map<Request, SubmitOutcome>();
+    const outcomes = new Map<Request, SubmitOutcome | Error>();
     const records = new Map<string, JobRecord>();
     for (const [at, item] of named.entries()) {
       const plain = plainIds[at] && found[ids.indexOf(plainIds[at])];
-      const receipt = found[at] ? decodeReceipt(found[at]) : plain && asReceipt(plain, item);
-      if (receipt) {
+      const receipt = found[at] ? receiptIn(found[at]) : plain && asReceipt(plain, item);
+      if (receipt instanceof Error) outcomes.set(item, receipt);
+      else if (receipt) {
         const record = records.get(receipt.jobId) ??
           await shownRecord(item, actorId(receipt.jobId));
         records.set(receipt.jobId, record);
@@ -220,7 +230,10 @@ class ListsOfKey {
     await confirm?.(); // (submit.U6)
     const others = items.filter((item) => !outcomes.has(item));
     this.waiting.splice(0, items.length, ...others);
-    for (const [{ answer }, outcome] of outcomes) answer.resolve(outcome);
+    for (const [{ answer }, outcome] of outcomes) {
+      if (outcome instanceof Error) answer.reject(outcome);
+      else answer.resolve(outcome);
+    }
     return others;
   }
 
