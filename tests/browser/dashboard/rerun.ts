@@ -49,7 +49,7 @@ export async function repairsFanOut({ page, complaints, url, client }: Visit): P
   await picture(page, "repair-dialog");
   assert.deepEqual(await faults(page, complaints, { name: "repair of a fan-out" }), []);
   assert.deepEqual(await page.getByRole("dialog").getByRole("listitem").allTextContents(), [
-    "embed (2 times) retries the child job of a failed item, with its stored steps",
+    "embed (2 times) retries the child job of a failed or cancelled item, with its stored steps",
     "embed (3 times) keeps the result of an item that has completed",
   ]);
   await page.getByRole("button", { name: "Retry the items" }).click();
