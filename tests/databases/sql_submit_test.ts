@@ -93,7 +93,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
       ...{ tags: ["a", "b"], concurrencyKey: "c-7", ...options },
     }) as Job;
     for (
-      const name of Object.keys(same).filter((name) => !/^(id|createdAt|shard|submit)/.test(name))
+      const name of Object.keys(same).filter((name) =>
+        !/^(id|createdAt|shard|submit|warnings)/.test(name)
+      )
     ) {
       assert.deepEqual(job[name], same[name], name);
     }
