@@ -184,7 +184,7 @@ export class Dispatcher implements WakeAdmission {
           before,
           after,
           runMs,
-          ...(hasPassed && { hasPassed }),
+          hasPassed,
         });
       }
       case "run":

@@ -27,7 +27,7 @@ export interface JobEvent {
   /** The change ends an attempt whose handler ran for this long, as measured beside it. */
   readonly runMs?: number | undefined;
   /** The job had asked for a cooldown, and has now got through (job.PP2). */
-  readonly hasPassed?: true;
+  readonly hasPassed?: true | undefined;
 }
 
 /** Messages for others that are committed with a change. */

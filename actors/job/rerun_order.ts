@@ -80,9 +80,10 @@ export function withRerunOrder(
   context: ReducerContext,
 ): JobStep {
   const timed = withWait(step, change, context);
-  const { followers, ...job } = timed.state;
-  const ends = job.finishedAtMs !== null && change.before.finishedAtMs === null;
-  return ends && followers ? withCheck(withState(timed, job), followers, context) : timed;
+  const { followers, finishedAtMs } = timed.state;
+  if (!followers || finishedAtMs === null || change.before.finishedAtMs !== null) return timed;
+  const { followers: _, ...job } = timed.state;
+  return withCheck(withState(timed, job), followers, context);
 }
 
 function withWait(
@@ -97,8 +98,8 @@ function withWait(
   }
   if (awaits === "parents") return waiting(step, context);
   if (awaits !== undefined) return withState(step, { ...job, upfront: waitingIn(job, awaits) });
+  if (job.afterParentsMs === undefined) return step;
   const { afterParentsMs, ...free } = job;
-  if (afterParentsMs === undefined) return step;
   if (!isWaiting(job.state)) return withState(step, { ...free, runAtMs: afterParentsMs });
   if (asksToRunNow(message, context.nowMs)) {
     return { ...withState(step, free), reply: { kind: "done", warning: RUNS_WITHOUT_PARENTS } };

@@ -18,7 +18,7 @@ function nameIn({ sdk }: Worker): string | null {
 
 /** Tells whether the worker lets the result of a step restart its default timeout. */
 export function restartsTimeouts({ sdk }: Worker): boolean {
-  return sdk?.split(" ").includes(STEPS_RESTART_MARK) ?? false;
+  return sdk?.includes(STEPS_RESTART_MARK) ?? false;
 }
 
 export function handlerDefaultsOf(worker: Worker): HandlerDefaults | undefined {

@@ -344,7 +344,8 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
     const worker = job.attempts.at(-1)?.worker;
     if (worker !== undefined) labels.push(label.failedOn(failure) + worker);
   }
-  for (const { id } of job.upfront?.flows.slice(1, 1 + room - labels.length) ?? []) {
+  if (job.upfront === undefined) return labels;
+  for (const { id } of job.upfront.flows.slice(1, 1 + room - labels.length)) {
     labels.push(label.flow(id));
   }
   return labels;

@@ -104,11 +104,11 @@ export class SubmissionParser {
     if (isItem(spec)) {
       const errors = errorsOfItem(request);
       if (errors.length > 0) return invalid(errors);
-      const keptMs = receiptKeptMs(spec, id);
       const naming = namingOf(id, idempotencyKey, prints);
       if (ageS === 0 && id !== undefined && isClientsId(id)) {
         return { spec, naming: { ...naming, isFirstTry: true } };
       }
+      const keptMs = receiptKeptMs(spec, id);
       return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
         ? { spec, naming: { ...naming, mayBeDeleted: true } }
         : { spec, naming };

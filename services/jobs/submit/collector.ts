@@ -64,6 +64,8 @@ interface Request extends Item {
   readonly deps: SubmissionDeps;
   readonly spec: OpenSpec;
   readonly naming: JobNaming;
+  /** The id of its receipt, if it has an `id`. */
+  readonly receipt: ActorId | undefined;
   readonly answer: PromiseWithResolvers<SubmitOutcome>;
 }
 
@@ -83,7 +85,9 @@ export class Collector {
     }
     if (this.#failures.has(hash)) return Promise.reject(this.#failures.get(hash));
     const answer = withResolvers<SubmitOutcome>();
-    const request = { deps, spec, naming, answer, payload: spec.payload, id: idOf(naming) };
+    const id = idOf(naming);
+    const receipt = id === undefined ? undefined : receiptId(hash, id);
+    const request = { deps, spec, naming, answer, payload: spec.payload, id, receipt };
     this.#items++;
     const waiting = this.#waiting.get(hash);
     if (waiting !== undefined) waiting.push(request);
@@ -207,7 +211,7 @@ class ListsOfKey {
     const named = items.filter(({ id }) => id !== undefined);
     if (named.length === 0) return items;
     const confirm = deps.system.beginReads?.();
-    const receiptIds = named.map(({ id }) => receiptId(this.hash, id!));
+    const receiptIds = named.map(({ receipt }) => receipt!);
     const plainIds = named.map(plainIdOf);
     const ids = [...receiptIds, ...plainIds.filter((id) => id !== undefined)];
     const found = await deps.system.readAll(ids);
@@ -311,11 +315,11 @@ class ListsOfKey {
     items: readonly Request[],
     { jobId, nowMs }: { readonly jobId: ActorId; readonly nowMs: number },
   ): Omit<Draft, "shard">[] {
-    return items.flatMap(({ id, spec, naming }) => {
+    return items.flatMap(({ receipt: id, spec, naming }) => {
       if (id === undefined) return [];
       const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming.id : undefined);
       const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined };
-      return draftOfReceipt(receipt, { id: receiptId(this.hash, id), nowMs, keptMs });
+      return draftOfReceipt(receipt, { id, nowMs, keptMs });
     });
   }
 
