@@ -225,6 +225,7 @@ async function assertKeysStay(client: Client): Promise<void> {
     assert.match(then, /#[0-9a-f]{12}$/);
     assert.equal(now, then);
   }
+  await untilCreated(client, "transfer/receipt");
   assert.match(`${await resultOf(client, "transfer/receipt")}`, /^transfer\/receipt#[0-9a-f]{12}$/);
 }
 
