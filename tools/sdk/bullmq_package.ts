@@ -27,7 +27,7 @@ function writeTypesForTypescript4(folder: string): void {
   for (const path of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     if (!path.endsWith(".d.ts")) continue;
     const text = Deno.readTextFileSync(`${folder}/${path}`)
-      .replaceAll("<const ", "<").replaceAll("export type *", "export *");
+      .replaceAll(/(?<=<|, )const /g, "").replaceAll("export type *", "export *");
     const copy = `${folder}/typescript-4/${path}`;
     Deno.mkdirSync(dirname(copy), { recursive: true });
     Deno.writeTextFileSync(copy, text);

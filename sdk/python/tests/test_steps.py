@@ -131,13 +131,14 @@ def test_a_set_from_json_is_a_set_in_a_stable_order() -> None:
 def test_an_undo_by_the_name_of_a_task_gets_the_result(result: object) -> None:
     unbooked = []
 
-    @orrery.task("unbook")
+    # Tasks are known in the whole process, so no other test may use this name.
+    @orrery.task("unbook-as-task")
     def unbook(booking: object) -> None:
         unbooked.append(booking)
 
     @orrery.handler
     def trip(ctx: orrery.Context, _: None) -> None:
-        ctx.step("book", lambda: result, undo="unbook")
+        ctx.step("book", lambda: result, undo="unbook-as-task")
         raise orrery.JobError("declined", retryable=False)
 
     with TestNode(eager=True, handlers=[unbook], raise_failures=False) as node:
