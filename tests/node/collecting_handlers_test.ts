@@ -15,7 +15,8 @@ async function assertGetsLists(client: Client, name: string): Promise<void> {
   const whole = await client.submit(name, [1, 2], { collect: false });
   assert.deepEqual(await whole.result(), [1, 2], name);
   const edited = await client.submit(name, 1);
-  await edited.update({ payload: "alone", delay: 0 });
+  await edited.cancel();
+  await edited.retry({ payload: "alone" });
   assert.deepEqual(await edited.result(), ["alone"], name);
 }
 
