@@ -77,7 +77,7 @@ export async function apply(
     const again = body?.all ? { ...command, targets: scene.jobs } : command;
     return await apply(scene, promises, { command: again });
   }
-  const changed = changesOf(interval);
+  const changed = changesOf(interval).filter((id) => !hasComeDue(id, interval, askedMs));
   // While a fault lasts, jobs also move on by themselves.
   if (fault) return true;
   expect(isDone || changed.length === 0, "refused", `the command has changed ${changed}`);
@@ -88,6 +88,14 @@ export async function apply(
   if (preview) checkPreview(command, { preview, told }, interval);
   if (command.line.endsWith("/purge")) checkPurge(command, told, interval);
   return isDone;
+}
+
+/** Whether this job, or the one that made it, has started because its own time came after `sinceMs`. */
+function hasComeDue(id: string, { before, starts }: Interval, sinceMs: number): boolean {
+  return starts.some((start) => {
+    const dueMs = Date.parse(before.get(start.id)?.runAt ?? "");
+    return sinceMs <= dueMs && dueMs <= start.atMs && `${id}/`.startsWith(`${start.id}/`);
+  });
 }
 
 function mayOverride({ line, body }: Command): boolean {
