@@ -217,8 +217,9 @@ class ListsOfKey {
     const found = await deps.system.readAll(ids);
     const outcomes = new Map<Request, SubmitOutcome | Error>();
     const records = new Map<string, JobRecord>();
+    let nextPlain = receiptIds.length;
     for (const [at, item] of named.entries()) {
-      const plain = plainIds[at] && found[ids.indexOf(plainIds[at])];
+      const plain = plainIds[at] && found[nextPlain++];
       const receipt = found[at] ? receiptIn(found[at]) : plain && asReceipt(plain, item);
       if (receipt instanceof Error) outcomes.set(item, receipt);
       else if (receipt) {
