@@ -25,6 +25,7 @@ import { failureOf } from "../../../handler/attempt/failure.ts";
 import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { lateCallText } from "../../../handler/waits/late_calls.ts";
+import type { Clock } from "../../../runtime/clock.ts";
 import { DURATION_MS_MAX } from "../../../runtime/duration.ts";
 import { ChurnMap } from "../../../runtime/memory/churn_map.ts";
 import type { BegunLists } from "./begun_lists.ts";
@@ -70,7 +71,9 @@ interface Submissions {
 export interface AttemptsParts {
   readonly settings: Settings;
   readonly outbox: Outbox;
-  readonly begun: BegunLists;
+  readonly begun: Pick<BegunLists, "set" | "sendBefore" | "forget">;
+  /** Absent: the application's. */
+  readonly clock?: Clock;
   readonly events: Events;
   /** A handler has ended. */
   readonly onEnded: () => void;
@@ -82,25 +85,26 @@ export class Attempts {
   readonly #held = new ChurnMap<string, HeldAttempt>();
   /** The handlers and queues that were warned of. */
   readonly #strayQueues = new Set<string>();
-  readonly #runner = new InlineRunner({
-    clock: CLOCK,
-    spans: APPLICATION_SPANS,
-    onLateCall: (call) => this.#parts.settings.warn(lateCallText(call)),
-    reports: {
-      progress: ({ token }, percent) => this.#sendLatest(token, { kind: "progress", percent }),
-      news: ({ token }, news) => this.#news(token, news),
-      log: ({ token }, lines) => this.#log(token, lines),
-      step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
-      checkpoint: ({ token }, value, marks) =>
-        this.#store(token, { kind: "checkpoint", value, ...marks }),
-      submit: ({ token }, call) => this.#submit(token, call),
-      wait: ({ token }, request) => this.#wait(token, request),
-      ended: ({ token }, outcome) => this.#ended(token, outcome),
-    },
-  });
+  readonly #runner: InlineRunner;
 
   constructor(parts: AttemptsParts) {
     this.#parts = parts;
+    this.#runner = new InlineRunner({
+      clock: parts.clock ?? CLOCK,
+      spans: APPLICATION_SPANS,
+      onLateCall: (call) => parts.settings.warn(lateCallText(call)),
+      reports: {
+        progress: ({ token }, percent) => this.#sendLatest(token, { kind: "progress", percent }),
+        news: ({ token }, news) => this.#news(token, news),
+        log: ({ token }, lines) => this.#log(token, lines),
+        step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
+        checkpoint: ({ token }, value, marks) =>
+          this.#store(token, { kind: "checkpoint", value, ...marks }),
+        submit: ({ token }, call) => this.#submit(token, call),
+        wait: ({ token }, request) => this.#wait(token, request),
+        ended: ({ token }, outcome) => this.#ended(token, outcome),
+      },
+    });
   }
 
   /** Handlers that are running. */
