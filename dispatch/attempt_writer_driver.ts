@@ -4,6 +4,7 @@
  * Intuition: while the store is away or the job's shard moves, a refusal would fail the attempt and repeat the step's
  * work. So a write is repeated until it succeeds, or until the job says that the attempt is no longer its current one.
  * The store doesn't compare tokens when it adds journal lines, so the job is asked before each try of a step.
+ * A step that has emitted is stored by the job itself (stream.E2).
  *
  * Invariants:
  *   dispatch.AW1. A write fails only if its attempt is no longer current, or with a fault that an operator must repair.
@@ -73,7 +74,14 @@ interface Batch {
   mayBeStored: boolean;
   /** It is one log line, which is dropped if the log turns out to have its text. */
   mayRepeat?: boolean;
+  /** It is one step, which has emitted. */
+  readonly emitter?: Emitter | undefined;
+  /** Why the job has refused that step. */
+  refusal?: string | undefined;
 }
+
+/** A step in the job's stream, and the number of its last chunk. */
+type Emitter = Pick<Extract<JobMessage, { kind: "emitted-step" }>, "step" | "last">;
 
 /** Takes an attempt's outcome, and the log lines to be stored with it. */
 type ReportEnd = (outcome: AttemptOutcome, log?: readonly string[]) => void;
@@ -145,6 +153,10 @@ export class AttemptWriter {
       nowMs: () => this.#options.clock.wallMs(),
       steps: () => this.#steps,
       begun: (waits) => this.#waits = waits,
+      log: (line) => {
+        const time = new Date(this.#options.clock.wallMs()).toISOString();
+        this.log([`${time} ${line}`], { once: true });
+      },
       ask: (message) => this.#ask(message),
       read: (stream, after) => this.#read(stream, after),
     });
@@ -152,12 +164,12 @@ export class AttemptWriter {
   }
 
   /** Adds a line to the journal of steps; resolves when it is durable (dispatch.AW1). */
-  async step(line: string): Promise<void> {
+  async step(line: string, emitter?: Emitter): Promise<void> {
     if (this.#steps + this.#waits >= JOURNAL_LINES_MAX) {
       throw new Error(`a job can have ${JOURNAL_LINES_MAX} steps at most`);
     }
     this.#steps++;
-    const batch: Batch = { lines: [line], mayBeStored: false };
+    const batch: Batch = { lines: [line], mayBeStored: false, emitter };
     this.#unstored.push(batch);
     try {
       await this.#persist(async () => {
@@ -171,18 +183,31 @@ export class AttemptWriter {
       this.#unstored = this.#unstored.filter((one) => one !== batch);
       throw error;
     }
+    if (batch.refusal !== undefined) throw new Error(batch.refusal);
   }
 
   /** One try to store the oldest steps. */
   async #storeSteps(): Promise<boolean> {
+    const [oldest] = this.#unstored;
+    if (oldest?.emitter !== undefined) return await this.#storeWithChunks(oldest, oldest.emitter);
     if (await this.check() !== "current") return false;
     let chars = 0;
-    const batches = this.#unstored.filter(({ lines: [line = ""] }) =>
-      (chars += line.length) - line.length < BATCH_CHARS
+    const end = this.#unstored.findIndex(({ lines: [line = ""], emitter }) =>
+      emitter !== undefined || (chars += line.length) - line.length >= BATCH_CHARS
     );
+    const batches = this.#unstored.slice(0, end === -1 ? undefined : end);
     if (!await this.#append(this.#stepStream, batches)) return false;
     this.#unstored = this.#unstored.filter((batch) => !batches.includes(batch));
     return true;
+  }
+
+  async #storeWithChunks(batch: Batch, emitter: Emitter): Promise<boolean> {
+    const standing = await this.#send(
+      { kind: "emitted-step", token: this.key.token, ...emitter, line: batch.lines[0]! },
+      (reply) => batch.refusal = reply?.kind === "done" ? reply.refusal : undefined,
+    );
+    if (standing === "current") this.#unstored = this.#unstored.filter((one) => one !== batch);
+    return standing === "current";
   }
 
   async #ask(message: JobMessage): Promise<JobReply> {

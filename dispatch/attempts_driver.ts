@@ -35,6 +35,7 @@ import {
   ORDER_REVISION,
   REVISION,
   STARTS_REVISION,
+  STREAM_REVISION,
   type WaitAnswer,
   type WaitRequest,
 } from "../actors/job/attempt/waits.ts";
@@ -50,6 +51,7 @@ import type {
 import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
 import { type JobNews, LOG_STREAM } from "../actors/job/state.ts";
+import { stepOf } from "../actors/job/stream/line.ts";
 import { AttemptCooldowns } from "./attempt_cooldowns_driver.ts";
 import { AttemptProgress } from "./attempt_progress_driver.ts";
 import {
@@ -98,6 +100,7 @@ const END_NOT_KEPT: AttemptOutcome = {
 };
 
 const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
+const NO_STREAMS = "ctx.emit needs version 0.9.0 on every node";
 
 const NO_ROOM: AttemptOutcome = {
   kind: "interrupted",
@@ -144,6 +147,7 @@ export interface AttemptsOptions {
   readonly hasHoldRevision: () => boolean;
   readonly hasStartsRevision: () => boolean;
   readonly hasOrderRevision: () => boolean;
+  readonly hasStreamRevision: () => boolean;
   /** As in an attempt's order. */
   readonly valueBytesMax: () => number | undefined;
   /** Bounds large payloads and results in memory. */
@@ -339,6 +343,13 @@ export class Attempts implements AttemptReports {
     const attempt = this.#opened(key);
     const largeSum = attempt.largeChars + largeChars(result);
     if (largeSum > HISTORY_VALUES_CHARS_MAX) throw new Error(whyTooMuch(largeSum));
+    const last = effects?.emitted;
+    if (last !== undefined && !this.#options.hasStreamRevision()) {
+      throw new Error(this.#writerOf(attempt).whyUpgradeFirst = NO_STREAMS);
+    }
+    const emitter = last === undefined
+      ? undefined
+      : { step: stepOf({ name, turn: turn ?? 1 }), last };
     attempt.largeChars = largeSum;
     const atMs = this.#options.clock.wallMs();
     attempt.failures = withFailureOf(step, attempt.failures);
@@ -347,6 +358,7 @@ export class Attempts implements AttemptReports {
       (beside) =>
         this.#writerOf(attempt).step(
           encodeStep({ name, result, turn, effects, atMs, times, beside }),
+          emitter,
         ),
     );
     attempt.progress?.stepStored(effects);
@@ -356,10 +368,15 @@ export class Attempts implements AttemptReports {
     const attempt = this.#opened(key);
     const writer = this.#writerOf(attempt);
     const request = asked.kind === "wait" ? withFailures(asked, attempt.failures) : asked;
-    const message = request.kind === "outcomes" ? null : this.#options.whyNoWaits();
+    const message = this.#whyTooOldFor(request);
     if (!message) return await writer.wait(request);
     writer.whyUpgradeFirst = message;
     return { refusal: { message, retryable: true } };
+  }
+
+  #whyTooOldFor({ kind }: WaitRequest): string | null {
+    if (kind === "emit") return this.#options.hasStreamRevision() ? null : NO_STREAMS;
+    return kind === "outcomes" ? null : this.#options.whyNoWaits();
   }
 
   async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
@@ -621,7 +638,8 @@ export class Attempts implements AttemptReports {
     if (!hasRevision()) return undefined;
     if (!hasHoldRevision()) return REVISION;
     if (!hasStartsRevision()) return HOLD_REVISION;
-    return hasOrderRevision() ? ORDER_REVISION : STARTS_REVISION;
+    if (!hasOrderRevision()) return STARTS_REVISION;
+    return this.#options.hasStreamRevision() ? STREAM_REVISION : ORDER_REVISION;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {

@@ -1,5 +1,5 @@
 /**
- * WaitRequests: answers what one running attempt asks about its waits, from its job and from that job's journals.
+ * WaitRequests: answers what one running attempt asks about its waits and its stream, from its job and from that job's journals.
  * @module
  */
 import { reportIfBug } from "../runtime/caught_bug.ts";
@@ -7,6 +7,7 @@ import { invariant } from "../runtime/fault.ts";
 import { utf8Bytes } from "../runtime/json/text.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import { itemsStream, outcomesStream } from "../actors/job/submitting/child_ids.ts";
+import { charsOfEntry, type EmitReport } from "../actors/job/attempt/chunks.ts";
 import type {
   ItemOutcome,
   WaitAnswer,
@@ -34,14 +35,16 @@ export interface JobLink {
   readonly steps: () => number;
   /** Called with the number of waits that the job has begun. */
   readonly begun: (waits: number) => void;
+  /** Adds a line to the job's log. */
+  readonly log: (line: string) => void;
   readonly ask: (message: JobMessage) => Promise<JobReply>;
   /** Some of the lines after the first `after` ones. */
   readonly read: (stream: string, after: number) => Promise<readonly JournalLine[]>;
 }
 
 function refusalIn(reply: JobReply): WaitAnswer | undefined {
-  const message = reply.kind === "done" ? reply.refusal : undefined;
-  return message === undefined ? undefined : { refusal: { message, retryable: false } };
+  if (reply.kind !== "done" || reply.refusal === undefined) return undefined;
+  return { refusal: { message: reply.refusal, retryable: reply.mayRetry === true } };
 }
 
 export class WaitRequests {
@@ -61,6 +64,8 @@ export class WaitRequests {
         const { kind, name, turn, value } = request;
         return refusalIn(await ask({ kind, token, cursor: { name, turn, value } })) ?? {};
       }
+      case "emit":
+        return await this.#emit(request);
       case "undo": {
         const { name, turn, try: tries = 1, child } = request;
         invariant(child !== undefined, "the node reads an undo before it reaches the job");
@@ -85,16 +90,32 @@ export class WaitRequests {
     if (queue !== undefined && quotas.holds({ queue })) {
       // What an earlier attempt has stored must not take the room for itself.
       if (await this.#lastLineOf(itemsStream(batch, page)) === line) return {};
-      // If the count fails, the previous one is used.
-      await quotas.count().catch(reportIfBug);
-      const full = quotas.takeItems(queue, utf8Bytes(line));
-      if (full !== null) noRoom = `the items of the fan-out can't be stored: ${full.detail}`;
+      const full = await this.#takeRoom(queue, utf8Bytes(line));
+      if (full !== undefined) noRoom = `the items of the fan-out can't be stored: ${full}`;
     }
     const { refusal } = refusalIn(await ask({ kind: "items", token, batch, page, line, noRoom })) ??
       {};
     return refusal === undefined
       ? {}
       : { refusal: { ...refusal, retryable: refusal.message === noRoom } };
+  }
+
+  async #emit({ first, entries }: EmitReport): Promise<WaitAnswer> {
+    const { token, ask, log, queue, quotas } = this.job;
+    const noRoom = queue !== undefined && quotas.holds({ queue })
+      ? await this.#takeRoom(queue, entries.reduce((sum, entry) => sum + charsOfEntry(entry), 0))
+      : undefined;
+    const reply = await ask({ kind: "emit", token, report: { first, entries }, noRoom });
+    if (reply.kind === "done" && reply.warning !== undefined) log(reply.warning);
+    return refusalIn(reply) ?? {};
+  }
+
+  /** Resolves with the reason if the queue's namespace has no room for so many bytes. */
+  async #takeRoom(queue: string, bytes: number): Promise<string | undefined> {
+    const { quotas } = this.job;
+    // If the count fails, the previous one is used.
+    await quotas.count().catch(reportIfBug);
+    return quotas.takeItems(queue, bytes)?.detail;
   }
 
   async #lastLineOf(stream: string): Promise<string | undefined> {

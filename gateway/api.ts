@@ -13,6 +13,7 @@ import { keyRoutes } from "./keys/key_routes.ts";
 import { signInRoutes } from "./auth/oidc/sign_in_routes.ts";
 import type { EventStreams } from "./events/event_streams.ts";
 import { eventRoutes } from "./events/event_routes.ts";
+import { streamRoute } from "./events/stream_route.ts";
 import { waitRoute } from "./events/wait_route.ts";
 import { fileRoutes } from "./files/file_routes.ts";
 import { FlowParser } from "./flows/flow_parser.ts";
@@ -155,6 +156,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...uniqueRoutes(clock),
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
+    streamRoute({ clock, streams }),
     ...queueRoutes(pausesOf(services, parts.clock), parts.configuredQueue),
   ];
 }

@@ -489,6 +489,11 @@ export interface HandlerContext extends Submit {
   /** The innermost step that is running. Throws outside of steps. */
   currentStep<Cursor = unknown>(): CurrentStep<Cursor>;
   /**
+   * Adds `value` (JSON, at most 256 Ki characters) to the job's stream, which `GET /job/{id}/stream` passes on. Only
+   * inside a step: if that try fails, readers are told to discard its chunks. It waits only if the node falls behind.
+   */
+  emit(value: unknown): Promise<void>;
+  /**
    * Guards a change of the code: false for a job that had passed this place before the change, and otherwise true. A job
    * gets the same answer in every replay.
    */

@@ -38,6 +38,7 @@ export interface ActorsOptions extends
     | "hasHoldRevision"
     | "hasStartsRevision"
     | "hasOrderRevision"
+    | "hasStreamRevision"
     | "valueBytesMax"
   >,
   Pick<RemoteWorkersOptions, "usesProbation" | "retriesOnProbation">,

@@ -167,6 +167,7 @@ export function assemble(options: AssemblyOptions): Assembly {
       versions.allows("large-values") ? config.limits.valueKiB * 1024 : undefined,
     hasStartsRevision: () => versions.allows("workflows-4"),
     hasOrderRevision: () => versions.allows("workflows-5"),
+    hasStreamRevision: () => versions.allows("streams"),
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;

@@ -57,6 +57,8 @@ import {
 import { type JobStep, refused, unchanged, withSkipped, withState } from "./step.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
+import { withDiscards } from "./stream/discarding.ts";
+import { emit, storeEmittedStep } from "./stream/emitting.ts";
 import { amend } from "./commands/amend.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release, withParking } from "./upfront.ts";
 import { update } from "./commands/update.ts";
@@ -141,7 +143,10 @@ export function jobBehaviour(
       const change = { before: job, message };
       const timed = withParking(withRerunOrder(received, change, context), change, context);
       const warned = withSignalWarningLogged(timed, job);
-      const changed = withAftermath(withChangedBy(warned, message), job, context);
+      const changed = withDiscards(
+        withAftermath(withChangedBy(warned, message), job, context),
+        change,
+      );
       const listed = message.kind === "collect" ? changed : withListSettled(changed, job);
       const step = withSkipped(withState(listed, routed(listed.state, isForWorkers)), context);
       const { id, nextVersion: version, nowMs: atMs } = context;
@@ -283,6 +288,10 @@ function receive(
       return storeItems(job, message, context);
     case "cursor":
       return storeCursor(job, message);
+    case "emit":
+      return emit(job, message, context);
+    case "emitted-step":
+      return storeEmittedStep(job, message);
     case "undoable":
       return storeUndo(job, message, context);
     case "undo-next":

@@ -14,6 +14,7 @@ import { decodeReceipt, RECEIPT_KIND } from "./collect/receipts_driver.ts";
 import { journalsOfRun } from "./continuing.ts";
 import { observersBy } from "./events.ts";
 import { LOG_STREAM } from "./state.ts";
+import { journalsOfStream } from "./stream/state.ts";
 import { CHILD_NEWS_MARK, CHILD_OUTBOX } from "./waits/outbox.ts";
 import { ChildNewsDriver } from "./waits/outbox_driver.ts";
 import { fanOutJournalsOf } from "./waits/state.ts";
@@ -49,11 +50,12 @@ function readJob(snapshot: Snapshot): void {
 function journalsOfJob(snapshot: Snapshot): readonly string[] {
   // Whatever writes a line for a job has changed the job before, or does so in the same commit.
   if (snapshot.version === 1) return [];
-  const { run, waits, spec } = ifReadable(() => decodeJob(snapshot)) ?? {};
+  const { run, waits, spec, stream } = ifReadable(() => decodeJob(snapshot)) ?? {};
   return [
     LOG_STREAM,
     ...spec && isOpen(spec) ? [ITEMS_STREAM] : [],
     ...journalsOfRun({ run, waits }),
     ...waits === undefined ? [] : fanOutJournalsOf(waits),
+    ...stream === undefined ? [] : journalsOfStream(stream),
   ];
 }

@@ -7,6 +7,7 @@ import type { Draft } from "../../runtime/snapshot.ts";
 import type { Item } from "./collect/list.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
+import type { EmitReport } from "./attempt/chunks.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
@@ -103,6 +104,21 @@ type JobOrder =
   }
   /** The attempt `token` saves the cursor of a step. */
   | { readonly kind: "cursor"; readonly token: string; readonly cursor: StepCursor }
+  /** The attempt `token` adds to the stream. `noRoom`: why its namespace has no room for that. */
+  | {
+    readonly kind: "emit";
+    readonly token: string;
+    readonly report: EmitReport;
+    readonly noRoom?: string | undefined;
+  }
+  /** The attempt `token` stores the `line` of a step whose last chunk has the number `last`. */
+  | {
+    readonly kind: "emitted-step";
+    readonly token: string;
+    readonly step: string;
+    readonly last: number;
+    readonly line: string;
+  }
   /** The attempt `token` is about to store a step that the job `child` undoes. */
   | {
     readonly kind: "undoable";
@@ -212,6 +228,8 @@ type JobOrder =
     readonly kind: "rerun";
     readonly waits: JobWaits;
     readonly begun: JobState["begun"];
+    /** The steps that have chunks in the stream, and don't stay. */
+    readonly discards?: readonly string[] | undefined;
     /** As in a retry. */
     readonly parents?: string | undefined;
     /** It starts at this time instead of now. */
@@ -282,8 +300,10 @@ export type JobReply =
     readonly kind: "done";
     /** What may surprise the user who asked for it. */
     readonly warning?: string;
-    /** To `wait`, `items` and `undoable`: the attempt is current, but asks for more than a job may have. */
+    /** To a request of an attempt: that is current, but asks for more than a job may have. */
     readonly refusal?: string;
+    /** With `refusal`: a later attempt may succeed. */
+    readonly mayRetry?: true;
     /** To `wait`. `nextMs`: when the first awaited wait ends by itself. */
     readonly waits?: {
       readonly isApplied: boolean;

@@ -6,6 +6,7 @@ import type { ActorId, InstanceId } from "../../runtime/ids.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
+import type { JobStream } from "./stream/state.ts";
 import type { Traits } from "./submitting/submission.ts";
 import type { JobWaits } from "./waits/state.ts";
 
@@ -154,6 +155,8 @@ export interface JobState {
   readonly submittedTraits?: readonly (Traits | null)[] | undefined;
   /** Its waits and its mailbox; absent: it has had neither waits nor signals. */
   readonly waits?: JobWaits;
+  /** Absent: no step of its run has emitted. */
+  readonly stream?: JobStream;
   /** Who changed it last, or ran it again or at once, as in `JobSpec.submitter`; absent: unknown. */
   readonly changedBy?: string;
   /** Who cancelled it last, likewise. */

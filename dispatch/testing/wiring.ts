@@ -27,6 +27,7 @@ export function plainAttemptOptions(clock: Clock) {
     hasHoldRevision: () => true,
     hasStartsRevision: () => true,
     hasOrderRevision: () => true,
+    hasStreamRevision: () => true,
     valueBytesMax: () => undefined,
     quotas: NO_QUOTAS,
     coolDown: () => Promise.resolve(),

@@ -23,7 +23,7 @@ import {
   type WaitAnswer,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
-import { isWaitReport, isWaitRequest } from "./wait_reports.ts";
+import { isJson, isWaitReport, isWaitRequest } from "./wait_reports.ts";
 import type { HandlerCode } from "../catalog/handler_code.ts";
 import type { RawHandler } from "../catalog/catalog.ts";
 import type { HookName } from "../file_hooks.ts";
@@ -345,15 +345,6 @@ function isStepTimes(value: unknown): boolean {
 }
 
 /** A status becomes part of its job's events as it is. */
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return !/[\n\r]/.test(text);
-  } catch {
-    return false;
-  }
-}
-
 function isSubmitCall(value: unknown): value is SubmitCall {
   if (!isRecord(value)) return false;
   if (value.kind === "unfit") return isText(value.problem, TEXT_CHARS_MAX);
@@ -366,7 +357,7 @@ function isSubmitCall(value: unknown): value is SubmitCall {
 function isStepEffects(value: unknown): value is StepEffects {
   if (!isRecord(value)) return false;
   const { submitted, inner, position, error, backoffMs } = value;
-  return [position, value.try, backoffMs].every((number) =>
+  return [position, value.try, backoffMs, value.emitted].every((number) =>
     number === undefined || isCount(number)
   ) &&
     isCallOrder(value) && (value.status === undefined || isStatus(value.status)) &&

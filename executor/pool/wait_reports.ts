@@ -1,7 +1,13 @@
 /**
- * Checks what a handler's sandbox sends about waits: its data is untrusted.
+ * Checks what a handler's sandbox sends about waits and its stream: its data is untrusted.
  * @module
  */
+import {
+  CHUNK_CHARS_MAX,
+  EMIT_REPORT_MAX,
+  type EmitEntry,
+  fitsReport,
+} from "../../actors/job/attempt/chunks.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import {
@@ -33,6 +39,11 @@ export function isWaitRequest(value: unknown): value is WaitRequest {
   if (request.kind === "cursor") {
     return isKey(request) && isText(request.value, CURSOR_CHARS_MAX.each);
   }
+  if (request.kind === "emit") {
+    const { first, entries } = request;
+    return isWhole(first, 1, Number.MAX_SAFE_INTEGER) &&
+      isList(entries, EMIT_REPORT_MAX.entries, isEmitEntry) && fitsReport(entries as EmitEntry[]);
+  }
   if (request.kind === "undo") {
     return isKey(request) && isWhole(request.try ?? 1, 1, JOURNAL_LINES_MAX) &&
       isChildCall(request);
@@ -55,6 +66,23 @@ export function isWaitReport(value: unknown): value is WaitReport {
     isList(begin, NEW_WAITS_MAX, isNewWait) &&
     arePayloadsBounded(begin.map((wait) => fieldsOf(wait).payload)) &&
     isList(awaited, 2 * JOURNAL_LINES_MAX, (id) => isText(id, WAIT_ID_CHARS_MAX));
+}
+
+/** Tells whether `text` is JSON in one line. */
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return !/[\n\r]/.test(text);
+  } catch {
+    return false;
+  }
+}
+
+function isEmitEntry(value: unknown): boolean {
+  const entry = fieldsOf(value);
+  if (!isKey(entry)) return false;
+  if (!("value" in entry)) return entry.discard === true;
+  return isText(entry.value, CHUNK_CHARS_MAX) && isJson(entry.value as string);
 }
 
 function isNewWait(value: unknown): boolean {

@@ -29,7 +29,9 @@ export function withChildren(report: WaitReport, read: ReadCall): WaitReport {
 
 /** The same for any request. The items of a fan-out are checked now, and count for quotas when they get their child. */
 export function checkedRequest(request: WaitRequest, read: ReadCall): WaitRequest {
-  if (request.kind === "outcomes" || request.kind === "cursor") return request;
+  if (request.kind === "outcomes" || request.kind === "cursor" || request.kind === "emit") {
+    return request;
+  }
   if (request.kind === "wait") return { kind: "wait", ...withChildren(request, read) };
   if (request.kind === "undo") return { ...request, child: childOf(request, read) };
   const children = request.payloads.map((payload) =>

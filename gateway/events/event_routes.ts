@@ -162,10 +162,10 @@ async function followAll(
 }
 
 /** A stream that ends with what its reader proved; undefined when there are too many. */
-function openFor(
+export function openFor(
   { principal: { untilMs, revoked } }: Caller,
   { streams, clock }: EventsDeps,
-  encode: (event: StreamedEvent) => string,
+  encode = (event: StreamedEvent) => message("job", eventView(event), String(event.version)),
 ): EventStream | undefined {
   const stream = streams.open(encode);
   if (stream === undefined) return undefined;
@@ -197,11 +197,7 @@ async function followJob(
   seen: number | undefined,
 ): Promise<Response | Problem> {
   const { clock, caller, caller: { jobs } } = deps;
-  const stream = openFor(
-    caller,
-    deps,
-    (event) => message("job", eventView(event), String(event.version)),
-  );
+  const stream = openFor(caller, deps);
   if (stream === undefined) return TOO_MANY_STREAMS;
   try {
     if (await streamJob({ jobs, clock, stream, id, seen })) {

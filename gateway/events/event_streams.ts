@@ -47,8 +47,13 @@ export function eventResponse(body: ReadableStream<Uint8Array> | string | null):
 
 /** One message of a stream as text. `data` becomes one line of JSON. */
 export function message(event: string, data: unknown, id?: string): string {
+  return messageOfText(event, JSON.stringify(data), id);
+}
+
+/** The same for JSON text in one line. */
+export function messageOfText(event: string, data: string, id?: string): string {
   const idLine = id === undefined ? "" : `id: ${id}\n`;
-  return `${idLine}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`;
+  return `${idLine}event: ${event}\ndata: ${data}\n\n`;
 }
 
 /** One reader. */
@@ -61,6 +66,7 @@ export class EventStream {
   /** Of the outcomes of the events that wait. */
   #waitingChars = 0;
   #onEnd: (() => void)[] = [];
+  #onRoom: (() => void) | undefined;
   #ended = false;
 
   constructor(
@@ -69,7 +75,10 @@ export class EventStream {
   ) {
     this.body = new ReadableStream<Uint8Array>({
       start: (controller) => void (this.#controller = controller),
-      pull: () => this.#fill(),
+      pull: () => {
+        this.#fill();
+        this.#onRoom?.();
+      },
       cancel: () => this.#finish(),
     }, { highWaterMark: EVENT_BUFFER_BYTES, size: (chunk) => chunk.length });
     this.write(`retry: ${EVENT_RETRY_MS}\n\n`);
@@ -81,7 +90,13 @@ export class EventStream {
     else this.#onEnd.push(tell);
   }
 
-  /** Sends a message right away. For the beginning of a stream. */
+  /** Resolves when the reader has room, with false if the stream has ended. For one writer at a time. */
+  async whenRoom(): Promise<boolean> {
+    while (!this.#ended && !this.#room()) await new Promise<void>((wake) => this.#onRoom = wake);
+    return !this.#ended;
+  }
+
+  /** Sends a message right away: at the beginning of a stream, or when it has room. */
   write(text: string): void {
     if (!this.#ended) this.#controller?.enqueue(ENCODER.encode(text));
   }
@@ -110,8 +125,8 @@ export class EventStream {
   }
 
   /** Says goodbye and closes. Idempotent. */
-  end(event: string, data: unknown): void {
-    this.write(message(event, data));
+  end(event: string, data: unknown, id?: string): void {
+    this.write(message(event, data, id));
     // If the client has just gone, the server cancels the stream during that write. Closing it then would throw.
     if (this.#ended) return;
     this.#finish();
@@ -136,6 +151,7 @@ export class EventStream {
     this.#ended = true;
     this.#held = [];
     this.#waiting.length = 0;
+    this.#onRoom?.();
     for (const tell of this.#onEnd.splice(0)) tell();
   }
 }

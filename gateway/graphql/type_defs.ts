@@ -96,6 +96,7 @@ const NAMES: TypeHints["names"] = {
   "JobInput.throttle": "ThrottleInput",
   "JobInput.collect": "JSON",
   "Job.collected": "Collected",
+  "Job.stream": "JobStream",
   RetryRequest: "RetryInput",
   "Flow.jobs": "FlowJob",
   "FlowJob.error": "JobError",

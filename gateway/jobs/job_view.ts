@@ -4,8 +4,8 @@
  * Intuition: payload, result, checkpoint and status are JSON text in the store and are spliced into the
  * answer as they are: they are never parsed on the way out, however large.
  *
- * Invariants: gateway.V1. Every documented field is always present, except `maxPostponements`, `collect` and `collected` if the
- * job has none.
+ * Invariants: gateway.V1. Every documented field is always present, except `maxPostponements`, `collect`, `collected` and
+ * `stream` if the job has none.
  * gateway.V2. The text is valid JSON if the stored texts are.
  * gateway.V3. A scheduled job whose time has come shows as pending.
  * @module
@@ -205,6 +205,9 @@ export const jobResponseSchema = z.strictObject({
   }).optional().meta({
     description: "Only for a job of collected items. The answer to an item has a null payload.",
   }),
+  stream: z.strictObject({ bytes: z.int() }).optional().meta({
+    description: "Only for a job whose steps have emitted: the stored size of its stream.",
+  }),
   scheduleId: z.string().nullable(),
   flowId: z.string().nullable(),
   upfront: z.strictObject({
@@ -359,6 +362,7 @@ function remainder(record: JobRecord) {
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
     collected: spec.collect ? listView(spec.collect) : undefined,
+    stream: job.stream && { bytes: job.stream.bytes },
     scheduleId: spec.scheduleId ?? null,
     flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
     upfront: job.upfront === undefined ? null : {

@@ -255,6 +255,16 @@ export class FakeJobService implements JobService {
     );
   }
 
+  /** Its jobs have emitted nothing, and their streams end at once. */
+  stream(id: string): ReturnType<JobService["stream"]> {
+    return this.#reach(() => {
+      const state = this.records.get(id)?.job.state;
+      if (state === undefined) return undefined;
+      const end = { kind: "end", state, place: { line: 1, entries: 0, check: 0 } } as const;
+      return { isAtEnd: true, next: () => Promise.resolve([end]), close() {} };
+    });
+  }
+
   signal(id: string): ReturnType<JobService["signal"]> {
     return this.#reach(() => this.records.has(id) ? { kind: "accepted" } : { kind: "missing" });
   }

@@ -70,9 +70,10 @@ export class FakeSystem implements ActorSystem {
   }
 
   /** The system's time; whoever waits lets it pass at once. */
-  get clock(): Pick<Clock, "wallMs" | "after"> {
+  get clock(): Clock {
     return {
       wallMs: () => this.nowMs,
+      monotonicMs: () => this.nowMs,
       after: (delayMs, fire) => {
         this.nowMs += delayMs;
         queueMicrotask(fire);

@@ -20,6 +20,7 @@ import {
   LOG_LINE_CHARS_MAX,
   STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
+import { CHUNK_CHARS_MAX, EMIT_REPORT_MAX, fitsReport } from "../../actors/job/attempt/chunks.ts";
 import { BATCH_NAME } from "../../actors/job/submitting/child_ids.ts";
 import {
   CURSOR_CHARS_MAX,
@@ -35,6 +36,7 @@ import {
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
   STARTS_REVISION,
+  STREAM_REVISION,
   WAIT_ID_CHARS_MAX,
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
@@ -241,7 +243,8 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(waitId).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal([REVISION, HOLD_REVISION, STARTS_REVISION, ORDER_REVISION]).optional(),
+  revision: z.literal([REVISION, HOLD_REVISION, STARTS_REVISION, ORDER_REVISION, STREAM_REVISION])
+    .optional(),
 };
 
 const rerunSchema = z.array(z.union([z.tuple([stepName, counter(1), counter(1)]), stepName])).max(
@@ -265,6 +268,15 @@ const begunSchema = z.strictObject({
   agoMs,
   error: z.strictObject({ name: z.string(), message: z.string() }).optional(),
 }).meta({ id: "WorkerBegunStep" });
+
+const emitEntrySchema = z.strictObject({
+  name: stepName,
+  turn: counter(1),
+  value: jsonText(CHUNK_CHARS_MAX).optional(),
+  discard: z.literal(true).optional(),
+}).refine(({ value, discard }) => (value === undefined) !== (discard === undefined), {
+  message: "must have either value or discard",
+}).meta({ id: "WorkerEmitEntry" });
 
 function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, shape: Shape) {
   return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
@@ -301,6 +313,7 @@ const reportSchema = z.discriminatedUnion(
       nested: z.boolean().optional(),
       position: counter(0).optional(),
       try: counter(1).optional(),
+      emitted: counter(1).optional(),
       error: errorSchema.optional(),
       retryable: z.boolean().optional(),
       backoffMs: whole(0, DURATION_MS_MAX).optional(),
@@ -309,6 +322,10 @@ const reportSchema = z.discriminatedUnion(
     }),
     report("undo", { name: stepName, turn: counter(1), try: counter(1).optional(), ...childShape }),
     report("cursor", { name: stepName, turn: counter(1), value: jsonText(CURSOR_CHARS_MAX.each) }),
+    report("emit", {
+      first: counter(1),
+      entries: z.array(emitEntrySchema).min(1).max(EMIT_REPORT_MAX.entries),
+    }),
     report("wait", waitsShape),
     report("items", {
       ...waitKey,
@@ -355,7 +372,7 @@ const reportSchema = z.discriminatedUnion(
     report("cancelled", {}),
     report("interrupted", { begun: z.boolean().optional() }),
   ],
-  "must be a report whose kind is progress, status, begun, log, checkpoint, step, cursor, undo, submit, wait, items, outcomes, cooldown, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
+  "must be a report whose kind is progress, status, begun, log, checkpoint, step, cursor, emit, undo, submit, wait, items, outcomes, cooldown, completed, continued, failed, waiting, postponed, timeout, cancelled or interrupted",
 )
   .meta({ id: "WorkerReport" });
 
@@ -555,6 +572,9 @@ export function readReport(
       return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
     case "step": {
       const { name, result, turn, submitted = [], inner = [], position, error, backoffMs } = report;
+      if (report.emitted !== undefined && error !== undefined) {
+        return "emitted: is only for a step with a result; discard the chunks of a failed try";
+      }
       const marks = given({
         position,
         nested: report.nested || undefined,
@@ -563,6 +583,7 @@ export function readReport(
         afterError: report.afterError,
         status: report.status && inOneLine(report.status),
         try: report.try,
+        emitted: report.emitted,
         error: error && boundedError(error),
         retryable: report.retryable || undefined,
         backoffMs,
@@ -584,6 +605,20 @@ export function readReport(
         step,
         ...(runMs !== undefined && { times: { runMs, agoMs } }),
       };
+    }
+    case "emit": {
+      if (areNodesSince?.("0.9.0") === false) {
+        return "emit is refused while a node is older than 0.9.0";
+      }
+      const entries = report.entries.map(({ name, turn, value }) =>
+        value === undefined
+          ? { name, turn, discard: true } as const
+          : { name, turn, value: inOneLine(value) }
+      );
+      if (!fitsReport(entries)) {
+        return `entries: must end with the one that brings them to ${EMIT_REPORT_MAX.chars} characters`;
+      }
+      return { kind: "wait", token, seq, request: { kind: "emit", first: report.first, entries } };
     }
     case "wait":
     case "items":

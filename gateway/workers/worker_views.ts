@@ -26,6 +26,7 @@ const stepSchema = z.object({
   status: jsonText.optional(),
   nested: z.literal(true).optional(),
   try: z.int().optional(),
+  emitted: z.int().optional(),
   error: errorReport.optional(),
   retryable: z.literal(true).optional(),
   backoffMs: z.int().optional(),

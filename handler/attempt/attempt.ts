@@ -20,6 +20,7 @@ import {
   HOLD_REVISION,
   ORDER_REVISION,
   STARTS_REVISION,
+  STREAM_REVISION,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
 import {
@@ -43,6 +44,7 @@ import {
 import { BegunSteps } from "../steps/begun.ts";
 import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
+import { Emitter } from "../steps/emitter.ts";
 import type { StepScope } from "../steps/scope.ts";
 import type { Backoff, StepHost } from "../steps/parts.ts";
 import { notRunAgain } from "../steps/step_errors.ts";
@@ -95,6 +97,7 @@ export class Attempt implements StepHost, CheckpointHost {
   #guard: ReplayGuard | undefined;
   #begun: BegunSteps | undefined;
   #currentSteps: CurrentSteps | undefined;
+  #emitter: Emitter | undefined;
   #status: StatusReports | undefined;
   #patches: Patches | undefined;
   /** The first call of `ctx.submit` that no earlier attempt has made. */
@@ -253,6 +256,19 @@ export class Attempt implements StepHost, CheckpointHost {
       nowMs: () => this.#nowMs(),
       after: this.after,
       news: this.#parts.sink.news,
+    });
+  }
+
+  get emitter(): Emitter {
+    return this.#emitter ??= new Emitter({
+      ask: this.#parts.sink.wait,
+      after: this.after,
+      fail: (error) => this.endWith(this.#fate ?? failureOf(error)),
+      mayUse: () => {
+        const isKnown = (this.#facts.revision ?? 1) >= STREAM_REVISION;
+        if (!isKnown) void this.#halt(this.#untilUpgrade("ctx.emit", "0.9.0"));
+        return isKnown;
+      },
     });
   }
 
@@ -422,6 +438,7 @@ export class Attempt implements StepHost, CheckpointHost {
   close(): void {
     if (this.#status?.isDue && !this.guard.isRepeating) this.status.caughtUp();
     this.#begun?.close();
+    this.#emitter?.close();
     this.steps.close();
     endWatching(this.steps.deliveries);
   }

@@ -11,6 +11,7 @@
 import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
+import { StepScope } from "../steps/scope.ts";
 import { Attempt } from "./attempt.ts";
 import { forNode, withUndoForNode } from "./inherit_key.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
@@ -67,6 +68,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       return steps.use(name, fn, withUndoForNode(options, facts) as StepOptions<never>);
     }) as HandlerContext["step"],
     currentStep: (() => attempt.currentStep()) as HandlerContext["currentStep"],
+    emit: (value) => attempt.emitter.emit(StepScope.latestOf(steps), value),
     patched: (id) => attempt.patched(id),
     sleep: (when, options) => attempt.waits.sleep(when, options),
     waitFor: (signal, options) => attempt.waits.waitFor(signalName(signal), options) as never,

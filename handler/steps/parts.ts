@@ -18,6 +18,7 @@ import type { Warn } from "../guesses/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 import type { ValueLimit } from "../attempt/json.ts";
 import type { BegunSteps } from "./begun.ts";
+import type { Emitter } from "./emitter.ts";
 import type { RunningParts } from "./running.ts";
 import type { StepScope } from "./scope.ts";
 
@@ -46,6 +47,7 @@ export interface StepHost
   readonly hasOrderRevision: boolean;
   readonly status: StatusReports;
   readonly guard: ReplayGuard;
+  readonly emitter: Emitter;
   /** Undefined: a node keeps no times of steps. */
   readonly begun: BegunSteps | undefined;
   /** Starts a timer, and returns the function that cancels it. */

@@ -57,6 +57,10 @@ export class StepScope {
   endedAtMs: number | undefined;
   /** False once its function has ended: later calls belong to the step around it. */
   isOpen = true;
+  /** It has ended with an error. */
+  hasThrown = false;
+  /** As in `StepEffects`. */
+  emitted: number | undefined;
   /** It has read where an earlier try stopped. */
   resumes = false;
   hasReadCheckpoint = false;
@@ -85,6 +89,12 @@ export class StepScope {
   static of(owner: object): StepScope | undefined {
     let scope = current.getStore();
     while (scope?.isOpen === false) scope = scope.outer;
+    return scope !== undefined && scope.#owner === owner ? scope : undefined;
+  }
+
+  /** The step of `owner` that has started the running code, also if its function has ended. */
+  static latestOf(owner: object): StepScope | undefined {
+    const scope = current.getStore();
     return scope !== undefined && scope.#owner === owner ? scope : undefined;
   }
 

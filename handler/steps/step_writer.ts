@@ -83,9 +83,15 @@ export class StepWriter {
     const { keep, waits, host } = this.#parts;
     const nested = scope.outer !== undefined && host.hasHoldRevision;
     const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
-    const effects = isPlain && !nested
+    const emitted = failure === undefined && scope.emitted;
+    const effects = isPlain && !nested && !emitted
       ? scope.order && { submitted: [], inner: [], ...scope.record }
-      : { ...await scope.effects(), ...failure, ...(nested && { nested }) };
+      : {
+        ...await scope.effects(),
+        ...failure,
+        ...(nested && { nested }),
+        ...(emitted && { emitted }),
+      };
     const isReceived = failure?.backoffMs === undefined && !isMarker(name);
     this.#history.length++;
     await this.#deliveries.append(async (position) => {

@@ -521,12 +521,17 @@ export class Steps {
       result = await (timeoutMs === undefined
         ? work()
         : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
+      if (scope.emitted !== undefined) {
+        await host.emitter.stored(scope.emitted);
+      }
       await this.writer.store(scope, result, {
         stored: () => (running.noteStored(scope), ended()),
       });
       return { result };
     } catch (error) {
       const { name, turn, tries, outer } = scope;
+      scope.hasThrown = true;
+      if (scope.emitted !== undefined) host.emitter.discard(scope);
       if (deliveries.isOver && result !== undefined) throw endedBefore(name, error);
       host.begun?.failed(scope, error);
       call.isHalfDone ||= scope.resumes || scope.inner.length > 0;

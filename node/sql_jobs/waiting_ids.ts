@@ -62,6 +62,7 @@ export function withWaitingIds(
     logs: (id, query) => onceTaken(id, () => jobs.logs(id, query)),
     steps: (id, range) => onceTaken(id, () => jobs.steps(id, range)),
     timeline: (id) => onceTaken(id, () => jobs.timeline(id)),
+    stream: (id, wish) => onceTaken(id, () => jobs.stream(id, wish)),
     signal: (id, signal) => onceTaken(id, () => jobs.signal(id, signal)),
     dropSignals: (id, choice) => onceTaken(id, () => jobs.dropSignals(id, choice)),
     command: (id, command, terms) => onceTaken(id, () => jobs.command(id, command, terms)),

@@ -44,6 +44,7 @@ export function makeFakeContext(overrides: Partial<HandlerContext>, now: Date): 
     sleep: () => Promise.resolve(),
     progress: () => Promise.resolve(),
     status: () => Promise.resolve(),
+    emit: () => Promise.resolve(),
     log() {},
     currentStep: missing("currentStep"),
     submit: missing("submit"),

@@ -63,6 +63,7 @@ function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
     logs: "passes",
     steps: "passes",
     timeline: "passes",
+    stream: "passes",
     signal: "passes",
     dropSignals: "passes",
     queue: "passes",

@@ -46,6 +46,7 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     logs: "passes",
     steps: "passes",
     timeline: "passes",
+    stream: "passes",
     signal: "passes",
     dropSignals: "passes",
     queue: "passes",

@@ -115,6 +115,7 @@ function limitedJobs(
     logs: "passes",
     steps: "passes",
     timeline: "passes",
+    stream: "passes",
     queue: "passes",
     queueSettings: "passes",
     setQueue: "passes",

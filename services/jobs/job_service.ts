@@ -26,6 +26,7 @@ import {
 import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
 import { Fault, invariant } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -41,6 +42,8 @@ import type {
   RetryOptions,
   Unmet,
 } from "./requests.ts";
+import type { StreamReader, StreamWish } from "../streams/events.ts";
+import { Streams } from "../streams/streams_driver.ts";
 import { dropSignals, sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
@@ -95,6 +98,7 @@ import { retakeUniqueKey } from "./unique_retry.ts";
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
+  readonly clock: Clock;
   /** Tells whether `jobs.strictSignalKeys` applies. */
   readonly hasStrictSignalKeys: () => boolean;
   /** The handlers that are loaded now. */
@@ -121,6 +125,7 @@ class Jobs implements JobService {
   readonly #system: ActorSystem;
   readonly #reader: JobReader;
   readonly #failures: Failures;
+  readonly #streams: Streams;
   readonly #submissions = new OrderedSubmissions();
 
   constructor(deps: JobServiceDeps) {
@@ -128,6 +133,8 @@ class Jobs implements JobService {
     this.#system = deps.system;
     this.#reader = new JobReader(deps.system);
     this.#failures = new Failures(deps.system, deps.clock);
+    const { clock, system, feed } = deps;
+    this.#streams = new Streams({ clock, system, feed, jobs: this.#reader });
   }
 
   get feed() {
@@ -423,6 +430,10 @@ class Jobs implements JobService {
   async timeline(id: string): Promise<Timeline | undefined> {
     const record = await this.get(id);
     return record && await readTimeline(this.#system, record);
+  }
+
+  async stream(id: string, wish: StreamWish): Promise<StreamReader | undefined> {
+    return isJobId(id) ? await this.#streams.open(id, wish) : undefined;
   }
 
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome> {

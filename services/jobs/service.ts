@@ -26,6 +26,7 @@ import type {
   RetryOptions,
   Unmet,
 } from "./requests.ts";
+import type { StreamReader, StreamWish } from "../streams/events.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Readiness, ShardView } from "../../runtime/system/actor_system.ts";
 
@@ -309,6 +310,8 @@ export interface JobService {
   steps(id: string, range?: StepRange): Promise<readonly JobStep[] | undefined>;
   /** A job's steps and waits; undefined when there is no such job. */
   timeline(id: string): Promise<Timeline | undefined>;
+  /** Opens what a job's steps emit; undefined when there is no such job. The caller closes it. */
+  stream(id: string, wish: StreamWish): Promise<StreamReader | undefined>;
   /** Puts a signal into a job's mailbox. */
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome>;
   dropSignals(id: string, choice: SignalChoice): Promise<DropOutcome>;

@@ -363,6 +363,12 @@ const TABLE = {
         "(orrery run ID starts one early)",
     },
   },
+  "streams": {
+    since: "0.9.0",
+    title: "a job's stream (ctx.emit)",
+    // Earlier versions would forget it when they next write the job.
+    stored: { [JOB_KIND]: (snapshot) => decodeJob(snapshot).stream !== undefined },
+  },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "metadata": {
     since: "0.5.0",

@@ -183,6 +183,7 @@ export function withVersionGate(
       logs: "passes",
       steps: "passes",
       timeline: "passes",
+      stream: "passes",
       queue: "passes",
       queueSettings: "passes",
       queueUse: "passes",

@@ -74,6 +74,8 @@ export interface StepEffects extends CallOrder {
   readonly position?: number;
   /** 2 for its second try, and so on; only the last one counts. Absent: the first. */
   readonly try?: number;
+  /** It has a result, and has emitted: the number of its last chunk among its attempt's entries (chunks.ts). */
+  readonly emitted?: number;
   /** It threw this, and its handler went on: a replay throws it again. */
   readonly error?: ErrorReport;
   /** That error allows a retry. */

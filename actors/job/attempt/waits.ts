@@ -8,6 +8,7 @@
  */
 import { fnv1a } from "../../../runtime/ids.ts";
 import type { Submission } from "../submitting/submission.ts";
+import type { EmitReport } from "./chunks.ts";
 import type { ErrorReport } from "./error.ts";
 
 /** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
@@ -18,6 +19,8 @@ export const HOLD_REVISION = 3;
 export const STARTS_REVISION = 4;
 /** The one in which steps and waits record their order (`CallOrder`), steps their status, and jobs can pause. Likewise. */
 export const ORDER_REVISION = 5;
+/** The one in which steps can emit (chunks.ts). Likewise. */
+export const STREAM_REVISION = 6;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
@@ -160,6 +163,8 @@ export type WaitRequest =
   }
   /** Stores a cursor; `null` deletes it. */
   | { readonly kind: "cursor" } & StepCursor
+  /** Adds to the job's stream. */
+  | { readonly kind: "emit" } & EmitReport
   /** Stores the job that undoes a step, before that step's result. */
   | {
     readonly kind: "undo";

@@ -22,6 +22,7 @@ import type {
   ServiceLevel,
   UpfrontState,
 } from "../state.ts";
+import { readStream } from "../stream/state.ts";
 import type { Traits } from "../submitting/submission.ts";
 import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
@@ -56,7 +57,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
- * f status before an error · g first start · p postponements · q cooldowns.
+ * f status before an error · g first start · p postponements · q cooldowns · S its stream (stream/state.ts).
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -111,6 +112,7 @@ export function encodeHead(job: JobState): string {
     r: job.returns,
     p: job.postponements,
     q: job.cooldowns,
+    S: job.stream,
     g: typeof firstStartedAtMs === "number" ? firstStartedAtMs - birthMs : firstStartedAtMs,
     u: job.submitted?.length ? job.submittedTraits : undefined,
     o: watchedToMs === undefined ? undefined : watchedToMs - birthMs,
@@ -190,6 +192,7 @@ export function decodeHead(
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
+  if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   if (annotations.raw("u") !== undefined) {

@@ -216,8 +216,8 @@ const SMALL_EXPONENT = 10;
  * A job's size, rounded up to a power of two. Of running jobs only a large payload counts, and the journals, which may
  * grow for hours: the rest is little, and changes soon.
  */
-function sizeExponentOf({ state, spec, result, checkpoint, waits }: JobState): number {
-  const journals = waits?.journalBytes ?? 0;
+function sizeExponentOf({ state, spec, result, checkpoint, waits, stream }: JobState): number {
+  const journals = (waits?.journalBytes ?? 0) + (stream?.bytes ?? 0);
   if (state === "running") return exponentOf(journals + largeInputChars(spec));
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;

@@ -191,13 +191,8 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
   }
   const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
   const failedCalls = callsToReplace(waits, error);
-  const own = undos.filter(({ outcome, superseded }) => outcome === undefined && !superseded);
-  const steps = [
-    ...rerun,
-    ...undone?.steps ?? [],
-    ...own.map((one): StepTry => [one.name, one.turn, one.try]),
-  ];
-  const stepKeys = presentKeysOf(job, stepsInDoubt(job, own));
+  const steps = [...rerun, ...undoneStepsOf(waits)];
+  const stepKeys = presentKeysOf(job, stepsInDoubt(job, ofPresentSteps(undos)));
   return {
     checkpoint: "null",
     checkpointNote: undefined,
@@ -221,6 +216,16 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       notBegun: undefined,
     },
   };
+}
+
+/** The tries that a retry runs again because of the job's undos. */
+export function undoneStepsOf({ undos = [], undone }: JobWaits): StepTry[] {
+  const own = ofPresentSteps(undos).map((one): StepTry => [one.name, one.turn, one.try]);
+  return [...undone?.steps ?? [], ...own];
+}
+
+function ofPresentSteps(undos: readonly StepUndo[]): StepUndo[] {
+  return undos.filter(({ outcome, superseded }) => outcome === undefined && !superseded);
 }
 
 /** The steps that may have taken effect without completing, and that nothing has undone (waits.K1). */

@@ -101,8 +101,8 @@ export function reportWaits(
   };
 }
 
-/** A job may store so many items in a full namespace, as it may a checkpoint: its fan-out then waits for room. */
-const ALWAYS_STORED_BYTES = 64 * 1024;
+/** A job may store so many items, or chunks, in a full namespace, as it may a checkpoint. A fan-out then waits for room. */
+export const ALWAYS_STORED_BYTES = 64 * 1024;
 
 /** `items`: stores a page of a fan-out's items. */
 export function storeItems(

@@ -482,6 +482,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/job/{id}/stream": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * Read what a job's steps emit
+         * @description `chunk` has `{step, value}`. `discard` has `{step}`: drop the chunks of that step that you have, or all of them if `step` is null. `job` has the job's state, attempt, progress and status. `end` follows the last chunk of a finished job. If the connection closes before it, reconnect with Last-Event-ID, through any node.
+         */
+        readonly get: operations["streamJob"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/queues": {
         readonly parameters: {
             readonly query?: never;
@@ -2143,6 +2163,10 @@ export interface components {
                 readonly size: number;
                 /** @description It still takes items. */
                 readonly open: boolean;
+            };
+            /** @description Only for a job whose steps have emitted: the stored size of its stream. */
+            readonly stream?: {
+                readonly bytes: number;
             };
             readonly scheduleId: string | null;
             readonly flowId: string | null;
@@ -4884,6 +4908,7 @@ export interface components {
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
+                    readonly emitted?: number;
                     readonly error?: components["schemas"]["ErrorReport"];
                     /** @constant */
                     readonly retryable?: true;
@@ -5149,6 +5174,7 @@ export interface components {
             readonly nested?: boolean;
             readonly position?: number;
             readonly try?: number;
+            readonly emitted?: number;
             readonly error?: components["schemas"]["WorkerError"];
             readonly retryable?: boolean;
             readonly backoffMs?: number;
@@ -5175,13 +5201,20 @@ export interface components {
         } | {
             readonly token: string;
             /** @constant */
+            readonly kind: "emit";
+            readonly seq?: number;
+            readonly first: number;
+            readonly entries: readonly components["schemas"]["WorkerEmitEntry"][];
+        } | {
+            readonly token: string;
+            /** @constant */
             readonly kind: "wait";
             readonly seq?: number;
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5;
+            readonly revision?: 2 | 3 | 4 | 5 | 6;
         } | {
             readonly token: string;
             /** @constant */
@@ -5209,7 +5242,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5;
+            readonly revision?: 2 | 3 | 4 | 5 | 6;
         } | {
             readonly token: string;
             /** @constant */
@@ -5321,6 +5354,13 @@ export interface components {
             readonly bases?: readonly string[];
             readonly cause?: components["schemas"]["WorkerError"];
             readonly errors?: readonly components["schemas"]["WorkerError"][];
+        };
+        readonly WorkerEmitEntry: {
+            readonly name: string;
+            readonly turn: number;
+            readonly value?: string;
+            /** @constant */
+            readonly discard?: true;
         };
         readonly WorkerWait: {
             /** @constant */
@@ -5548,6 +5588,7 @@ export interface components {
                     /** @constant */
                     readonly nested?: true;
                     readonly try?: number;
+                    readonly emitted?: number;
                     readonly error?: components["schemas"]["ErrorReport"];
                     /** @constant */
                     readonly retryable?: true;
@@ -5965,6 +6006,7 @@ export type WorkerReport = components['schemas']['WorkerReport'];
 export type WorkerBegunStep = components['schemas']['WorkerBegunStep'];
 export type WorkerCall = components['schemas']['WorkerCall'];
 export type WorkerError = components['schemas']['WorkerError'];
+export type WorkerEmitEntry = components['schemas']['WorkerEmitEntry'];
 export type WorkerWait = components['schemas']['WorkerWait'];
 export type WorkerList = components['schemas']['WorkerList'];
 export type Worker = components['schemas']['Worker'];
@@ -7179,6 +7221,47 @@ export interface operations {
                 content: {
                     readonly "text/event-stream": string;
                 };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly streamJob: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /** @description the id of the last event that the client received */
+                readonly "Last-Event-ID"?: string;
+            };
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description Server-sent events */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "text/event-stream": string;
+                };
+            };
+            /** @description Last-Event-ID is that of `end`, and nothing has happened since */
+            readonly 204: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content?: never;
             };
             /** @description Refused */
             readonly default: {

@@ -174,6 +174,10 @@ export class NamespacedJobs implements JobService {
     return await this.get(id) === undefined ? undefined : await this.jobs.steps(id, range);
   }
 
+  stream(id: string, wish: Parameters<JobService["stream"]>[1]): ReturnType<JobService["stream"]> {
+    return this.jobs.stream(id, { ...wish, maySee: (queue) => covers(this.namespaces, queue) });
+  }
+
   async timeline(id: string): ReturnType<JobService["timeline"]> {
     return await this.get(id) === undefined ? undefined : await this.jobs.timeline(id);
   }

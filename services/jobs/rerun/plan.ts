@@ -12,6 +12,7 @@ import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import { ITEMS_PER_PAGE_MAX, waitId, type WaitKey } from "../../../actors/job/attempt/waits.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
+import { stepOf } from "../../../actors/job/stream/line.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import type { KnownJob } from "../../../actors/job/submitting/submission.ts";
 import { undoOfCall } from "../../../actors/job/waits/change.ts";
@@ -47,7 +48,8 @@ export const WAITS_BYTES_MAX = 1024 * 1024;
 /** The reruns that a job remembers. */
 const RERUNS_KEPT_MAX = 20;
 
-export interface Plan extends Pick<Extract<JobMessage, { kind: "rerun" }>, "waits" | "begun"> {
+export interface Plan
+  extends Pick<Extract<JobMessage, { kind: "rerun" }>, "waits" | "begun" | "discards"> {
   readonly lines: readonly Outline[];
 }
 
@@ -150,7 +152,15 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
       isCopied(line) ? copyOf(line, { at, numbers, reordered }) : []
     ),
     begun: orAbsent(job.begun?.filter((use) => kept.has(stepId(use))).map((use) => reordered(use))),
+    discards: orAbsent(history.lines.flatMap((line) => isCopied(line) ? [] : emitterOf(line))),
   };
+}
+
+/** The step of this line, if it has chunks in the job's stream. */
+function emitterOf(line: HistoryLine): string[] {
+  if ("wait" in line) return [];
+  const [name, , turn = 1, effects] = line.step;
+  return effects?.emitted === undefined ? [] : [stepOf({ name, turn })];
 }
 
 /** Lists the journals of the new outcomes, so that they are copied and deleted with the job's others. */
