@@ -33,10 +33,11 @@ type attempt struct {
 	hasSlot bool
 
 	mu               sync.Mutex   // guards what follows, and the assignment's Checkpoint and CheckpointFinal
-	steps            *stepHistory // nil until it is needed, like the next three
+	steps            *stepHistory // nil until it is needed, like the next four
 	waits            *waits
 	guard            *replayGuard
 	kept             *keptSubmissions
+	stream           *streamWriter
 	checkpoint       checkpoints
 	stepErrors       stepErrors
 	submissions      []*submission

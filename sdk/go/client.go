@@ -52,6 +52,8 @@ type Client struct {
 	http      *http.Client
 	sleep     func(context.Context, time.Duration) error
 
+	streamSilenceMax time.Duration
+
 	// Both are nil if calls don't share requests.
 	batcher *batcher
 	ends    *endWatcher
@@ -79,7 +81,8 @@ func NewClient(options ClientOptions) (*Client, error) {
 		http:     cmp.Or(options.HTTPClient, newHTTPClient()),
 		sleep:    sleep,
 
-		noSerialUntilMs: new(atomic.Int64),
+		streamSilenceMax: streamSilenceMax,
+		noSerialUntilMs:  new(atomic.Int64),
 	}
 	if _, isPlain := cmp.Or(client.http.Transport, http.DefaultTransport).(*http.Transport); isPlain {
 		client.batcher, client.ends = &batcher{client: client}, &endWatcher{client: client}
@@ -133,6 +136,7 @@ type request struct {
 	body           []byte
 	idempotencyKey string
 	batchToken     string
+	lastEventID    string
 	slowRequest    string      // the header Slow-Request, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
@@ -294,6 +298,9 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	}
 	if req.slowRequest != "" {
 		out.Header.Set("Slow-Request", req.slowRequest)
+	}
+	if req.lastEventID != "" {
+		out.Header.Set("Last-Event-ID", req.lastEventID)
 	}
 	if req.minimal {
 		out.Header.Set("Prefer", "return=minimal")

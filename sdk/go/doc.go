@@ -20,6 +20,7 @@
 // A job can also wait without holding a slot: see [Sleep], [WaitFor], [JobType.Call] and
 // [JobType.CallEach]. [StepWith] gives a step a key, retries or an undo job, [CurrentStep] has its cursor,
 // [Patched] lets code change while jobs wait, and [ContinueAsNew] lets a loop go on for ever.
+// What a step gives to [Emit], [JobHandle.Stream] reads as it comes.
 //
 // The package [orrery/orrerytest] tests handlers, and code that submits jobs, without a node.
 package orrery

@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -198,22 +197,14 @@ func (c *Client) readEnds(ctx context.Context, body []byte, each func(id string,
 		return false, 0
 	}
 	defer res.Body.Close()
-	var id, event string
 	for lines := bufio.NewReader(res.Body); ; {
-		line, err := lines.ReadBytes('\n')
+		event, err := readServerEvent(lines)
 		if err != nil {
 			return again, res.StatusCode
 		}
-		switch name, value, _ := bytes.Cut(bytes.TrimSpace(line), []byte(": ")); string(name) {
-		case "id":
-			id = string(value)
-		case "event":
-			event = string(value)
-		case "data":
-			again = again || event == "again"
-			if event == "job" || event == "problem" {
-				each(id, endEvent{event, value})
-			}
+		again = again || event.name == "again"
+		if event.name == "job" || event.name == "problem" {
+			each(event.id, endEvent{event.name, event.data})
 		}
 	}
 }

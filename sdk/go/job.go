@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -57,6 +56,7 @@ type Job struct {
 	FinishedAt  time.Time         `json:"finishedAt"`
 	Waiting     *Waiting          `json:"waiting"`
 	Collected   *Collected        `json:"collected"` // nil unless its payload was collected from items
+	Stream      *StreamSize       `json:"stream"`    // nil unless a step has emitted
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
@@ -172,16 +172,16 @@ func (h *JobHandle[R]) awaitEndEvent(ctx context.Context) bool {
 		return false
 	}
 	defer res.Body.Close()
-	for lines := bufio.NewScanner(res.Body); lines.Scan(); {
-		var event struct {
-			State State `json:"state"`
+	for lines := bufio.NewReader(res.Body); ; {
+		event, err := readServerEvent(lines)
+		if err != nil {
+			return false
 		}
-		data, isData := bytes.CutPrefix(lines.Bytes(), []byte("data:"))
-		if isData && json.Unmarshal(data, &event) == nil && event.State.Finished() {
+		var job struct{ State State }
+		if json.Unmarshal(event.data, &job) == nil && job.State.Finished() {
 			return true
 		}
 	}
-	return false
 }
 
 // Cancel cancels the job. A running attempt is stopped after it returns.

@@ -10,10 +10,11 @@ import (
 
 // The revisions of the protocol, and the releases whose nodes first had them.
 const (
-	revision, revisedRelease  = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
-	holdRevision, holdRelease = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
-	startsRevision            = 4          // starts of steps, and the status; likewise
-	orderRevision             = 5          // the order of steps and waits, and the status of a step; likewise
+	revision, revisedRelease      = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
+	holdRevision, holdRelease     = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
+	startsRevision                = 4          // starts of steps, and the status; likewise
+	orderRevision                 = 5          // the order of steps and waits, and the status of a step; likewise
+	streamRevision, streamRelease = 6, "0.9.0" // what steps emit; likewise
 )
 
 type workRequest struct {
@@ -96,6 +97,8 @@ func (a *assignment) hasHoldRevision() bool { return a.Revision >= holdRevision 
 func (a *assignment) hasStartsRevision() bool { return a.Revision >= startsRevision }
 
 func (a *assignment) hasOrderRevision() bool { return a.Revision >= orderRevision }
+
+func (a *assignment) hasStreamRevision() bool { return a.Revision >= streamRevision }
 
 type stepUse struct {
 	Name string `json:"name"`
@@ -238,6 +241,14 @@ type takenSignal struct {
 	position  int
 }
 
+// streamEntry is a chunk, or takes back the chunks of its step.
+type streamEntry struct {
+	Name    string `json:"name"`
+	Turn    int    `json:"turn"`
+	Value   string `json:"value,omitempty"`
+	Discard bool   `json:"discard,omitempty"`
+}
+
 // call is one SubmitOnCompletion.
 type call struct {
 	Request  string `json:"request"`
@@ -293,6 +304,9 @@ type reportBody struct {
 	Status       string        `json:"status,omitempty"`
 	Outer        *stepKey      `json:"outer,omitempty"`
 	AfterError   bool          `json:"afterError,omitempty"`
+	First        int           `json:"first,omitempty"`
+	Entries      []streamEntry `json:"entries,omitempty"`
+	Emitted      int           `json:"emitted,omitempty"`
 
 	failure error   // of an end that fails the attempt
 	run     *tryRun // the one that a step's report stores

@@ -118,8 +118,9 @@ type runningStep struct {
 	cursor      string // JSON text
 	resumesAt   string // "cursor" or "checkpoint", once it has read that
 	order       callOrder
-	status      string // the last one that was set inside it
-	position    int    // of its last stored try
+	status      string     // the last one that was set inside it
+	position    int        // of its last stored try
+	output      *tryOutput // of its latest try, once one has begun
 
 	lastRun *tryRun // of this try, once it has begun; the worker's mutex guards it
 
@@ -275,12 +276,17 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 
 func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string, err error) {
 	isStored := false
-	defer func() { a.endStep(step, isStored) }()
+	defer func() {
+		if !isStored {
+			a.discardChunks(step, err)
+		}
+		a.endStep(step, isStored)
+	}()
 	if result, err = a.tryStep(ctx, step); step.undo != nil && step.undo.isNeeded() {
 		err = cmp.Or(a.storeUndo(step, result), err)
 	}
 	if err == nil {
-		err = a.storeTry(step, reportBody{Result: result})
+		err = a.storeResult(step, result)
 	}
 	if err != nil {
 		return "", a.failStep(step, err)
@@ -316,7 +322,7 @@ func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, erro
 		a.restoreStatus()
 		a.mu.Unlock()
 	}
-	result, err := a.timeTry(step, func() (string, error) { return a.callInTime(ctx, step) })
+	result, err := a.timeTry(step, func() (string, error) { return a.callEmitting(ctx, step) })
 	continues, postponed := asError[*continuation](err) != nil, asError[*postponement](err)
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -376,6 +382,15 @@ func (a *attempt) reportedTry(step *runningStep) int {
 		return 0
 	}
 	return step.try
+}
+
+// storeResult stores a try's result after its chunks.
+func (a *attempt) storeResult(step *runningStep, result string) error {
+	emitted, err := a.storeChunks(step)
+	if err != nil {
+		return err
+	}
+	return a.storeTry(step, reportBody{Result: result, Emitted: emitted})
 }
 
 // storeTry stores how a try has ended, at the next position.

@@ -38,6 +38,9 @@ func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error
 			return "", err
 		}
 		result, err := a.callOnce(ctx, step)
+		if err != nil {
+			a.discardChunks(step, err)
+		}
 		if err == nil || err == errHalting || step.retry == nil || ctx.Err() != nil || a.fate() != nil {
 			return result, err
 		}

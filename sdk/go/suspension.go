@@ -174,7 +174,12 @@ func (a *attempt) isOver() bool { return a.returned || a.stopCause() != nil }
 func restart() reportBody { return reportBody{Kind: "postponed", UntilMs: pointer[int64](0)} }
 
 func (a *attempt) postponeForUpgrade(what, release string) reportBody {
-	a.worker.queueLogLine(a, what+" needs all nodes to be "+release+" or later, so the job is postponed until they are")
+	return a.awaitUpgrade(what + " needs all nodes to be " + release + " or later, so the job is postponed until they are")
+}
+
+// awaitUpgrade logs why the job can't go on yet, and returns the attempt's end.
+func (a *attempt) awaitUpgrade(why string) reportBody {
+	a.worker.queueLogLine(a, why)
 	return reportBody{Kind: "postponed", DelayMs: pointer[int64](upgradeDelayMs)}
 }
 

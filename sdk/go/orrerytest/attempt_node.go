@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	protocolRevision = 5
+	protocolRevision = 6
 	defaultAttempts  = 3
 )
 
@@ -34,6 +34,8 @@ type attemptNode struct {
 	outcome    Outcome
 	failure    report            // the report of the attempt's end, if that has failed
 	ids        map[string]string // of submitted jobs, by the place of their call
+	chunks     []chunk
+	kept       map[stepUse]bool // the steps whose results are stored with their chunks
 }
 
 type declaration struct {
@@ -56,6 +58,20 @@ type report struct {
 	Call      call
 	Submitted []call
 	Begin     []struct{ Kind, Name string }
+
+	Turn, Emitted int
+	Entries       []chunk
+}
+
+type stepUse struct {
+	Name string
+	Turn int
+}
+
+// chunk is an entry of the report "emit". No step gets a second try here, so one with a discard is never kept.
+type chunk struct {
+	stepUse
+	Value string
 }
 
 type call struct {
@@ -82,7 +98,7 @@ func newAttemptNode(payload any, options Options) (*attemptNode, error) {
 	}
 	return &attemptNode{
 		options: options, payload: string(job.Payload), checkpoint: string(checkpoint),
-		ended: make(chan error, 1), ids: map[string]string{},
+		ended: make(chan error, 1), ids: map[string]string{}, kept: map[stepUse]bool{},
 	}, err
 }
 
@@ -146,7 +162,10 @@ func (n *attemptNode) record(r report) object {
 		o.Status = json.RawMessage(r.Value)
 	case "checkpoint":
 		o.Checkpoint = json.RawMessage(r.Value)
+	case "emit":
+		n.chunks = append(n.chunks, r.Entries...)
 	case "step":
+		n.kept[stepUse{r.Name, r.Turn}] = r.Emitted > 0
 		if r.Error == nil && !marker.MatchString(r.Name) {
 			o.Steps = append(o.Steps, r.Name)
 		}
@@ -179,6 +198,16 @@ func (n *attemptNode) record(r report) object {
 		n.end(needsNode(r.describe()))
 	}
 	return verdict
+}
+
+// keptChunks returns what a reader has after the attempt, at whose end a node discards the tries that aren't stored.
+func (n *attemptNode) keptChunks() (values []json.RawMessage) {
+	for _, c := range n.chunks {
+		if n.kept[c.stepUse] {
+			values = append(values, json.RawMessage(c.Value))
+		}
+	}
+	return values
 }
 
 func (r report) describe() string {

@@ -63,6 +63,23 @@ func TestRunRecordsWhatAHandlerDoes(t *testing.T) {
 	})
 }
 
+func TestRunHasTheChunksThatAReaderKeeps(t *testing.T) {
+	got := Run(t, handlerOf(func(ctx context.Context) error {
+		answer := func(ctx context.Context, name string, end func(context.Context) error) error {
+			return errorOf(orrery.Step(ctx, name, func(ctx context.Context) (int, error) {
+				return 0, errors.Join(orrery.Emit(ctx, name), end(ctx))
+			}))
+		}
+		_ = answer(ctx, "caught", func(context.Context) error { return io.EOF })
+		_ = answer(ctx, "kept", func(ctx context.Context) error { return orrery.Emit(ctx, 2) })
+		return answer(ctx, "outer", func(ctx context.Context) error {
+			return errors.Join(answer(ctx, "inner", func(context.Context) error { return nil }), io.ErrClosedPipe)
+		})
+	}), 0, nil)
+	equal(t, errors.Is(got.Err, io.ErrClosedPipe), true)
+	equal(t, fmt.Sprintf("%s", got.Emitted), `["kept" 2 "inner"]`)
+}
+
 func TestRunPassesItsOptionsOn(t *testing.T) {
 	type key struct{}
 	job := mail

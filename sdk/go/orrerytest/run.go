@@ -46,7 +46,8 @@ type Outcome struct {
 	Postponed bool          // Err is from orrery.Postpone or the like
 	Delay     time.Duration // that of orrery.Postpone or orrery.RetryAfter
 
-	Steps      []string // those that have completed, in order: "NAME", or "NAME [key KEY]"
+	Steps      []string          // those that have completed, in order: "NAME", or "NAME [key KEY]"
+	Emitted    []json.RawMessage // the chunks of those steps, in order; those of failed steps are discarded
 	Logs       []string
 	Progress   float64 // the last one, like Status and Checkpoint
 	Status     json.RawMessage
@@ -92,6 +93,7 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 	}
 	check(t, cmp.Or(unsupported, worker.Stop(ctx)))
 	outcome := node.outcome
+	outcome.Emitted = node.keptChunks()
 	if err := failure.Load(); err != nil {
 		outcome.Err = withDefaultAdvice(*err, node.failure, o)
 	}

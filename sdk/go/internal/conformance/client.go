@@ -16,12 +16,12 @@ import (
 type anyJob = orrery.JobType[json.RawMessage, json.RawMessage]
 
 type call struct {
-	Call, Name, ID, Queue, UniqueKey, IdempotencyKey string
-	Payload, Collect                                 json.RawMessage
-	Key                                              any
-	Priority                                         int
-	DelayMs                                          milliseconds
-	Jobs                                             []call
+	Call, Name, ID, Queue, UniqueKey, IdempotencyKey, After string
+	Payload, Collect                                        json.RawMessage
+	Key                                                     any
+	Priority                                                int
+	DelayMs                                                 milliseconds
+	Jobs                                                    []call
 }
 
 func (c call) options() *orrery.SubmitOptions {
@@ -107,10 +107,37 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		return nil, job.Signal(ctx, c.Name, c.Payload, &orrery.SignalOptions{IdempotencyKey: c.IdempotencyKey, Key: c.Key})
 	case "timeline":
 		return job.Timeline(ctx)
+	case "stream":
+		return readStream(ctx, job, c.After)
 	case "logs":
 		return job.Logs(ctx)
 	}
 	return nil, fmt.Errorf("unknown call %q", c.Call)
+}
+
+func readStream(ctx context.Context, job *orrery.JobHandle[json.RawMessage], after string) (any, error) {
+	events := []map[string]any{}
+	for event, err := range job.Stream(ctx, &orrery.StreamOptions{LastEventID: after}) {
+		if err != nil {
+			return nil, err
+		}
+		fields := map[string]any{"type": event.Type}
+		if event.Type != orrery.StreamJob {
+			fields["id"] = event.ID
+		}
+		switch {
+		case event.State != "":
+			fields["state"] = event.State
+		case event.Type == orrery.StreamChunk:
+			fields["step"], fields["value"] = event.Step, event.Value
+		case event.Step == "":
+			fields["step"] = nil
+		default:
+			fields["step"] = event.Step
+		}
+		events = append(events, fields)
+	}
+	return events, nil
 }
 
 func idOf(job *orrery.Job, err error) (any, error) {

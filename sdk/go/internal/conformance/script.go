@@ -21,9 +21,9 @@ type script struct {
 type action struct {
 	Op, Text, Name, Message, Queue, Key string
 	Pause                               string
-	Attempt, Attempts, Times            int
+	Attempt, Attempts, Times, Count     int
 	On                                  []string
-	Fresh                               bool
+	Fresh, Invalid                      bool
 	Value, Payload, Collect             json.RawMessage
 	Percent                             float64
 	Ms, DelayMs                         milliseconds
@@ -160,6 +160,8 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		return orrery.StepWith(ctx, a.Name, func(ctx context.Context) ([]any, error) { return in.run(ctx, a.Do) }, &options)
 	case "current", "cursor":
 		return useCurrentStep(ctx, a)
+	case "emit":
+		return nil, emit(ctx, a)
 	case "patched":
 		return in.patched(ctx, a)
 	case "rethrow":
@@ -272,6 +274,25 @@ func useCurrentStep(ctx context.Context, a action) (any, error) {
 	var cursor any
 	err = step.Cursor(&cursor)
 	return map[string]any{"idempotencyKey": step.IdempotencyKey, "cursor": cursor}, err
+}
+
+func emit(ctx context.Context, a action) error {
+	var value any = a.Value
+	if a.Invalid {
+		value = make(chan int)
+	} else if a.Times > 0 {
+		var text string
+		if err := json.Unmarshal(a.Value, &text); err != nil {
+			return err
+		}
+		value = strings.Repeat(text, a.Times)
+	}
+	for range cmp.Or(a.Count, 1) {
+		if err := orrery.Emit(ctx, value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func failure(a action) error {
