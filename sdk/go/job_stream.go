@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
@@ -58,7 +58,8 @@ type StreamSize struct {
 // each [StreamDiscard], you end with the chunks of the steps whose results are stored, once and in order.
 //
 // It ends after [StreamEnd], or after an error, such as that of ctx. The first connection has the client's Attempts.
-// From then on, it reconnects for as long as ctx lasts, unless a node refuses it for good. options may be nil.
+// From then on, it reconnects for as long as ctx lasts, unless a node refuses it for good. Once that has
+// failed six times in a row, it warns [slog.Default]. options may be nil.
 func (h *JobHandle[R]) Stream(ctx context.Context, options *StreamOptions) iter.Seq2[*StreamEvent, error] {
 	return func(yield func(*StreamEvent, error) bool) {
 		r := streamReader{client: h.client, jobID: h.ID, lastID: cmp.Or(options, &StreamOptions{}).LastEventID}
@@ -103,6 +104,8 @@ func (r *streamReader) follow(ctx context.Context, each func(*StreamEvent) bool)
 			return interrupted.error
 		case r.hasConnected && (r.lastID != idBefore || time.Since(began) > backoffMax):
 			failures = 1
+		case r.hasConnected && failures == defaultAttempts:
+			slog.WarnContext(ctx, "orrery: a job's stream can't be read, and the client keeps trying", "job", r.jobID, "error", interrupted.error)
 		}
 		if err := r.client.sleep(ctx, max(min(interrupted.retryAfter, retryAfterMax), backoff(failures))); err != nil {
 			return err
@@ -146,7 +149,7 @@ func (r *streamReader) connect(ctx context.Context, path string, each func(*Stre
 				return nil
 			}
 		case "bye":
-			return r.lost(errors.New("it has closed the stream"))
+			return r.lost(fmt.Errorf("it has closed the stream with %s", sent.data))
 		}
 	}
 }
@@ -165,7 +168,8 @@ func (r *streamReader) refused(res *http.Response) error {
 	}
 	err := fmt.Errorf("can't read the stream of job %s%s: %w", r.jobID, why, refusalOf(res.StatusCode, body))
 	// During an upgrade, a load balancer has new nodes beside the old one.
-	if res.StatusCode == http.StatusTooManyRequests || res.StatusCode >= http.StatusInternalServerError || isOld && r.hasConnected {
+	if status := res.StatusCode; status == http.StatusRequestTimeout || status == http.StatusTooManyRequests ||
+		status >= http.StatusInternalServerError || isOld && r.hasConnected {
 		return &interruption{err, retryAfter(res.Header)}
 	}
 	return err

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +49,7 @@ func scriptedEvents(answers ...string) (*Client, *scriptedAPI) {
 func TestStreamResumesAfterItsLastWholeEvent(t *testing.T) {
 	client, api := scriptedEvents(
 		"200 : alive\n\n"+firstChunk+"id: 2\nevent: chunk\ndata: {\"step\":\"a\",\"value\":2}\n",
-		"refused", "503", "502", "500", "429 7", oldNode, "lost",
+		"refused", "503", "408", "500", "429 7", oldNode, "lost",
 		"200 event: job\r\ndata: {\"id\":\"a/b\",\"state\":\"running\"}\r\n\r\nid: 2\nevent: later\ndata: 1\n\nevent: bye\ndata: {}\n\n"+firstChunk,
 		"200 id: 3\nevent: discard\ndata: {\"step\":null}\n\n"+streamEnd+firstChunk,
 	)
@@ -79,6 +81,19 @@ func TestStreamEndsWithAnErrorThatWillNotPass(t *testing.T) {
 	client, _ := scripted("200 <html>")
 	_, err := readAll(t.Context(), client, nil)
 	contains(t, fmt.Sprint(err), "is not the stream of job a/b")
+}
+
+func TestStreamWarnsOnceOfAFaultThatLasts(t *testing.T) {
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	for count, warnings := range map[int]int{defaultAttempts - 1: 0, 3 * defaultAttempts: 1} {
+		logged.Reset()
+		byes := slices.Repeat([]string{"200 event: bye\ndata: {\"detail\":\"it is damaged\"}\n\n"}, count)
+		client, _ := scriptedEvents(append(byes, "200 "+streamEnd)...)
+		must(readAll(t.Context(), client, nil))
+		equal(t, strings.Count(logged.String(), "it is damaged"), warnings)
+	}
 }
 
 func TestStreamHasNothingAfterItsEnd(t *testing.T) {
