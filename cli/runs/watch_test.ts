@@ -89,3 +89,11 @@ Deno.test("watch tells refusals from wrong arguments", async () => {
   assert.equal((await watched(["j1", "--count", "2"], new Response())).code, 2);
   assert.equal((await watched(["--count", "none"], new Response())).code, 2);
 });
+
+Deno.test("watch exits with 3 if no node answers, and names the address", async () => {
+  for (const args of [["watch"], ["watch", "j1"]]) {
+    const { world, complaints } = fakeWorld();
+    assert.equal(await execute(args, world, { version: "1" }), 3);
+    assert.match(complaints.join(), /^cannot reach http:\S+: connection refused/);
+  }
+});

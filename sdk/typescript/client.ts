@@ -101,6 +101,8 @@ export type { JobCommand, MatchingJobs } from "./client/matching.ts";
 export { JobHandle } from "./client/job_handle.ts";
 export type { Deduplicated } from "./client/batcher.ts";
 export type { CallOptions } from "./client/job_handle.ts";
+export type { StreamEvent } from "./client/job_stream.ts";
+export type { BrowserRequest } from "./client/stream_response.ts";
 export type {
   FlowRequest,
   JobFilter,

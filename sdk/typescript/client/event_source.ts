@@ -35,6 +35,10 @@ export interface FollowOptions {
   /** Default: as the client reads. */
   readonly bigint?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** An event's `data` is `{json}`, with its text as the node has sent it. */
+  readonly isVerbatim?: boolean;
+  /** Gets the error that would end the events, once for each outage, and they go on. */
+  readonly onOutage?: (error: unknown) => void;
 }
 
 /** Events without end (client.E1, client.E2). Throws a `RefusedError` at once when there is nothing to follow. */
@@ -42,10 +46,10 @@ export async function* follow(
   requester: Requester,
   options: FollowOptions,
 ): AsyncGenerator<ServerEvent, never> {
-  const { path, signal } = options;
+  const { signal, onOutage } = options;
   let seen = options.lastEventId;
   for (let breaks = 1;; breaks++) {
-    let cause: unknown = new UnreachableError(path, "the stream ended");
+    let cause: unknown = "the stream ended";
     try {
       for await (const event of openEvents(requester, { ...options, lastEventId: seen })) {
         seen = event.id ?? seen;
@@ -58,7 +62,13 @@ export async function* follow(
       if (error instanceof UnsendableError) throw error;
       cause = error;
     }
-    if (breaks >= requester.attempts) throw cause;
+    if (breaks === Math.ceil(requester.attempts)) {
+      const error = cause instanceof RefusedError
+        ? cause
+        : new UnreachableError(requester.url, cause);
+      if (onOutage === undefined) throw error;
+      onOutage(error);
+    }
     await requester.wait(requester.backoffMs(breaks + 1), signal);
   }
 }
@@ -66,7 +76,7 @@ export async function* follow(
 /** One connection's events, until it ends or breaks. */
 export async function* openEvents(
   requester: Requester,
-  { path, lastEventId, signal, bigint }: FollowOptions,
+  { path, lastEventId, signal, bigint, isVerbatim }: FollowOptions,
 ): AsyncGenerator<ServerEvent, void> {
   const silence = new AbortController();
   const hush = () => silence.abort(new Error(`no data was received for ${SILENCE_MS_MAX} ms`));
@@ -85,10 +95,13 @@ export async function* openEvents(
       },
       signal: AbortSignal.any(bounds),
     });
-    if (!response.ok) throw new RefusedError(problemOf(response, await response.text()));
+    // 204 says that there is nothing more to follow.
+    if (!response.ok || response.status === 204) {
+      throw new RefusedError(problemOf(response, await response.text()));
+    }
     if (response.body === null) return;
     reader = response.body.getReader();
-    const parser = new EventParser((text) => requester.read(text, bigint));
+    const parser = new EventParser((json) => isVerbatim ? { json } : requester.read(json, bigint));
     for (;;) {
       throwIfAborted();
       const { done, value } = await reader.read();

@@ -14,6 +14,7 @@ import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
 import { follow, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
+import { followStream, type StreamEvent } from "./job_stream.ts";
 import { purgeWithOptions } from "./matching.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -25,6 +26,7 @@ import {
   type JobUpdate,
   type LogPage,
 } from "./shapes.ts";
+import { type BrowserRequest, streamResponse } from "./stream_response.ts";
 
 /** The wait between two looks at a job whose events do not come, ms. */
 const POLL_MS = 1_000;
@@ -124,6 +126,21 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       yield told;
       if (isFinal(told.state)) return;
     }
+  }
+
+  /** What its steps emit, from the start or behind the `eventId` in `after`, until the job has ended. */
+  async *stream<Value = unknown>(
+    { after, signal }: CallOptions & { readonly after?: string | undefined } = {},
+  ): AsyncGenerator<StreamEvent<Value>, void> {
+    const options = { path: this.#stream, lastEventId: after, signal, bigint: this.#bigint };
+    for await (const { event, id, data } of followStream(this.#requester, this.id, options)) {
+      yield { type: event, ...(id !== null && { eventId: id }), ...data } as StreamEvent<Value>;
+    }
+  }
+
+  /** Its stream as server-sent events, for your own route. Check first that the job is this user's. */
+  async streamResponse(request: BrowserRequest): Promise<Response> {
+    return await streamResponse(this.#requester, { id: this.id, path: this.#stream }, request);
   }
 
   /** A page of what its attempts have logged, oldest first, behind line `after`; go on with its `next`. */
@@ -327,6 +344,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   get #events(): string {
     return `${this.#path}/events`;
+  }
+
+  get #stream(): string {
+    return `${this.#path}/stream`;
   }
 
   /** For nodes without `POST /jobs/wait`. True when an event told of the end; false when the stream could not, or no longer, tell it. */
