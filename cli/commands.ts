@@ -73,13 +73,13 @@ const COMPLETION_COMMAND: ProgramCommand = {
   },
 };
 
-const { watch, apply, bench } = RUN_COMMANDS;
+const { watch, stream, apply, bench } = RUN_COMMANDS;
 
 const SECTIONS: readonly (Section & { readonly commands: Commands })[] = [
   { title: "Your project", commands: { init: INIT_COMMAND, ...START_COMMANDS } },
   {
     title: "Jobs",
-    commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, import: IMPORT_COMMAND },
+    commands: { ...JOB_COMMANDS, history: HISTORY_COMMAND, watch, stream, import: IMPORT_COMMAND },
   },
   { title: "Failures and search", commands: FAILURE_COMMANDS },
   {

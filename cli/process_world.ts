@@ -107,6 +107,7 @@ function interrupted(until: AbortSignal): Promise<void> {
 /** This process, as the world of a command. */
 export const PROCESS_WORLD: World = {
   print: console.log,
+  write: null,
   complain: console.error,
   status: Deno.stderr.isTerminal() ? showStatus : null,
   confirm: null,

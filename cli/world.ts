@@ -16,6 +16,8 @@ export interface FolderFile {
 export interface World {
   /** A line to stdout: what was asked for. */
   readonly print: (line: string) => void;
+  /** Text to stdout, which needn't end a line; null unless that is a terminal. */
+  readonly write: ((text: string) => void) | null;
   /** A line to stderr: what went wrong, or how something was understood. */
   readonly complain: (line: string) => void;
   /** Shows `text` in place of what it showed before, and `""` takes it away; null where nobody looks on. */

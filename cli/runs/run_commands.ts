@@ -5,6 +5,7 @@
 import type { ProgramCommand } from "../command.ts";
 import { apply } from "./apply.ts";
 import { bench } from "./bench.ts";
+import { stream } from "./stream.ts";
 import { watch } from "./watch.ts";
 
 /** More files than that are better kept in a folder. */
@@ -19,6 +20,12 @@ export const RUN_COMMANDS = {
     meanings: { count: "stop after this many changes" },
     examples: ["watch order-7", "watch --queue mail --state failed --json"],
     run: watch,
+  },
+  stream: {
+    takes: "ID",
+    summary: "show what a job's steps emit, until it finishes",
+    examples: ["stream chat-7", "stream chat-7 --json"],
+    run: stream,
   },
   apply: {
     operands: [1, FILES_MAX],

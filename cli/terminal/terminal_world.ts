@@ -26,7 +26,12 @@ export async function terminalWorld(world: World): Promise<World> {
   const hasColour = !world.env("NO_COLOR") && world.env("TERM") !== "dumb";
   const print = (text: string) =>
     world.print(hasColour ? coloured(printable(text)) : printable(text));
-  return { ...world, complain, print, confirm };
+  return { ...world, complain, print, write, confirm };
+}
+
+function write(text: string): void {
+  const bytes = new TextEncoder().encode(printable(text));
+  for (let at = 0; at < bytes.length;) at += Deno.stdout.writeSync(bytes.subarray(at));
 }
 
 function askYesOrNo(question: string): boolean {

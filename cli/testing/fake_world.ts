@@ -27,6 +27,7 @@ export function fakeWorld({ files = {}, ...parts }: WorldParts = {}): WorldUnder
   };
   const world: World = {
     print: (line) => void printed.push(line),
+    write: null,
     complain: (line) => void complaints.push(line),
     status: (text) => void statuses.push(text),
     confirm: null,
