@@ -10,7 +10,7 @@ import { Keys } from "../services/keys/key_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { BacklogService } from "../services/backlogs/backlog_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
-import { createJobService } from "../services/jobs/job_service.ts";
+import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
 import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
@@ -23,7 +23,7 @@ import { storeKindOf } from "../runtime/store/kinds.ts";
 import { IdMaker } from "../runtime/ids.ts";
 import type { Assembly } from "./assembly.ts";
 
-export interface ServicesOptions extends Assembly {
+export interface ServicesOptions extends Assembly, Pick<JobServiceDeps, "onStreamRefresh"> {
   readonly executor: Pick<Executor, "handlers" | "status">;
 }
 
@@ -70,6 +70,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       isForWorkers: options.isForWorkers,
       newIncarnation: options.newIncarnation,
       hasStrictSignalKeys: options.hasStrictSignalKeys,
+      onStreamRefresh: options.onStreamRefresh,
     }),
     workers: new WorkerService({
       system,

@@ -6,6 +6,7 @@
  * Not here: which events a reader gets (services/streams/).
  * @module
  */
+import { z } from "../../deps.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { StreamEvent, StreamPlace, StreamReader } from "../../services/streams/events.ts";
@@ -13,6 +14,7 @@ import { missing } from "../http/refusals.ts";
 import { INVALID_EVENT_ID, LAST_EVENT_ID, type RequestHeader } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobParams } from "../jobs/job_routes.ts";
+import { booleanText } from "../schemas/fields.ts";
 import { type EventsDeps, openFor } from "./event_routes.ts";
 import {
   EVENT_STREAM_TYPE,
@@ -37,6 +39,12 @@ const PLACE: RequestHeader<{ readonly place: StreamPlace; readonly hasEnded: boo
   },
 };
 
+const streamQuery = z.strictObject({
+  follow: booleanText.optional().meta({
+    description: "With false, `end` follows what is stored now, even if the job hasn't finished.",
+  }),
+});
+
 export function streamRoute(deps: EventsDeps): Route {
   return route({
     method: "GET",
@@ -50,13 +58,14 @@ export function streamRoute(deps: EventsDeps): Route {
       "progress and status. `end` follows the last chunk of a finished job. If the connection " +
       "closes before it, reconnect with Last-Event-ID, through any node.",
     params: jobParams,
+    query: streamQuery,
     headers: { "Last-Event-ID": PLACE },
     responses: {
       200: { description: "Server-sent events", type: EVENT_STREAM_TYPE },
       204: { description: "Last-Event-ID is that of `end`, and nothing has happened since" },
     },
-    handle: async ({ params: { id }, headers: { "Last-Event-ID": seen }, raw }, caller) => {
-      const reader = await caller.jobs.stream(id, { after: seen?.place });
+    handle: async ({ params: { id }, query, headers: { "Last-Event-ID": seen }, raw }, caller) => {
+      const reader = await caller.jobs.stream(id, { after: seen?.place, follows: query.follow });
       if (reader === undefined) return missing("job", id);
       // A browser reconnects for ever, unless it gets this status.
       const isOver = seen?.hasEnded && reader.isAtEnd;

@@ -130,7 +130,13 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   }, attempts);
   node.dispatcher.here.join(executor);
   useHandlers(executor.handlers(), node);
-  const services = servicesOf({ ...node, executor });
+  // These wait for a timer, and time must not be skipped before the readers have their news.
+  let streamReads = 0;
+  const onStreamRefresh = (read: Promise<void>) => {
+    streamReads++;
+    read.catch(() => {}).finally(() => streamReads--);
+  };
+  const services = servicesOf({ ...node, executor, onStreamRefresh });
   const gateway = createGateway(
     { ...services, node: nodeService(config, { system, slots, executor }) },
     { ...gatewayOptionsOf(node), pages: false },
@@ -174,7 +180,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     atRest: () => {
       const { actors, writesPending } = system.load();
       return system.readiness().ready && actors + writesPending + slots.running === 0 &&
-        attempts.unacknowledged === 0 && !declarations.isBusy;
+        attempts.unacknowledged === 0 && !declarations.isBusy && streamReads === 0;
     },
   };
 }

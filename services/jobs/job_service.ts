@@ -113,6 +113,8 @@ export interface JobServiceDeps extends SubmissionDeps {
   readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
   readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
+  /** Hears of each read of a job that the readers of its stream wait for. */
+  readonly onStreamRefresh?: ((read: Promise<void>) => void) | undefined;
 }
 
 /** The node's job service. It holds no resources: nothing to close. */
@@ -133,8 +135,8 @@ class Jobs implements JobService {
     this.#system = deps.system;
     this.#reader = new JobReader(deps.system);
     this.#failures = new Failures(deps.system, deps.clock);
-    const { clock, system, feed } = deps;
-    this.#streams = new Streams({ clock, system, feed, jobs: this.#reader });
+    const { clock, system, feed, onStreamRefresh: onRefresh } = deps;
+    this.#streams = new Streams({ clock, system, feed, jobs: this.#reader, onRefresh });
   }
 
   get feed() {

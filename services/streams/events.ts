@@ -38,6 +38,8 @@ export type StreamEvent =
 export interface StreamWish {
   /** Absent: it begins at the start. */
   readonly after?: StreamPlace | undefined;
+  /** False: `end` comes when it has what is stored, also if the job goes on. */
+  readonly follows?: boolean | undefined;
   /** Absent: it may see the jobs of all queues. */
   readonly maySee?: ((queue: string) => boolean) | undefined;
 }

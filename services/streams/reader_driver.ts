@@ -2,7 +2,7 @@
  * WatchingReader: one reader's way through a job's stream. It holds only its place, and takes lines when it has room.
  *
  * Invariants: stream.R1. It goes on only from a place whose check fits what it has received. Otherwise it discards all
- * chunks, and begins again. stream.R2. It ends only where the finished job's stream ends.
+ * chunks, and begins again. stream.R2. Unless it was asked not to follow, it ends only where the finished job's stream ends.
  * @module
  */
 import { damagedStream, FIRST_CHECK, type StreamLine } from "../../actors/job/stream/line.ts";
@@ -19,6 +19,7 @@ const START: StreamPlace = { line: 1, entries: 0, check: FIRST_CHECK };
 export class WatchingReader implements StreamReader {
   readonly #watch: StreamWatch;
   readonly #maySee: StreamWish["maySee"];
+  readonly #follows: boolean;
   readonly #onClose: () => void;
   #place: StreamPlace;
   /** The place comes from the caller, and hasn't been found in the stream yet. */
@@ -28,9 +29,14 @@ export class WatchingReader implements StreamReader {
   #wake: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(watch: StreamWatch, { after = START, maySee }: StreamWish, onClose: () => void) {
+  constructor(
+    watch: StreamWatch,
+    { after = START, follows = true, maySee }: StreamWish,
+    onClose: () => void,
+  ) {
     this.#watch = watch;
     this.#place = after;
+    this.#follows = follows;
     this.#maySee = maySee;
     const stop = watch.listen(() => this.#wake?.());
     this.#onClose = () => {
@@ -73,7 +79,9 @@ export class WatchingReader implements StreamReader {
         if (isStored) continue;
       }
       if (differ(job, this.#told)) return [{ kind: "job", job: this.#told = job }];
-      if (this.isAtEnd) return this.#last({ kind: "end", state: job.state, place: this.#place });
+      if (this.isAtEnd || !this.#follows) {
+        return this.#last({ kind: "end", state: job.state, place: this.#place });
+      }
       await new Promise<void>((wake) => this.#wake = wake);
     }
     return [];

@@ -43,6 +43,8 @@ export interface WatchDeps {
   readonly cache: LineCache;
   /** Bounds the reads for readers that are behind. */
   readonly loads: Turns;
+  /** Hears of each read of a job that readers wait for. */
+  readonly onRefresh?: ((read: Promise<void>) => void) | undefined;
 }
 
 export class StreamWatch {
@@ -94,6 +96,7 @@ export class StreamWatch {
     if (this.#nextRead !== undefined) return this.#nextRead.promise;
     const { promise } = this.#nextRead = withResolvers<void>();
     promise.catch(() => {});
+    this.#deps.onRefresh?.(promise);
     if (this.#isClosed) this.#nextRead.resolve();
     this.#plan();
     return promise;

@@ -7235,7 +7235,9 @@ export interface operations {
     };
     readonly streamJob: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                readonly follow?: boolean;
+            };
             readonly header?: {
                 /** @description the id of the last event that the client received */
                 readonly "Last-Event-ID"?: string;

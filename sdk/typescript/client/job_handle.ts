@@ -11,10 +11,10 @@ import { segment, withQuery } from "./address.ts";
 import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
-import { follow, openEvents } from "./event_source.ts";
+import { follow, type FollowOptions, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
-import { followStream, type StreamEvent } from "./job_stream.ts";
+import { followStream, keptAfter, type StreamChunk, type StreamEvent } from "./job_stream.ts";
 import { purgeWithOptions } from "./matching.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
@@ -129,13 +129,18 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   }
 
   /** What its steps emit, from the start or behind the `eventId` in `after`, until the job has ended. */
-  async *stream<Value = unknown>(
+  stream<Value = unknown>(
     { after, signal }: CallOptions & { readonly after?: string | undefined } = {},
   ): AsyncGenerator<StreamEvent<Value>, void> {
-    const options = { path: this.#stream, lastEventId: after, signal, bigint: this.#bigint };
-    for await (const { event, id, data } of followStream(this.#requester, this.id, options)) {
-      yield { type: event, ...(id !== null && { eventId: id }), ...data } as StreamEvent<Value>;
-    }
+    return this.#streamEvents({ path: this.#stream, lastEventId: after, signal });
+  }
+
+  /** The values that its steps have emitted so far, without discarded ones. */
+  async emitted<Value = unknown>({ signal }: CallOptions = {}): Promise<Value[]> {
+    const events = this.#streamEvents<Value>({ path: `${this.#stream}?follow=false`, signal });
+    let kept: StreamChunk<Value>[] = [];
+    for await (const event of events) kept = keptAfter(kept, event);
+    return kept.map(({ value }) => value);
   }
 
   /** Its stream as server-sent events, for your own route. Check first that the job is this user's. */
@@ -321,6 +326,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {
     const bigint = this.#bigint;
     return (await this.#requester.send<Job<Payload, Result>>({ ...request, bigint })).body;
+  }
+
+  async *#streamEvents<Value>(asked: FollowOptions): AsyncGenerator<StreamEvent<Value>, void> {
+    const options = { ...asked, bigint: this.#bigint };
+    for await (const { event, id, data } of followStream(this.#requester, this.id, options)) {
+      yield { type: event, ...(id !== null && { eventId: id }), ...data } as StreamEvent<Value>;
+    }
   }
 
   #read(text: string): unknown {
