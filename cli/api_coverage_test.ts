@@ -20,6 +20,7 @@ const BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
   "metrics": ["GET /metrics"],
   "backup": ["POST /backup"],
   "watch": ["GET /events", "GET /job/{id}/events"],
+  "stream": ["GET /job/{id}/stream"],
   "apply": ["PUT /schedule/{id}", "POST /schedule/preview"],
   "flow create": ["POST /flow"],
   "health": ["GET /readyz"],

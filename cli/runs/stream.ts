@@ -65,7 +65,9 @@ function outcome(
   world: World,
 ) {
   if (state !== "completed") {
-    world.complain(`job ${id} is ${state}: see orrery get ${id}`);
+    world.complain(
+      `job ${id} has ${state === "failed" ? "failed" : "been cancelled"}: see orrery get ${id}`,
+    );
     return EXIT.refused;
   }
   if (isEmpty) world.complain(`job ${id} has completed, and its stream is empty`);

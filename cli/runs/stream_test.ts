@@ -67,7 +67,7 @@ Deno.test("stream keeps a character and a line break whole that are cut between 
 Deno.test("stream tells how the job ended, and that it has emitted nothing", async () => {
   assert.deepEqual(await streamed("pipe", [job("failed"), chunk("a", "Kept"), end("failed")]), {
     code: 1,
-    shown: "Kept\n[job j1 is failed: see orrery get j1]\n",
+    shown: "Kept\n[job j1 has failed: see orrery get j1]\n",
   });
   assert.deepEqual(await streamed("terminal", [job("running"), end()]), {
     code: 0,

@@ -42,6 +42,7 @@ import { actorId } from "../../runtime/ids.ts";
 import { type FailureQuery, Failures } from "../../services/jobs/find/failures.ts";
 import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.ts";
 import { FakeSystem } from "./fake_system.ts";
+import type { StreamWish } from "../../services/streams/events.ts";
 import { FakeFeed } from "./fake_feed.ts";
 
 type Command = "cancel" | "revoke" | "retry" | "run-now" | BulkRequest["command"];
@@ -255,12 +256,13 @@ export class FakeJobService implements JobService {
     );
   }
 
-  /** Its jobs have emitted nothing, and their streams end at once. */
-  stream(id: string): ReturnType<JobService["stream"]> {
+  /** Its jobs have emitted nothing, and their streams end at once, as if they had completed. */
+  stream(id: string, { maySee }: StreamWish): ReturnType<JobService["stream"]> {
     return this.#reach(() => {
-      const state = this.records.get(id)?.job.state;
-      if (state === undefined) return undefined;
-      const end = { kind: "end", state, place: { line: 1, entries: 0, check: 0 } } as const;
+      const queue = this.records.get(id)?.job.spec.queue;
+      if (queue === undefined || maySee?.(queue) === false) return undefined;
+      const place = { line: 1, entries: 0, check: 0 };
+      const end = { kind: "end", state: "completed", place } as const;
       return { isAtEnd: true, next: () => Promise.resolve([end]), close() {} };
     });
   }

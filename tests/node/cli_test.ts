@@ -40,6 +40,7 @@ nodeSuite("the command line", {
     assert.match(await done(context, "counts"), /default +1/);
     assert.match(await done(context, "handlers"), /^greet +module/m);
     assert.match(await done(context, "watch", "j1"), /completed/);
+    assert.match(await done(context, "stream", "j1", "--json"), /"type":"end".*"completed"/);
     const { code, err } = await cli(context, "submit", "greet", "--priority", "12");
     assert.deepEqual([code, err.includes("priority: ")], [1, true]);
   },
