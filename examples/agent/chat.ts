@@ -4,7 +4,6 @@
  */
 import { type ModelMessage, streamText, z } from "./deps.ts";
 import { defineJob, type HandlerContext } from "./orrery.ts";
-import { LiveText } from "./live_text.ts";
 import { sendMail } from "./mail.ts";
 import { callProvider, models, PROVIDER_JOB } from "./provider.ts";
 import { search } from "./search.ts";
@@ -59,19 +58,17 @@ export const chat = defineJob({
 /** Returns only plain values. A step's result is stored as JSON, where the dates of the SDK's response would become text. */
 function askModel(ctx: HandlerContext, messages: ModelMessage[]) {
   return callProvider(ctx, async (options) => {
-    const id = crypto.randomUUID().slice(-12);
-    using live = new LiveText(ctx, id);
     const result = streamText({ ...options, model: models().chat, messages, tools, onError() {} });
     for await (const part of result.stream) {
       // The SDK doesn't throw the provider's error. It would only say "No output generated" later.
       if (part.type === "error") throw part.error;
-      if (part.type === "text-delta") live.write(part.text);
+      if (part.type === "text-delta") await ctx.emit(part.text);
     }
     ctx.signal.throwIfAborted();
     const problem = UNFINISHED[await result.finishReason];
     if (problem) throw Object.assign(new Error(problem), { retryable: false });
     return {
-      id,
+      id: crypto.randomUUID().slice(-12),
       text: await result.text,
       isAnswer: (await result.toolCalls).length === 0,
       // An invalid call is left out here, and the messages tell the model what was wrong with it.

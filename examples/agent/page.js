@@ -3,14 +3,12 @@
  * @module
  */
 
-/** @typedef {{reply: string, number: number, text: string}} Piece */
 /** @typedef {{key: string, recipient: string, body: string, outcome: string | null}} Draft */
-/**
- * @typedef {{question: string, state: string, answer: string | null, error: string | null, drafts: Draft[],
- *   pieces: Piece[], after: number}} Chat
- */
+/** @typedef {{question: string, state: string, error: string | null, drafts: Draft[]}} Chat */
 
-const POLL_EVERY_MS = 200;
+/** The drafts are in the application's database, and the page asks for them. The text comes as a stream. */
+const POLL_EVERY_MS = 500;
+const REOPEN_MS = 2_000;
 /** @type {Record<string, string>} */
 const STATES = {
   pending: "Working…",
@@ -26,11 +24,7 @@ const STATES = {
 const knownId = new URLSearchParams(location.search).get("chat");
 const id = encodeURIComponent(knownId ?? `chat-${crypto.randomUUID()}`);
 const question = /** @type {HTMLTextAreaElement} */ (find("#question"));
-/**
- * The text of each try of a model call. Only the one that began last is shown.
- * @type {Map<string, {text: string, next: number}>}
- */
-const replies = new Map();
+let exists = true;
 
 /** @param {string} selector @param {ParentNode} within */
 function find(selector, within = document) {
@@ -73,32 +67,58 @@ function show(chat, hasEnded) {
     card.toggleAttribute("disabled", hasEnded || draft.outcome !== null);
     setText(find("output", card), draft.outcome ?? "");
   }
-  for (const { reply, number, text } of chat.pieces) {
-    const before = replies.get(reply) ?? { text: "", next: 0 };
-    if (number < before.next) continue;
-    const gap = number > before.next ? "[…]" : "";
-    replies.set(reply, { text: before.text + gap + text, next: number + 1 });
-  }
-  // In the end, the job's stored result replaces the preview.
-  setText(find("#answer"), (hasEnded ? chat.answer : [...replies.values()].at(-1)?.text) ?? "");
   setText(find("#state"), `${STATES[chat.state]} ${chat.error ?? ""}`);
+}
+
+/** Shows the model's latest reply as it is written. An EventSource reconnects by itself, and misses nothing. */
+function followText() {
+  const answer = find("#answer");
+  /**
+   * The text of each step.
+   * @type {Map<string, string>}
+   */
+  const replies = new Map();
+  const showLatest = () => setText(answer, [...replies.values()].at(-1) ?? "");
+  const source = new EventSource(`/chats/${id}/stream`);
+  answer.ariaBusy = "true";
+  source.addEventListener("chunk", ({ data }) => {
+    const { step, value } = JSON.parse(data);
+    replies.set(step, (replies.get(step) ?? "") + value);
+    showLatest();
+  });
+  // The call of the model has failed, or its worker has died.
+  source.addEventListener("discard", ({ data }) => {
+    const { step } = JSON.parse(data);
+    if (step === null) replies.clear();
+    else replies.delete(step);
+    showLatest();
+  });
+  source.addEventListener("end", () => {
+    source.close();
+    answer.ariaBusy = "false";
+  });
+  // It gives up if a proxy answers for a server that is down. A new one reads from the start.
+  source.onerror = () => {
+    if (source.readyState === EventSource.CLOSED && exists) setTimeout(followText, REOPEN_MS);
+  };
 }
 
 async function follow() {
   question.readOnly = true;
   find("form button").toggleAttribute("disabled", true);
   find("form a").hidden = false;
-  for (let after = 0;;) {
+  followText();
+  for (;;) {
     try {
-      const response = await fetch(`/chats/${id}?after=${after}`);
-      if (response.status === 404) return setText(find("#state"), "This chat doesn't exist.");
+      const response = await fetch(`/chats/${id}`);
+      exists = response.status !== 404;
+      if (!exists) return setText(find("#state"), "This chat doesn't exist.");
       if (!response.ok) throw new Error(await response.text());
       /** @type {Chat} */
       const chat = await response.json();
       const hasEnded = ["completed", "failed", "cancelled"].includes(chat.state);
       show(chat, hasEnded);
       if (hasEnded) return;
-      after = chat.after;
     } catch (error) {
       setText(find("#state"), `Reconnecting… (${error.message})`);
     }

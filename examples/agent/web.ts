@@ -8,7 +8,6 @@ import { readFileSync } from "node:fs";
 import { chat } from "./chat.ts";
 import { Hono, z } from "./deps.ts";
 import { createClient, RefusedError } from "./orrery.ts";
-import { piecesOf } from "./live_text.ts";
 import { approval, draftsOf } from "./mail.ts";
 import { PROVIDER_JOB } from "./provider.ts";
 
@@ -38,20 +37,17 @@ export function createApp(nodeUrl: string): Hono {
 
   app.get(CHAT, async (c) => {
     const job = client.job(c.req.param("id"));
-    const after = Number(c.req.query("after") ?? 0);
-    const { state, payload, result, error, waiting, waitingFor = [] } = await job.get();
-    const { lines } = await job.logs({ after });
+    const { state, payload, error, waiting, waitingFor = [] } = await job.get();
     const isPostponed = state === "scheduled" && waitingFor.length === 0;
     return c.json({
       ...questionSchema.parse(payload),
       state: isPostponed || waiting?.reason === "queue-paused" ? "cooldown" : state,
-      answer: result,
       error: state === "failed" ? error?.message : null,
       drafts: draftsOf(job.id),
-      pieces: piecesOf(lines),
-      after: lines.at(-1)?.n ?? after,
     });
   });
+
+  app.get(`${CHAT}/stream`, (c) => client.job(c.req.param("id")).streamResponse(c.req.raw));
 
   // `key` lets only this draft's wait take the signal. `idempotencyKey` makes the first decision the only one.
   app.put(`${CHAT}/drafts/:key`, async (c) => {

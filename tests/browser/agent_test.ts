@@ -4,11 +4,12 @@ import { database } from "../../examples/agent/database.ts";
 import { type MockRequest, startMockProvider } from "../../examples/agent/mock_provider.ts";
 import { createApp } from "../../examples/agent/web.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
+import { EventParser } from "../../sdk/typescript/client/event_source.ts";
 import { findBrowser, openPage, picture, startBrowser, violations } from "../support/browser.ts";
 import { eventually } from "../support/eventually.ts";
-import { ROOT } from "../support/node_process.ts";
 import { isAlive } from "../support/processes.ts";
 import { Workspace } from "../support/workspace.ts";
+import { run } from "./agent_process.ts";
 import type { Page } from "./deps.ts";
 
 const PROGRAM = await findBrowser();
@@ -17,32 +18,6 @@ const PASSAGES = Array.from(
   { length: 40 },
   (_, at) => `Passage ${at} has <b>"ü"</b> 🙂, and password="x".`,
 );
-
-/** Runs a file of the example, and collects what it prints. */
-function run(file: string, env: Record<string, string>, args: string[] = []) {
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--allow-all", `examples/agent/${file}`, ...args],
-    cwd: ROOT,
-    env: { AGENT_BASE_URL: "", AGENT_API_KEY: "", ...env },
-    stdout: "piped",
-  }).spawn();
-  let output = "";
-  let hasEnded = false;
-  const ended = Promise.all([
-    child.status.then(() => hasEnded = true),
-    child.stdout.pipeThrough(new TextDecoderStream()).pipeTo(
-      new WritableStream({ write: (text) => void (output += text) }),
-    ),
-  ]);
-  return {
-    printed: (pattern: RegExp) =>
-      eventually(() => pattern.exec(output)?.[1], { what: () => `${pattern} in ${output}` }),
-    async end(signal: Deno.Signal) {
-      if (!hasEnded) child.kill(signal);
-      await ended;
-    },
-  };
-}
 
 function refusal(status: number, message: string, retryAfter = ""): Response {
   return Response.json({ error: { message } }, { status, headers: { "retry-after": retryAfter } });
@@ -110,6 +85,7 @@ Deno.test("the example agent in a browser", { ignore: PROGRAM === undefined }, a
   const { page: other } = await openPage(browser, LOOK);
   const job = () => client.job(new URL(page.url()).searchParams.get("chat")!);
   const answer = () => page.locator("#answer").textContent();
+  const lastAnswer = () => page.locator("#answer[aria-busy=false]").textContent();
   const ask = async (question: string) => {
     await page.goto(url);
     await page.getByLabel("Question").fill(question);
@@ -168,7 +144,7 @@ Deno.test("the example agent in a browser", { ignore: PROGRAM === undefined }, a
     const [cy, di] = [cardOf(page, "cy"), cardOf(page, "di")];
     await other.goto(page.url());
     await cardOf(other, "cy").card.waitFor();
-    await other.route(/after=/, (route) => route.abort());
+    await other.route(/chats\/[^/]+$/, (route) => route.abort());
     await other.getByText("Reconnecting").waitFor();
     await cy.button("Approve").dblclick();
     assert.equal(await cy.outcome(), "sent");
@@ -224,7 +200,7 @@ Deno.test("the example agent in a browser", { ignore: PROGRAM === undefined }, a
       gate.resolve();
       await page.getByText("Done.").waitFor();
       const { result, attempt } = await job().get();
-      assert.equal(await answer(), result);
+      assert.equal(await lastAnswer(), result);
       assert.ok(String(result).startsWith(`${heldTexts[1]} to ann`));
       assert.deepEqual(sentMails(), [[
         "cy@example.com",
@@ -255,7 +231,7 @@ Deno.test("the example agent in a browser", { ignore: PROGRAM === undefined }, a
       intercept = () => responses.shift();
       await ask("Why?");
       await page.getByText("The agent has failed: The prompt is too long.").waitFor();
-      assert.deepEqual([(await job().get()).attempt, await answer()], [2, ""]);
+      assert.deepEqual([(await job().get()).attempt, await lastAnswer()], [2, ""]);
       assert.deepEqual(complaints, []);
     },
   );
@@ -277,10 +253,8 @@ Deno.test("one command starts the example with its mock, and leaves no worker be
   try {
     const chat = `${await example.printed(/The agent is at (\S+)\n/)}/chats/chat-1`;
     await fetch(chat, { method: "PUT", body: '{"question": "What is a signal?"}' });
-    const answer = await eventually(
-      async () => (await (await fetch(chat)).json()).answer ?? undefined,
-      { what: "the answer", everyMs: 500 },
-    );
+    const events = new EventParser().push(await (await fetch(`${chat}/stream`)).bytes());
+    const answer = events.map(({ data }) => data["value"]).join("");
     assert.match(answer, /The manual says:\n\n\w/);
   } finally {
     await example.end("SIGTERM");

@@ -50,10 +50,12 @@ Deno.test("the example agent and its provider", async (test) => {
     await test.step(title, async () => {
       first = respond();
       const { client } = createTestNode({ handlers: [chat], strict: true, patienceMs: 120_000 });
-      const job = await (await client.submit(chat, { question: "Why?" })).ended();
+      const handle = await client.submit(chat, { question: "Why?" });
+      const job = await handle.ended();
       const seconds = Math.round((Date.parse(job.finishedAt!) - Date.parse(job.createdAt)) / 1_000);
       const outcome = job.state === "completed" ? job.result : job.error?.message;
       assert.match(`${job.state} ${job.attempt} ${outcome} ${seconds}`, expected);
+      assert.equal((await handle.emitted()).join(""), job.result ?? "");
     });
   }
 });
@@ -70,6 +72,6 @@ for (const defaults of WITH_AND_WITHOUT) {
     });
     const job = await client.submit(chat, { question: "Why?" });
     assert.equal(await job.result(), "Half");
-    assert.deepEqual([job.warnings, await linesOfJobs(client, /^\S+ piece /)], [undefined, []]);
+    assert.deepEqual([job.warnings, await linesOfJobs(client)], [undefined, []]);
   });
 }
