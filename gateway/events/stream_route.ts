@@ -24,18 +24,20 @@ import {
   TOO_MANY_STREAMS,
 } from "./event_streams.ts";
 
-/** A place, and whether the reader has got `end` there. */
-const EVENT_ID = /^([1-9]\d{0,8})\.(\d{1,6})\.(\d{1,10})(\.end)?$/;
+/** A place, and the job's state if the reader has got `end` there. */
+const EVENT_ID = /^([1-9]\d{0,8})\.(\d{1,6})\.(\d{1,10})(?:\.([a-z]{1,20}))?$/;
 
-const PLACE: RequestHeader<{ readonly place: StreamPlace; readonly hasEnded: boolean } | null> = {
+const PLACE: RequestHeader<
+  { readonly place: StreamPlace; readonly endedAs: string | undefined } | null
+> = {
   description: LAST_EVENT_ID.description,
   read(headers) {
     const header = headers.get("last-event-id");
     if (!header) return null;
-    const [, line, entries, check, end] = EVENT_ID.exec(header) ?? [];
+    const [, line, entries, check, endedAs] = EVENT_ID.exec(header) ?? [];
     if (line === undefined) return INVALID_EVENT_ID;
     const place = { line: Number(line), entries: Number(entries), check: Number(check) };
-    return { place, hasEnded: end !== undefined };
+    return { place, endedAs };
   },
 };
 
@@ -68,7 +70,7 @@ export function streamRoute(deps: EventsDeps): Route {
       const reader = await caller.jobs.stream(id, { after: seen?.place, follows: query.follow });
       if (reader === undefined) return missing("job", id);
       // A browser reconnects for ever, unless it gets this status.
-      const isOver = seen?.hasEnded && reader.isAtEnd;
+      const isOver = seen?.endedAs !== undefined && seen.endedAs === reader.endedAs;
       if (isOver || raw.method === "HEAD") {
         reader.close();
         return isOver ? new Response(null, { status: 204 }) : eventResponse(null);
@@ -96,7 +98,11 @@ async function pass(
       for (const event of await reader.next()) {
         if (event.kind === "gone") return stream.end("bye", { detail: "the job no longer exists" });
         if (event.kind !== "end") text += textOf(event, id);
-        else return stream.end("end", { state: event.state }, `${idOf(event.place)}.end`);
+        else {return stream.end(
+            "end",
+            { state: event.state },
+            `${idOf(event.place)}.${event.state}`,
+          );}
       }
       stream.write(text);
     }

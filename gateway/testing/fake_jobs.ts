@@ -263,7 +263,7 @@ export class FakeJobService implements JobService {
       if (queue === undefined || maySee?.(queue) === false) return undefined;
       const place = { line: 1, entries: 0, check: 0 };
       const end = { kind: "end", state: "completed", place } as const;
-      return { isAtEnd: true, next: () => Promise.resolve([end]), close() {} };
+      return { endedAs: end.state, next: () => Promise.resolve([end]), close() {} };
     });
   }
 

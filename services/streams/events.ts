@@ -45,8 +45,8 @@ export interface StreamWish {
 }
 
 export interface StreamReader {
-  /** The job has finished, and the reader has all of its stream. */
-  readonly isAtEnd: boolean;
+  /** The job's state, if it has finished and the reader has all of its stream. */
+  readonly endedAs: JobStateName | undefined;
   /** Waits for the next events. After `end` or `gone`, and once it is closed, there are none. Rejects with `Fault`. */
   next(): Promise<readonly StreamEvent[]>;
   close(): void;

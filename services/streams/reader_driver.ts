@@ -25,7 +25,7 @@ export class WatchingReader implements StreamReader {
   /** The place comes from the caller, and hasn't been found in the stream yet. */
   #isForeign = true;
   #told: WatchedJob | undefined;
-  #misfits: { readonly since: number | undefined; readonly count: number } | undefined;
+  #misfits: { readonly since: number; readonly count: number } | undefined;
   #wake: (() => void) | undefined;
   #isClosed = false;
 
@@ -52,11 +52,11 @@ export class WatchingReader implements StreamReader {
   }
 
   /** (stream.R2) */
-  get isAtEnd(): boolean {
+  get endedAs(): StreamReader["endedAs"] {
     const { line, entries, check } = this.#place;
-    if (!this.job?.hasFinished || line !== this.#watch.lines + 1) return false;
+    if (!this.job?.hasFinished || line !== this.#watch.lines + 1) return undefined;
     const checks = this.#watch.nextLine?.checks;
-    return checks?.length === entries + 1 && checks[entries] === check;
+    return checks?.length === entries + 1 && checks[entries] === check ? this.job.state : undefined;
   }
 
   async next(): Promise<readonly StreamEvent[]> {
@@ -79,7 +79,7 @@ export class WatchingReader implements StreamReader {
         if (isStored) continue;
       }
       if (differ(job, this.#told)) return [{ kind: "job", job: this.#told = job }];
-      if (this.isAtEnd || !this.#follows) {
+      if (this.endedAs !== undefined || !this.#follows) {
         return this.#last({ kind: "end", state: job.state, place: this.#place });
       }
       await new Promise<void>((wake) => this.#wake = wake);
@@ -135,8 +135,9 @@ export class WatchingReader implements StreamReader {
     const watch = this.#watch;
     await watch.refresh();
     const since = watch.job?.stream?.since;
-    if (!this.#isForeign) {
-      const count = this.#misfits && this.#misfits.since === since ? this.#misfits.count + 1 : 1;
+    // Each new run is without a stream at first.
+    if (!this.#isForeign && since !== undefined) {
+      const count = this.#misfits?.since === since ? this.#misfits.count + 1 : 1;
       if (count > MISFITS_MAX) throw damagedStream();
       this.#misfits = { since, count };
       // It has failed to fit twice, so the lines in memory are from before the store went back.

@@ -276,3 +276,28 @@ Deno.test("a reader that takes nothing delays nobody, and misses nothing of many
   assert.deepEqual(quick.values.map(Number), Array.from({ length: count }, (_, n) => n));
   assert.deepEqual(slow.values, quick.values);
 });
+
+Deno.test("a reader that comes back after a retry gets the new end, even without new chunks", async () => {
+  const { follow, ask, until, pass } = await scene(async (ctx) => {
+    await ctx.step("answer", () => ctx.emit("hello"));
+    if (ctx.attempt <= 2) throw new Error("not yet");
+  });
+  const { id, reader } = await follow();
+  await ask(`POST /job/${id}/retry`);
+  await pass(1_000);
+  assert.equal(await until(reader.read()), 200);
+  assert.deepEqual([reader.values, reader.events.at(-1)!.data], [["hello"], {
+    state: "completed",
+  }]);
+  assert.equal(await until(reader.read()), 204);
+});
+
+Deno.test("a reader follows many runs that each wait before their first chunk", async () => {
+  const { follow } = await scene(async (ctx, pause, { run }) => {
+    await ctx.sleep("1s");
+    await ctx.step("answer", () => ctx.emit(run).then(() => pause(500)));
+    if (Number(run) < 8) await ctx.continueAsNew({ run: Number(run) + 1 });
+  });
+  const { reader } = await follow({ payload: { run: 1 } });
+  assert.deepEqual([reader.values, reader.events.at(-1)!.data], [[8], { state: "completed" }]);
+});
