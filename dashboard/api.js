@@ -10,7 +10,16 @@ import { clickEnded } from "./parts/press.js";
 
 /** @import * as api from "./api_types.ts" */
 
-/** @typedef {{kind: string, id: string | null, data: api.JobEvent}} ServerEvent */
+/**
+ * @template [Data=api.JobEvent]
+ * @typedef {{kind: string, id: string | null, data: Data}} ServerEvent
+ */
+/**
+ * How a stream is followed. `onEvents` gets all events that arrive together: thousands a second are a few calls.
+ * `after` is the id of the last event that is known already.
+ * @template Data
+ * @typedef {{onEvents: (events: ServerEvent<Data>[]) => void, after?: string | null, signal: AbortSignal}} Following
+ */
 /** @typedef {"off" | "connecting" | "live" | "refused"} StreamState */
 
 const KEY = "orrery.key";
@@ -213,15 +222,14 @@ function here(path) {
 }
 
 /**
- * Follows an event stream until `signal` ends, coming back where it broke off.
- * `onEvents` gets all events of a chunk at once: thousands a second are a few calls.
+ * Follows an event stream until `signal` ends or the node says that nothing follows, coming back where it broke off.
  * `onState` is told "live", "connecting" or "refused".
+ * @template [Data=api.JobEvent]
  * @param {string} path
- * @param {{onEvents: (events: ServerEvent[]) => void, onState?: (state: StreamState) => void, signal: AbortSignal}} options
+ * @param {Following<Data> & {onState: (state: StreamState) => void}} options
  */
-export async function follow(path, { onEvents, onState = () => {}, signal }) {
-  /** @type {string | null} */
-  let last = null;
+export async function follow(path, { onEvents, onState, after = null, signal }) {
+  let last = after;
   let wait = RECONNECT_MS.min;
   while (!signal.aborted) {
     onState("connecting");
@@ -232,6 +240,7 @@ export async function follow(path, { onEvents, onState = () => {}, signal }) {
         signal,
         credentials: "same-origin",
       });
+      if (response.status === 204) return;
       if (response.ok && response.body !== null) {
         onState("live");
         wait = RECONNECT_MS.min;
@@ -249,17 +258,23 @@ export async function follow(path, { onEvents, onState = () => {}, signal }) {
 }
 
 /**
+ * @template Data
  * @param {NonNullable<Response["body"]>} body
- * @param {{last: string | null, onEvents: (events: ServerEvent[]) => void}} options
+ * @param {{last: string | null} & Pick<Following<Data>, "onEvents">} options
  * @returns {Promise<string | null>}
  */
 async function readEvents(body, { last, onEvents }) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  /** @type {ServerEvent[]} */
+  /** @type {ServerEvent<Data>[]} */
   const events = [];
   const parser = createParser({
     onEvent: ({ event = "message", id = null, data }) =>
-      events.push({ kind: event, id, data: parse(data) }),
+      // Only chunks have users' numbers.
+      events.push({
+        kind: event,
+        id,
+        data: parse(data, event === "chunk" ? asWritten : undefined),
+      }),
   });
   for (;;) {
     const chunk = await reader.read().catch(() => null);
@@ -275,6 +290,7 @@ async function readEvents(body, { last, onEvents }) {
  * @param {AbortSignal} signal
  */
 function pause(ms, signal) {
+  if (signal.aborted) return;
   /** @type {PromiseWithResolvers<void>} */
   const { promise, resolve } = Promise.withResolvers();
   const timer = setTimeout(resolve, ms);

@@ -85,13 +85,15 @@ export function onStreamState(listener) {
 }
 
 /**
- * Follows one job's events until `signal` ends; what becomes of the stream is told as that of the page.
+ * Follows one job's events or chunks; what becomes of the connection is told as that of the page.
+ * @template [Data=api.JobEvent]
  * @param {string} path
- * @param {{onEvents: (events: ServerEvent[]) => void, signal: AbortSignal}} options
+ * @param {import("./api.js").Following<Data>} options
  */
-export function followOne(path, { onEvents, signal }) {
+export function followOne(path, options) {
+  const { signal } = options;
   signal.addEventListener("abort", () => tell({ one: null }), { once: true });
-  return follow(path, { onEvents, signal, onState: (one) => signal.aborted || tell({ one }) });
+  return follow(path, { ...options, onState: (one) => signal.aborted || tell({ one }) });
 }
 
 // Browsers open six connections to one host: tabs that nobody sees leave theirs to others.

@@ -4,6 +4,7 @@
  */
 import { get, part } from "../api.js";
 import {
+  arrange,
   card,
   el,
   failure,
@@ -16,7 +17,7 @@ import {
 } from "../parts/dom.js";
 import { errorOf } from "../parts/job_error.js";
 import { stateBadge, waitSummary } from "../parts/job_waits.js";
-import { logCard } from "../parts/journals.js";
+import { LogCard } from "../parts/log_card.js";
 import { keptCode } from "./code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -85,14 +86,14 @@ export class Previews {
  */
 function preview(id, signal) {
   const node = el("div", { class: "columns even" }, loading(3));
-  const [log, code] = [logCard(id, signal), keptCode()];
+  const [log, code] = [new LogCard(signal), keptCode()];
   /** @type {string | null} */
   let drawn = null;
   /** @param {api.Job} job */
   const draw = (job) => {
     const { waiting, error, payload, result } = job;
     const why = waiting?.detail ?? waitSummary(job);
-    show(
+    arrange(
       node,
       el("p", { class: "row wide" }, stateBadge(job), why, link(`/jobs/${part(id)}`, id)),
       error !== null && card("Error", { wide: true }, errorOf(error)),
@@ -104,7 +105,7 @@ function preview(id, signal) {
   const load = async () => {
     try {
       const job = await get(`/job/${part(id)}`, {}, signal);
-      await log.more();
+      await log.load(job);
       log.node.classList.toggle("wide", job.result !== null);
       const shown = JSON.stringify([job.state, job.waiting, job.error, job.payload]);
       if (shown !== drawn) keepingFocus(node, () => draw(job));

@@ -135,6 +135,20 @@ export function show(node, ...children) {
 }
 
 /**
+ * The same, but a child that `node` already holds isn't moved, so it keeps its scroll position, selection and focus.
+ * @param {Element} node
+ * @param {...Child} children
+ */
+export function arrange(node, ...children) {
+  const wanted = flat(children).map((one) => typeof one === "string" ? new Text(one) : one);
+  for (const child of [...node.childNodes]) if (!wanted.includes(child)) child.remove();
+  wanted.forEach((child, at) => {
+    if (node.childNodes[at] !== child) node.insertBefore(child, node.childNodes[at] ?? null);
+  });
+  return node;
+}
+
+/**
  * A button; `kind` is "", "primary" or "danger"; `needs`: it is only there for keys with these scopes; `cluster`: for
  * those without namespaces.
  * @param {string} label
@@ -425,7 +439,7 @@ export function copyable(text, what = text) {
 
 /**
  * A button that copies `text`; its name says `what` that is.
- * @param {string} text
+ * @param {string | (() => string)} text a function if the text changes
  * @param {string} what
  */
 export function copyButton(text, what) {
@@ -436,7 +450,7 @@ export function copyButton(text, what) {
     onclick: async () => {
       try {
         // There is none on a page that came unencrypted from another machine.
-        await navigator.clipboard.writeText(text);
+        await navigator.clipboard.writeText(typeof text === "string" ? text : text());
         toast("Copied");
       } catch {
         toast("The browser does not allow copying here: select the text", "bad");

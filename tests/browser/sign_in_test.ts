@@ -109,6 +109,18 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     });
   },
 
+  async "a job's stream is read with the session, below the proxy's path"({ page, url }) {
+    await page.goto(`${url}/#/jobs`);
+    const made = await ask(page, `${url}/job`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ id: "told/1", name: "teller", payload: ["Hello, ", "Alice"] }),
+    });
+    assert.equal(made.status, 202, made.text);
+    await page.goto(`${url}/#/jobs/told%2F1`);
+    await page.getByRole("region", { name: "Stream" }).getByText("Hello, Alice").waitFor();
+  },
+
   async "the API reference sends a request with the session, below the proxy's path"(setting) {
     const { page, url } = setting;
     await page.goto(`${url}/docs`);
@@ -267,6 +279,7 @@ Deno.test({
     const keys = [{ name: "programs", sha256: hashOfKey(KEY), scopes: ["read"] }];
     await using rig = await ClusterRig.start(["a", "b"], {
       config: { node: { hosts: [url] }, security: { oidc, keys } },
+      handlers: ["teller"],
       envOf: () => ({ ORRERY_OIDC_SECRET: CLIENT.secret }),
     });
     const browser = await startBrowser(PROGRAM!, [...THRIFTY, trusting(certificate.cert)]);

@@ -98,7 +98,7 @@ export async function violations(page: Page, known: readonly string[] = []): Pro
   if (!await page.evaluate(`"axe" in globalThis`)) {
     await page.evaluate(await Deno.readTextFile(AXE));
   }
-  return await page.locator("tbody tr, [role=log] > *").evaluateAll(
+  return await page.locator("tbody tr, .log-line").evaluateAll(
     async (rows, { known, all }) => {
       const { axe } = globalThis as unknown as {
         axe: { run(context: unknown, options: unknown): Promise<Found> };

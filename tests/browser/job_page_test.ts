@@ -1,0 +1,24 @@
+/** A job's page in a real browser, with a key that every request needs. */
+import { KEYS } from "./dashboard/keys.ts";
+import { layoutSteps, LOGGER } from "./dashboard/job_layout.ts";
+import { STREAM_HANDLERS, streamSteps } from "./dashboard/job_stream.ts";
+import { openPage } from "../support/browser.ts";
+import { Client } from "../support/client.ts";
+import { browserTest, runSteps, USUAL_LOOK } from "../support/dashboard_look.ts";
+import { Workspace } from "../support/workspace.ts";
+
+browserTest("a job's page shows its log and its stream as they grow", async (test, browser) => {
+  await using workspace = await Workspace.create({ config: { security: { keys: KEYS } } });
+  for (const [name, text] of Object.entries({ logger: LOGGER, ...STREAM_HANDLERS })) {
+    await workspace.writeHandler(name, text);
+  }
+  const node = await workspace.start();
+  const client = new Client(() => node.url, "boss");
+  const tab = await openPage(browser, USUAL_LOOK);
+  await tab.page.addInitScript(`sessionStorage.setItem("orrery.key", "boss")`);
+  const open = (gate: string) => workspace.open(gate);
+  await runSteps(test, { ...tab, url: node.url, client }, {
+    ...layoutSteps(open),
+    ...streamSteps(open),
+  });
+});
