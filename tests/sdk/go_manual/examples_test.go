@@ -5,6 +5,9 @@ package manual
 import (
 	"context"
 	"fmt"
+	"iter"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,6 +68,37 @@ func compare(ctx context.Context) (string, error) {
 	// manual: orrery.First
 	other, _ := dhl.Get(ctx)
 	return fmt.Sprint(price, other, receipt), err
+}
+
+// askModel breaks off after its first word, if that effect is the failing one.
+func askModel(_ context.Context, question string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		_ = yield("re: ", nil) && yield(question, effects.try("model"))
+	}
+}
+
+func answer(ctx context.Context, question string) (string, error) {
+	// manual: range askModel
+}
+
+func watch(ctx context.Context, job handle, show func([]*orrery.StreamEvent)) error {
+	// manual: range job.Stream
+	return nil
+}
+
+func TestStream(t *testing.T) {
+	effects.restart("model")
+	job := serve(t, func(ctx context.Context, question string) error { return errorOf(answer(ctx, question)) })("why")
+	var shown []string
+	check(watch(t.Context(), job, func(chunks []*orrery.StreamEvent) {
+		shown = nil
+		for _, chunk := range chunks {
+			shown = append(shown, string(chunk.Value))
+		}
+	}))
+	if text, tries := strings.Join(shown, ""), effects.restart("")["model"]; text != `"re: ""why"` || tries != 2 {
+		t.Errorf("%s is shown after %d tries", text, tries)
+	}
 }
 
 func TestExamples(t *testing.T) {
