@@ -1,8 +1,10 @@
 """Jobs reach the thread that has Django's connection. test_testing.py runs this in a process."""
 
 import contextlib
+import re
 import secrets
 import uuid
+from pathlib import Path
 from typing import Any
 from unittest import mock
 
@@ -12,7 +14,9 @@ from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
 from django.core.management import CommandError, call_command
 from django.db import connection, transaction
-from django.test import override_settings
+from django.http import Http404, StreamingHttpResponse
+from django.test import AsyncClient, Client, override_settings
+from django.urls import path
 
 import orrery
 import orrery.django.testing
@@ -309,3 +313,48 @@ def test_the_replay_command_fails_if_a_job_would_stray(
     orrery_node.run()
     assert (exit_code(), exit_code("--timeout=soon")) == (1, 2)
     assert job.id in capsys.readouterr().out
+
+
+@orrery.handler
+def converse(ctx: orrery.Context, _: None) -> None:
+    ctx.step("ask", ctx.emit, "may I?")
+    ctx.wait_for("answer")
+
+
+@pytest.mark.filterwarnings("error")
+def test_the_view_of_the_manual_streams_under_wsgi_and_asgi(orrery_node: TestNode) -> None:
+    """The job ends only when the browser has had its chunk, so no body may be held back."""
+    page = (Path(__file__).parents[3] / "docs/python-workflows.md").read_text()
+    scope: dict[str, Any] = {"__name__": "views", "orrery": orrery, "is_users_job": lambda *_: True}
+    scope |= {"Http404": Http404, "StreamingHttpResponse": StreamingHttpResponse}
+    exec(re.findall(r"```python\n(def answer_stream.*?)```", page, re.DOTALL)[0], scope)
+    urls = type("Urls", (), {"urlpatterns": [path("<job_id>", scope["answer_stream"])]})
+    body = b""
+
+    def receive(job_id: str, piece: bytes) -> None:
+        nonlocal body
+        body += piece
+        if b'"may I?"' in piece:
+            orrery_node.client.job(job_id).signal("answer")
+
+    def under_wsgi(job_id: str, headers: dict[str, str]) -> Any:
+        response: Any = Client().get(f"/{job_id}", headers=headers)
+        for piece in response:
+            receive(job_id, piece)
+        return response
+
+    async def under_asgi(job_id: str, headers: dict[str, str]) -> Any:
+        response: Any = await AsyncClient().get(f"/{job_id}", headers=headers)
+        if response.status_code != 204:  # Django's test client replaces that body with a list.
+            async for piece in response:
+                receive(job_id, piece)
+        return response
+
+    with override_settings(ROOT_URLCONF=urls, ALLOWED_HOSTS=["testserver"]):
+        for get in (under_wsgi, async_to_sync(under_asgi)):
+            job_id = orrery_node.client.submit(converse, None).id
+            assert get(job_id, {})["content-type"] == "text/event-stream"
+            (end_id,) = re.findall(r"event: end\nid: (.+)\n", body.decode())
+            body = b""
+            assert get(job_id, {"Last-Event-ID": end_id}).status_code == 204
+            assert (get("missing", {}).status_code, body) == (404, b"")

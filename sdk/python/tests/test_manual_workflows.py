@@ -5,6 +5,7 @@ import re
 import textwrap
 import time
 from collections import Counter
+from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
@@ -37,6 +38,9 @@ def handler_of(code: str) -> orrery.Handler[Any, Any]:
         await slowly()
         return SimpleNamespace(status_code=200, raise_for_status=lambda: None)
 
+    async def ask_model(question: object) -> AsyncIterator[str]:
+        yield "because"
+
     if "@orrery.handler" not in code:
         head = (
             f"@orrery.handler(strict=True)\n{'async ' * ('await ' in code)}def example(ctx, _):\n"
@@ -49,7 +53,7 @@ def handler_of(code: str) -> orrery.Handler[Any, Any]:
             ["book_hotel", "charge_card", "upload", "send"], lambda *_: time.sleep(0.01)
         ),
         **{"send_async": slowly, "users": ITEMS, "pages": 2},
-        **{"http": SimpleNamespace(post=post), "URL": ""},
+        **{"http": SimpleNamespace(post=post), "URL": "", "ask_model": ask_model},
     }
     exec(code.replace("trip.stays", "users"), scope)
     return [one for one in scope.values() if isinstance(one, orrery.Handler)][-1]
@@ -68,10 +72,11 @@ def runs_of(code: str, failing: str | None, is_approved: bool) -> Counter[str]:
             raise ConnectionError
         return function(*args, **kwargs)
 
+    payload = ["ann", "bob"] if "list[str]" in code else "why?" if "question" in code else 7
     with pytest.MonkeyPatch.context() as patch, TestNode() as node:
         for module in (sync_context, async_context):
             patch.setattr(module, "call_function", call)
-        job = node.client.submit(handler_of(code), ["ann", "bob"] if "list[str]" in code else 7)
+        job = node.client.submit(handler_of(code), payload)
         if is_approved:
             job.signal("approval", {"by": "ann"})
         job.result()

@@ -18,7 +18,9 @@ from unittest.mock import ANY, Mock
 import pytest
 
 import orrery
+from orrery._tasks.job_rules import Refusal
 from orrery.testing import TestNode, _driver, _jobs
+from orrery.testing._host import Host
 
 ROOT = Path(__file__).parents[1]
 EARLY_CLIENT = orrery.Client()
@@ -361,6 +363,55 @@ def test_the_examples_of_the_manual(tmp_path: Path) -> None:
     path = tmp_path / "test_examples.py"
     path.write_text("\n\n".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL)))
     pass_with_plugin(path)
+
+
+def test_what_a_job_has_emitted() -> None:
+    @orrery.handler(retry={"base": "1m"})
+    def answer(ctx: orrery.Context, _: None) -> None:
+        def reply() -> None:
+            ctx.emit(ctx.attempt)
+            if ctx.attempt == 1:
+                raise ConnectionError
+
+        ctx.step("greet", ctx.emit, ("hello",))
+        ctx.step("reply", reply)
+        ctx.wait_for("thanks")
+
+    with TestNode() as node:
+        node.client.submit(answer, None)
+        (job,) = node.submitted(answer)
+        node.run()
+        assert job.emitted() == [["hello"]]
+        with pytest.raises(TimeoutError, match='waits for the signal "thanks"'):
+            list(job.stream())
+        assert job.emitted() == [["hello"], 2]
+        job.signal("thanks")
+        page = (ROOT / "../../docs/reference/python-workflows.md").read_text()
+        scope: dict[str, Any] = {"job": job}
+        exec(re.findall(r"```python\n(chunks = .*?)```", page, re.DOTALL)[0], scope)
+        assert [one.value for one in scope["chunks"]] == job.emitted()
+
+
+def test_a_step_whose_chunks_the_store_has_lost_runs_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    def answer(host: Host, pending: Any, verdict: dict[str, Any]) -> None:
+        original(host, pending, verdict | {"retryable": True})
+
+    def take(host: Host, report: dict[str, Any]) -> dict[str, Any]:
+        if "emitted" in report and host.job.counted == 0:
+            raise Refusal(409, "earlier chunks are missing")
+        return taken(host, report)
+
+    original, taken = Host._answer, Host._take
+    monkeypatch.setattr(Host, "_answer", answer)
+    monkeypatch.setattr(Host, "_take", take)
+
+    @orrery.handler
+    def count(ctx: orrery.Context, _: None) -> None:
+        ctx.step("count", ctx.emit, ctx.attempt)
+
+    with TestNode(eager=True) as node:
+        node.client.submit(count, None)
+        assert node.submitted(count)[0].emitted() == [2]
 
 
 def test_in_django() -> None:

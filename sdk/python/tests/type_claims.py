@@ -139,3 +139,15 @@ def takes_one(ctx: orrery.Context, booking: Booking) -> None: ...
 
 def with_unknown_options(options: dict[str, Any]) -> None:
     assert_type(orrery.handler(**options)(takes_one), orrery.Handler[Booking, None])
+
+
+async def streams(ctx: orrery.AsyncContext, job: orrery.AsyncJobHandle[int]) -> None:
+    ctx.emit("it needn't be awaited")
+    assert_type(await ctx.emit(book(1)), None)
+    async for event in job.stream():
+        if event.type == "chunk":
+            assert_type(event.step, str)
+        elif event.type == "discard":
+            assert_type(event.step, str | None)
+        else:
+            assert_type(event.state, orrery.JobState)

@@ -18,6 +18,8 @@ PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this 
 from ._client.async_client import AsyncClient, AsyncJobHandle
 from ._client.calls import Outcome
 from ._client.default_client import configure, default_client
+from ._client.stream_events import StreamChunk, StreamDiscard, StreamEnd, StreamEvent, StreamJob
+from ._client.stream_response import StreamResponse
 from ._client.sync_client import Client, JobHandle
 from ._client.transaction import submit_in, submit_in_async
 from ._errors import (
@@ -125,6 +127,12 @@ __all__ = [
     "StepTimeoutError",
     "StepWith",
     "Stopped",
+    "StreamChunk",
+    "StreamDiscard",
+    "StreamEnd",
+    "StreamEvent",
+    "StreamJob",
+    "StreamResponse",
     "Submission",
     "SubmitOptions",
     "Submitter",

@@ -98,7 +98,7 @@ class ProcessDiedError(JobError):
 
 
 class StepRefusedError(JobError):
-    """A step doesn't match those of earlier attempts, its name is in use, or an option is wrong."""
+    """A step doesn't match earlier attempts, its name is in use, or an option or chunk is wrong."""
 
 
 class AttemptTimeoutError(TimeoutError):

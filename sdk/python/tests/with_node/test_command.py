@@ -254,6 +254,17 @@ def test_a_child_process_enforces_the_timeout_of_a_step(start: Start) -> None:
     assert result_of(orrery.default_client().submit("overrun")) != result_of(jobs[0])
 
 
+def test_the_chunks_of_a_child_process_that_dies(start: Start, tmp_path: Path) -> None:
+    start("with_steps", "--processes", "1")
+    told = []
+    for event in orrery.default_client().submit("answer", str(tmp_path / "gate")).stream():
+        if event.type != "job":
+            told.append(event.value if event.type == "chunk" else event.type)
+        if len(told) == 2:
+            (tmp_path / "gate").touch()
+    assert told == ["first", 1, "discard", "first", 2, "end"]
+
+
 def test_a_process_is_replaced_after_its_jobs_or_its_death(start: Start) -> None:
     worker = start("shop.tasks", *JOURNAL, "--processes", "1", "--max-jobs-per-process", "2")
     jobs = [worker.of(tasks.process_id).delay() for _ in range(5)]

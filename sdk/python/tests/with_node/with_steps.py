@@ -56,3 +56,16 @@ def resist(ctx: orrery.Context, _: None) -> None:
                 time.sleep(600)
 
     ctx.step("sleep", sleep, timeout="1ms")
+
+
+@orrery.handler(retry={"base": "1ms"})
+def answer(ctx: orrery.Context, gate: str) -> None:
+    def reply() -> None:
+        ctx.emit("first")
+        ctx.emit(ctx.attempt)
+        while not Path(gate).exists():
+            time.sleep(0.01)
+        if ctx.attempt == 1:
+            os._exit(1)
+
+    ctx.step("reply", reply)

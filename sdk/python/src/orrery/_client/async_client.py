@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
@@ -24,6 +24,9 @@ from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
 from .job_filter import JobFilter, list_query
+from .stream_events import StreamEvent
+from .stream_follower import Follower, StreamSource, events_async
+from .stream_response import StreamResponse, WebRequest, stream_response_async
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -49,6 +52,7 @@ class AsyncClient:
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
         self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
+        self._streams: StreamSource = self._transport
         self._calls = Calls(attempts)
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
@@ -226,6 +230,20 @@ class AsyncJobHandle(Generic[R]):
         """The lines of its log."""
         return await self._client._run(self._calls.logs(self.id))
 
+    def stream(self, *, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
+        """Its stream from the start, or `after` the event with this id, until the job has ended.
+
+        It reconnects by itself. To stop earlier, cancel the task, or close the generator.
+        """
+        return events_async(self._follower(after))
+
+    async def stream_response(self, request: WebRequest) -> StreamResponse:
+        """Passes its stream on to a browser. Takes the request of Django, Flask or FastAPI.
+
+        It doesn't check who may see the job: do that first.
+        """
+        return await stream_response_async(self._follower, request)
+
     async def signal(
         self,
         name: str,
@@ -312,3 +330,7 @@ class AsyncJobHandle(Generic[R]):
         Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
         """
         await self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
+
+    def _follower(self, last_event_id: str | None) -> Follower:
+        source = self._client._or_stand_in()._streams
+        return Follower(source, self.id, last_event_id, self._calls.attempts)

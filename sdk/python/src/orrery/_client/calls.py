@@ -128,7 +128,7 @@ def _with_query(path: str, query: Mapping[str, object]) -> str:
     return f"{path}?{urlencode(given, doseq=True)}" if given else path
 
 
-def _backoff(attempt: int) -> float:
+def backoff(attempt: int) -> float:
     return random.random() * min(10, 0.2 * 2.0 ** min(attempt - 1, 10))
 
 
@@ -198,7 +198,7 @@ def _with_each_job(
 
 class Calls:
     def __init__(self, attempts: int) -> None:
-        self._attempts = max(1, attempts)
+        self.attempts = max(1, attempts)
         self._serial = SerialBatches()
 
     def request(self, method: str, path: str, body: object = None) -> Call[Any]:
@@ -510,7 +510,7 @@ class Calls:
             is_unknown = isinstance(error, UnreachableError) or is_outcome_unknown(error.status)
             if is_unknown and earlier and earlier.is_follower:
                 again, attempt = True, 0  # The next one finds out what became of it.
-            if not again or attempt >= self._attempts or wait > _RETRY_AFTER_SECONDS_MAX:
+            if not again or attempt >= self.attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
             doubtful = doubtful or (not untouched and method != "GET")
@@ -518,7 +518,7 @@ class Calls:
                 for age in ages:
                     age.start(began)
             passed = time.time() - earlier.ended if earlier else 0
-            yield max(0, max(wait, _backoff(attempt)) - passed)
+            yield max(0, max(wait, backoff(attempt)) - passed)
 
     def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
         """None: the job was deleted meanwhile."""
@@ -574,7 +574,7 @@ class Calls:
 
     def _submit_batch(self, items: list[_BulkItem]) -> Call[None]:
         """Sets the outcome of each. All have ids, so a repetition creates no second job."""
-        for attempt in range(1, self._attempts + 1):
+        for attempt in range(1, self.attempts + 1):
             body = b"[" + b",".join(item.body for item in items) + b"]"
             began = time.time()
             ages = [item.retry_age for item in items]
@@ -604,10 +604,10 @@ class Calls:
                     unknown and (problem or {}).get("repeatable") is not False
                 ):
                     again.append(item)
-            if not again or attempt == self._attempts:
+            if not again or attempt == self.attempts:
                 return
             items = again
-            yield _backoff(attempt)
+            yield backoff(attempt)
 
     def _outcome(
         self, item: _BulkItem, problem: Mapping[str, Any] | None, accepted_id: str | None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ssl
 import time
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Iterator, Mapping
 from concurrent import futures
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
@@ -24,6 +24,9 @@ from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
 from .job_filter import JobFilter, list_query
+from .stream_events import StreamEvent
+from .stream_follower import Follower, StreamSource, events
+from .stream_response import StreamResponse, WebRequest, stream_response
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
@@ -53,6 +56,7 @@ class Client:
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
         self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
+        self._streams: StreamSource = self._transport
         self._calls = Calls(attempts)
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
@@ -218,6 +222,20 @@ class JobHandle(Generic[R]):
         """The lines of its log."""
         return self._client._run(self._calls.logs(self.id))
 
+    def stream(self, *, after: str | None = None) -> Generator[StreamEvent, None, None]:
+        """Its stream from the start, or `after` the event with this id, until the job has ended.
+
+        It reconnects by itself. To stop earlier, leave the loop.
+        """
+        return events(self._follower(after))
+
+    def stream_response(self, request: WebRequest) -> StreamResponse:
+        """Passes its stream on to a browser. Takes the request of Django, Flask or FastAPI.
+
+        It doesn't check who may see the job: do that first.
+        """
+        return stream_response(self._follower, request)
+
     def signal(
         self,
         name: str,
@@ -304,3 +322,7 @@ class JobHandle(Generic[R]):
         Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
         """
         self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
+
+    def _follower(self, last_event_id: str | None) -> Follower:
+        source = self._client._or_stand_in()._streams
+        return Follower(source, self.id, last_event_id, self._calls.attempts)

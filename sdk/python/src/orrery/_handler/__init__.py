@@ -21,6 +21,7 @@ stored steps and waits in `Attempt.data`. That is a replay. For a strict handler
    allows. Then `Attempt.mismatch` ends the attempt with a `ReplayMismatchError`, as it does for a
    broken rule. The handler can't catch that, and the node holds the job.
 6. Past the guard, a step runs, and `Steps.store` has its result stored before the handler gets it.
+   The chunks that it has emitted, in `replay.stream`, are stored before that.
    When only waits are left, `Waits.advance` suspends the job: the handler is unwound by `Suspended`
    or by the cancellation of its task, and the next attempt replays it.
 7. If the handler raises, `replay.step_errors` decides which failed steps a retry runs again. An

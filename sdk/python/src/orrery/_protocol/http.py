@@ -11,7 +11,7 @@ import os
 import re
 import ssl
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from dataclasses import dataclass
 from email.utils import parsedate_to_datetime
 from typing import Any
@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._values.parsing import parse
 from .._version import SDK_NAME
+from .async_connection import AsyncConnection
 from .per_process import PerProcess
 from .plain_response import PlainResponse
 from .pool import Pool
@@ -127,7 +128,7 @@ class Transport:
                     on_transfer()
             data += response.read()
             seconds = round_trip_seconds(sock)
-        return Response(response.status, response.headers, self._parse(response, data), seconds)
+        return self._response(response.status, response.reason, response.headers, data, seconds)
 
     def stream(
         self,
@@ -151,6 +152,43 @@ class Transport:
             finally:
                 opened(None)
         return response.status
+
+    @contextlib.contextmanager
+    def follow(
+        self, path: str, headers: Mapping[str, str], timeout: float
+    ) -> Iterator[tuple[Response, Iterator[bytes]]]:
+        """Gives the response to a GET, and the body of a 200 piece by piece, as it arrives.
+
+        Raises an `UnreachableError` if the connection breaks, or is silent for `timeout` seconds.
+        """
+        with (
+            self._sending("GET", path, None, timeout, headers) as connection,
+            contextlib.closing(connection),
+            connection.getresponse() as response,
+        ):
+            data = b"" if response.status == 200 else response.read(SMALL_BYTES_MAX)
+            head = self._response(response.status, response.reason, response.headers, data)
+            yield head, iter(functools.partial(response.read1, SMALL_BYTES_MAX), b"")
+
+    @contextlib.asynccontextmanager
+    async def follow_async(
+        self, path: str, headers: Mapping[str, str], timeout: float
+    ) -> AsyncIterator[tuple[Response, AsyncIterator[bytes]]]:
+        """As `follow`. It needs no thread, so a process can follow thousands."""
+        connection = AsyncConnection(self._host, self._tls, timeout)
+        was_sent = False
+        try:
+            await connection.connect(min(timeout, self._connect_seconds))
+            was_sent = True
+            status, reason, got = await connection.get(
+                self._prefix + path, {**self._headers, **headers}
+            )
+            data = b"" if status == 200 else await connection.read(SMALL_BYTES_MAX)
+            yield self._response(status, reason, got, data), connection
+        except (OSError, http.client.HTTPException) as error:
+            raise self._unreachable(error, was_sent) from error
+        finally:
+            connection.close()
 
     @contextlib.contextmanager
     def _sending(
@@ -221,14 +259,21 @@ class Transport:
         connection.response_class = PlainResponse
         return connection
 
-    def _parse(self, response: http.client.HTTPResponse, data: bytes) -> Any:
-        ok = 200 <= response.status < 300
+    def _response(
+        self,
+        status: int,
+        reason: str,
+        headers: http.client.HTTPMessage,
+        data: bytes,
+        seconds: float | None = None,
+    ) -> Response:
+        ok = 200 <= status < 300
         try:
             body = parse(data) if data else None
         except ValueError:
             if ok:
                 raise UnreachableError(f"the response from {self.url} isn't JSON") from None
             body = None
-        if ok or isinstance(body, dict):
-            return body
-        return {"status": response.status, "title": response.reason}
+        if not (ok or isinstance(body, dict)):
+            body = {"status": status, "title": reason}
+        return Response(status, headers, body, seconds)

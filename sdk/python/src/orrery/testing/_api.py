@@ -25,6 +25,7 @@ from ._replays import replay_page, replay_verdict
 from ._requests import not_modelled, parts_of, read_body
 from ._schedules import Schedules
 from ._stored_job import StoredJob
+from ._stream_source import Streams
 from ._submissions import find_unique, submit
 
 T = TypeVar("T")
@@ -35,6 +36,7 @@ _SIGNAL_BYTES_MAX = 65_536
 
 class Api:
     def __init__(self, jobs: Jobs, driver: Driver) -> None:
+        self.streams = Streams(jobs, driver)
         self._jobs = jobs
         self._driver = driver
         self._schedules = Schedules()
@@ -200,6 +202,7 @@ class ApiClient(Client):
     def __init__(self, api: Api) -> None:
         super().__init__(_URL, "")
         self._api = api
+        self._streams = api.streams
 
     def _or_stand_in(self) -> Client:
         return self
@@ -212,6 +215,7 @@ class AsyncApiClient(AsyncClient):
     def __init__(self, api: Api) -> None:
         super().__init__(_URL, "")
         self._api = api
+        self._streams = api.streams
 
     def _or_stand_in(self) -> AsyncClient:
         return self

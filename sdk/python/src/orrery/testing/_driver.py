@@ -132,11 +132,18 @@ class Driver:
 
         yield from self._work(agendas, clock, next_in_ms, math.inf)
 
-    def until_ended(self, job: StoredJob, seconds: float | None) -> Work[BaseException | None]:
-        """Returns what its handler has raised, if it fails meanwhile."""
+    def until_ended(
+        self, job: StoredJob, seconds: float | None, is_enough: Callable[[], bool] = lambda: False
+    ) -> Work[BaseException | None]:
+        """Returns what its handler has raised, if it fails meanwhile.
+
+        Once `is_enough`, it returns rather than wait or move the clock.
+        """
         agenda, began = job.agenda, time.monotonic()
 
         def next_in_ms() -> float | None:
+            if is_enough():
+                return None
             if _is_busy(agenda):
                 if seconds is not None and time.monotonic() - began > seconds:
                     raise TimeoutError(f"job {job.id} is still {job.shown_state} after {seconds} s")
@@ -149,7 +156,8 @@ class Driver:
             return None
         jumps_max = _JUMPS_MAX + len(agenda.unfinished)
         error = yield from self._work(lambda: [agenda], agenda, next_in_ms, jumps_max, job)
-        yield from self.eagerly(agenda)
+        if job.is_finished:
+            yield from self.eagerly(agenda)
         return error
 
     def _work(

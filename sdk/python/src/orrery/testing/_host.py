@@ -20,7 +20,7 @@ from .._protocol.keys import BACKOFF_SUFFIX
 from .._protocol.outbox import Report, Verdict, pending_verdict
 from .._protocol.step_starts import begun_report
 from .._protocol.value_limit import why_too_large
-from .._tasks.job_rules import Refusal, check, retry_policy
+from .._tasks.job_rules import Refusal, check, moment_ms, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._default_advice import strict_advice, timeout_advice, with_advice
 from ._history import wait_id
@@ -32,6 +32,10 @@ from ._submissions import submit
 _UNLISTED_TIMEOUT = (
     'the attempt timed out, and is not retried, because the retry rule "on" doesn\'t list timeouts.'
     " To retry them, add TimeoutError to that list"
+)
+_NOT_KEPT = (
+    "a job with a retention of 0 is deleted before its readers get the end of its stream: give it a"
+    " longer retention"
 )
 _HISTORY_MAX = 1_000
 _SUBMITTED_MAX = 96
@@ -93,6 +97,7 @@ class Host:
             self._timer.cancel()
         self._answers.shutdown(wait=False)
         job.attempt = None
+        job.stream.end_attempt()
         job.agenda.running.remove(job)
         verdict: Verdict = {"verdict": "ok"}
         try:
@@ -142,7 +147,14 @@ class Host:
                 if history.size >= _HISTORY_MAX:
                     raise Refusal(422, _TOO_MANY)
                 history.store_step(report)
+                job.stream.keep(report)
                 self._has_stored_step |= "error" not in report
+            case "emit":
+                if any(
+                    moment_ms(kept, 0) == 0 for kept in job.request.get("retention", {}).values()
+                ):
+                    raise Refusal(422, _NOT_KEPT)
+                job.log += job.stream.add(report["entries"], history.cursors.values())
             case "cursor":
                 history.cursors[report["name"], report["turn"]] = report
             case "undo":

@@ -178,6 +178,7 @@ class Jobs:
             job.history.accepted.append(change)
         if from_start:
             job.run, job.history, job.result, job.status = job.run + 1, History(), "null", "null"
+            job.stream.begin_again()
         job.payload, job.spent_before = payload or job.payload, job.counted
         job.postponements = Postponements()
         job.finished_ms = job.error = job.progress = None
@@ -193,6 +194,7 @@ class Jobs:
             for one in unread
         ]
         job.history = History(signals + earlier.mailbox)
+        job.stream.begin_again()
         job.run, job.payload = job.run + 1, payload
         job.request.pop("traceContext", None)
         job.counted = job.spent_before = 0

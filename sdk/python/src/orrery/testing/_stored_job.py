@@ -15,6 +15,7 @@ from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait
 from ._postponements import Postponements
+from ._stream import Stream
 
 _COOLDOWN_MS_MAX = 86_400_000
 
@@ -56,6 +57,7 @@ class StoredJob:
     is_wound_up: bool = False
     """Its parent was told of its end."""
     history: History[StoredJob] = field(default_factory=History)
+    stream: Stream = field(default_factory=Stream)
     result: str = "null"
     error: dict[str, Any] | None = None
     progress: float | None = None
@@ -141,6 +143,8 @@ class StoredJob:
             "submittedBy": self.submitted_by,
             "waitingFor": [_wait_view(wait) for wait in self.awaited],
         }
+        if self.stream.bytes:
+            fields["stream"] = {"bytes": self.stream.bytes}
         checkpoint = self.history.checkpoint.get("checkpoint", "null")
         values = f'"payload":{self.payload},"result":{self.result},"checkpoint":{checkpoint}'
         return f'{{{values},"status":{self.status},{json.dumps(fields)[1:]}'

@@ -9,7 +9,15 @@ import asyncio
 import inspect
 import math
 import time
-from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Iterable
+from collections.abc import (
+    AsyncIterable,
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Coroutine,
+    Generator,
+    Iterable,
+)
 from concurrent.futures import Future
 from datetime import datetime
 from enum import Enum
@@ -172,6 +180,14 @@ class AsyncContext(BaseContext):
     def current_step(self) -> AsyncCurrentStep:
         """Inside a step's function: the step's idempotency key and cursor."""
         return AsyncCurrentStep(self._attempt)
+
+    def emit(self, value: object) -> Awaitable[None]:
+        """Inside a step's function: adds a JSON value to the job's stream.
+
+        If this try of the step fails, readers are told to discard what it has emitted. The value is
+        added at the call, in any thread. Await the call to slow down while the node is behind.
+        """
+        return _Room(self._attempt.steps.stream.emit(value))
 
     async def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
@@ -441,6 +457,17 @@ class AsyncContext(BaseContext):
     async def _wait(self, verdict: Future[Verdict]) -> Verdict:
         with self._deliveries.request():
             return self._attempt.check(await asyncio.wrap_future(verdict))
+
+
+class _Room:
+    """What `ctx.emit` returns. Unlike a coroutine, it needn't be awaited."""
+
+    def __init__(self, obstacle: Future[Verdict] | None) -> None:
+        self._obstacle = obstacle
+
+    def __await__(self) -> Generator[Any, None, None]:
+        if self._obstacle is not None:
+            yield from asyncio.wrap_future(self._obstacle).__await__()
 
 
 async def _in_time(step: Step, running: Awaitable[T]) -> T:

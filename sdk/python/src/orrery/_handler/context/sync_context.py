@@ -170,6 +170,15 @@ class Context(BaseContext):
         """Inside a step's function: the step's idempotency key and cursor."""
         return CurrentStep(self._attempt)
 
+    def emit(self, value: object) -> None:
+        """Inside a step's function: adds a JSON value to the job's stream.
+
+        If this try of the step fails, readers are told to discard what it has emitted. The call
+        blocks only while the node is behind.
+        """
+        if (obstacle := self._attempt.steps.stream.emit(value)) is not None:
+            obstacle.result()
+
     def checkpoint(self, value: object) -> None:
         """Stores a value, which later attempts find in `last_checkpoint`."""
         if (verdict := self._attempt.checkpoints.write(value)) is not None:

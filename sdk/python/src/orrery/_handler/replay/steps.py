@@ -41,6 +41,7 @@ from .rules import broken_by_use
 from .running_steps import RunningSteps
 from .step_errors import StepErrors
 from .step_runs import StepRuns
+from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
 
@@ -71,6 +72,7 @@ class Steps:
         self.rerun: list[tuple[str, int, int] | str] = [*self.history.again]
         """The stored tries that the next attempt runs again, if this one fails."""
         self.unfinished = RunningSteps(attempt)
+        self.stream = Stream(attempt)
         self._attempt = attempt
         self._waits = attempt.waits
         self._has_run_again = False
@@ -181,16 +183,22 @@ class Steps:
                 self.patches.void_passed_over()
                 waits.store_failures()
             before = waits.unsettled() if step.outer is None else []
-        previous = current_step.set(step)
+        output = TryOutput(step)
+        previous, previous_output = current_step.set(step), current_output.set(output)
         try:
             yield before
         except BaseException as error:
-            self.fail(step, error)
+            refusal = self.stream.refusal_of(output) if isinstance(error, Exception) else None
+            self.stream.note_failure(output, refusal or error)
+            self.fail(step, refusal or error)
+            if refusal is not None:
+                raise refusal from None
             raise
         finally:
             with attempt.lock:
                 self._end_work(step if step.stored is None else None)
             current_step.reset(previous)
+            current_output.reset(previous_output)
 
     def fail(self, step: Step, error: BaseException) -> None:
         """Its try has ended with this error, or its task was cancelled."""
@@ -218,20 +226,25 @@ class Steps:
                 step.try_number += 1  # It may still return.
 
     def store(self, step: Step, result: object) -> Future[Verdict]:
-        """Stores the undo and then the result. A task's cancellation can't come between them."""
+        """Stores the undo and the chunks, and then the result.
+
+        A task's cancellation can't come between them.
+        """
         self._attempt.enforce(None, step)
         with self._attempt.lock:
             step.has_returned = step.has_ended_try = True
         try:
             text = to_text(result, f'the result of the step "{step.name}"')
         except UnsendableError:
-            if undo := self._undo_report(step, result, None):  # It has had its effect all the same.
-                with self._attempt.lock:
-                    self._waits.require(self._attempt.send(undo))
+            self._store_undo_alone(self._undo_report(step, result, None))
             raise
-        undo = self._undo_report(step, result, text)
+        undo, output = self._undo_report(step, result, text), current_output.get()
+        if (refusal := self.stream.refusal_of(output)) is not None:
+            self._store_undo_alone(undo)
+            raise refusal
         is_nested = step.outer is not None and self._attempt.has_revision_3
         nested = {"nested": True} if is_nested else {}
+        chunks, emitted = self.stream.flush(output)
         stored = pending_verdict()
 
         def end(verdict: Verdict) -> None:
@@ -240,6 +253,8 @@ class Steps:
             if verdict["verdict"] == "ok":
                 self._attempt.checkpoints.submissions.forget(step.calls)
                 self.unfinished.note_stored(step)
+            else:
+                self.stream.note_unstored(output, verdict)
             stored.set_result(verdict)
             self._end_work(step)
 
@@ -251,13 +266,14 @@ class Steps:
                 )
             if others := [verdict for verdict in verdicts if verdict["verdict"] != "ok"]:
                 return end(others[0])
-            sent = self._waits.store_step(step, step.report(text) | nested)
+            sent = self._waits.store_step(step, step.report(text) | nested | emitted)
             sent.add_done_callback(lambda _: end(sent.result()))
 
         with self._attempt.lock:
             step.stored = text
             self._waits.working += 1
-            after([self._attempt.send(undo), *step.verdicts] if undo else step.verdicts, go_on)
+            undos = [self._attempt.send(undo)] if undo else []
+            after([*undos, *step.verdicts, *chunks], go_on)
         return stored
 
     def judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
@@ -431,6 +447,12 @@ class Steps:
             self.runs.log(line)
         request = for_revision(step.undo.request, self._attempt.revision)
         return {"kind": "undo", "request": request, "payload": payload, **step.identity}
+
+    def _store_undo_alone(self, undo: dict[str, Any] | None) -> None:
+        """For a step whose result can't be stored. It has had its effect all the same."""
+        if undo:
+            with self._attempt.lock:
+                self._waits.require(self._attempt.send(undo))
 
     def _refuse(self, message: str) -> Exception:
         return self._attempt.refuse(StepRefusedError(message, retryable=False))
