@@ -9,9 +9,10 @@ import os
 import signal
 import sys
 import time
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar
+from dataclasses import asdict
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
@@ -75,6 +76,12 @@ def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
         if action.get("attempt", ctx.attempt) == ctx.attempt
         and not (action.get("fresh") and is_resumed.get())
     ]
+
+
+def chunks_of(action: Action) -> list[Any]:
+    value = object() if action.get("invalid") else action["value"]
+    chunk = action["value"] * action["times"] if "times" in action else value
+    return [chunk] * int(action.get("count", 1))
 
 
 def perform_plain(ctx: AnyContext, action: Action) -> list[Any]:
@@ -212,6 +219,9 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
                 ctx.checkpoint(action["value"])
             case "cursor":
                 ctx.current_step().save_cursor(action["value"])
+            case "emit":
+                for chunk in chunks_of(action):
+                    ctx.emit(chunk)
             case "sleep":
                 try:
                     ctx.pause(action["ms"] / 1000)
@@ -291,6 +301,11 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
                 await ctx.checkpoint(action["value"])
             case "cursor":
                 await ctx.current_step().save_cursor(action["value"])
+            case "emit":
+                for chunk in chunks_of(action):
+                    emitted = ctx.emit(chunk)
+                    if action.get("awaited", True):
+                        await emitted
             case "sleep":
                 try:
                     await asyncio.sleep(action["ms"] / 1000)
@@ -465,6 +480,10 @@ async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> An
             await done(client.job(call["id"]).signal(call["name"], call["payload"], **keys))
         case "timeline":
             return await done(client.job(call["id"]).timeline())
+        case "stream":
+            stream = client.job(call["id"]).stream(after=call.get("after"))
+            events = list(stream) if isinstance(stream, Iterator) else [one async for one in stream]
+            return [asdict(one) | {"id": getattr(one, "event_id", None)} for one in events]
         case "cancel":
             await done(client.job(call["id"]).cancel())
         case "findUnique" | "cancelUnique" as name:

@@ -15,6 +15,7 @@ import { RULE_CASES } from "./rules/rule_cases.ts";
 import { Scene, type Stage } from "./scene.ts";
 import { buildStage, EndedCases, startCluster, WANTED } from "./setting.ts";
 import { STEP_CASES } from "./step_cases.ts";
+import { STREAM_CASES } from "./stream_cases.ts";
 import { UNDO_CASES } from "./undo_cases.ts";
 import { WAIT_CASES, WAIT_FAULT_CASES } from "./wait_cases.ts";
 
@@ -59,6 +60,7 @@ async function checkLanguage(
     ...WAIT_FAULT_CASES,
     ...UNDO_CASES,
     ...STEP_CASES,
+    ...STREAM_CASES,
     ...OPTION_CASES,
     ...COLLECT_CASES,
     ...EXCHANGE_CASES,

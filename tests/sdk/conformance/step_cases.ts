@@ -4,7 +4,6 @@
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import type { Balancer } from "./balancer.ts";
 import { until } from "./program.ts";
 import { failFanOut } from "./fan_out_repair.ts";
 import {
@@ -21,6 +20,7 @@ import {
   work,
 } from "./scene.ts";
 import { call, signal, sleep } from "./wait_cases.ts";
+import { type Report, reportsOf, requestsOf, watchedWorker } from "./watched_worker.ts";
 
 const BUSY_MS = 300;
 /** Timers and clocks round. */
@@ -28,53 +28,11 @@ const SLACK_MS = 10;
 const BUSY: Action = { op: "ignore", ms: BUSY_MS };
 const status = (value: unknown): Action => ({ op: "status", value });
 
-interface Report {
-  readonly seq?: number;
-  readonly token: string;
-  readonly kind: string;
-  readonly value?: string;
-  readonly runMs?: number;
-  readonly agoMs?: number;
-}
-
 interface Entry {
   readonly name: string;
   readonly state: string;
   readonly startedAt: string;
   readonly endedAt: string;
-}
-
-/** The requests with reports of a job, each with only those. */
-function requestsOf({ seen }: Balancer, id: string): { reports: Report[]; isHeartbeat: boolean }[] {
-  return seen.filter(({ path }) => path === "/work").map(({ body }) => {
-    const { reports = [], heartbeat } = JSON.parse(body) as {
-      reports?: Report[];
-      heartbeat?: object;
-    };
-    const own = reports.filter(({ token }) => token.split("/")[1] === id);
-    return { reports: own, isHeartbeat: heartbeat !== undefined };
-  }).filter(({ reports }) => reports.length > 0);
-}
-
-/** Without the repetitions that a stalled node causes. */
-function reportsOf(balancer: Balancer, id: string, kind: string): Report[] {
-  return requestsOf(balancer, id).flatMap(({ reports }) => reports).filter((one, at, all) =>
-    one.kind === kind && (one.seq === undefined ||
-      at === all.findIndex(({ token, seq }) => token === one.token && seq === one.seq))
-  );
-}
-
-/** Starts a worker behind a balancer, which gives each attempt these fields. */
-async function watchedWorker(scene: Scene, fields?: object): Promise<Balancer> {
-  const balancer = await scene.balancer();
-  const answer = (text: string) => {
-    const given = JSON.parse(text);
-    const attempts = given.attempts?.map((one: object) => ({ ...one, ...fields }));
-    return JSON.stringify({ ...given, attempts });
-  };
-  if (fields) balancer.edits = (body) => ({ body, answer });
-  await scene.worker({ url: balancer.url });
-  return balancer;
 }
 
 async function timelineOf(scene: Scene, id: string): Promise<Entry[]> {

@@ -45,6 +45,9 @@ interface Action extends Submission {
   readonly value: unknown;
   readonly text: string;
   readonly times: number;
+  readonly count?: number;
+  readonly awaited?: boolean;
+  readonly invalid?: boolean;
   readonly percent: number;
   readonly ms: number;
   readonly pause?: "queue" | "key";
@@ -86,6 +89,7 @@ interface Call extends Submission {
   readonly id: string;
   readonly jobs: readonly Submission[];
   readonly idempotencyKey?: string;
+  readonly after?: string;
 }
 
 /** The value of an action that gives none. */
@@ -157,6 +161,13 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
       return ctx.sleep(untilMs === undefined ? `${action.ms}ms` : new Date(untilMs), named)
         .then(() => "slept");
   }
+}
+
+function chunkOf({ value, times, invalid }: Action): unknown {
+  const cycle: unknown[] = [];
+  cycle.push(cycle);
+  if (invalid) return cycle;
+  return times === undefined ? value : `${value}`.repeat(times);
 }
 
 function valuesOf(outcomes: readonly PromiseSettledResult<unknown>[]): unknown[] {
@@ -255,6 +266,12 @@ async function perform(
     }
     case "cursor":
       await ctx.currentStep().saveCursor(action.value);
+      break;
+    case "emit":
+      for (let left = action.count ?? 1; left > 0; left--) {
+        const emitted = ctx.emit(chunkOf(action));
+        if (action.awaited !== false) await emitted;
+      }
       break;
     case "patched": {
       const answer = ctx.patched(action.name);
@@ -407,6 +424,13 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
       return null;
     case "timeline":
       return await client.job(call.id).timeline();
+    case "stream": {
+      const events = [];
+      for await (const event of client.job(call.id).stream({ after: call.after })) {
+        events.push({ ...event, id: event.eventId });
+      }
+      return events;
+    }
     case "logs":
       return (await client.job(call.id).logs()).lines.map(({ text }) => text);
     default:
