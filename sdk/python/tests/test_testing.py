@@ -378,8 +378,8 @@ def test_what_a_job_has_emitted() -> None:
         ctx.wait_for("thanks")
 
     with TestNode() as node:
-        node.client.submit(answer, None)
-        (job,) = node.submitted(answer)
+        job = node.client.submit(answer, None)
+        assert job.emitted() == []
         node.run()
         assert job.emitted() == [["hello"]]
         with pytest.raises(TimeoutError, match='waits for the signal "thanks"'):
@@ -410,8 +410,7 @@ def test_a_step_whose_chunks_the_store_has_lost_runs_again(monkeypatch: pytest.M
         ctx.step("count", ctx.emit, ctx.attempt)
 
     with TestNode(eager=True) as node:
-        node.client.submit(count, None)
-        assert node.submitted(count)[0].emitted() == [2]
+        assert node.client.submit(count, None).emitted() == [2]
 
 
 def test_in_django() -> None:

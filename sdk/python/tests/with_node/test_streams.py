@@ -70,6 +70,7 @@ def test_the_chunks_of_failed_tries_are_taken_back(rig: Rig, effects: Effects) -
     ]
     events = [event for event in job.stream() if event.type != "job"]
     assert told(events) == expected
+    assert job.emitted() == ["a", "a", None, 1, {"n": 2**70}]
     for at, event in enumerate(events):
         assert told(job.stream(after=event.event_id)) == expected[at + 1 :]
 
@@ -85,6 +86,7 @@ def test_a_reader_can_answer_what_it_reads(rig: Rig) -> None:
         async for event in client.job(job.id).stream():
             events.append(event)
             if event.type == "chunk" and event.step == "ask":
+                assert await client.job(job.id).emitted() == ["may I?"]
                 job.signal("answer", "yes")
         return events
 
@@ -111,6 +113,7 @@ def test_a_new_run_discards_all(rig: Rig) -> None:
     assert isinstance(end := events[-1], orrery.StreamEnd)
     job.retry(3, from_start=True)
     until_waiting(job, "go")
+    assert job.emitted() == [3]
     job.cancel()
     assert told(job.stream(after=end.event_id)) == ["discard None", ("count", 3), "cancelled"]
 
@@ -261,6 +264,18 @@ def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects)
     assert log_of(job).count('the step "export" emits after its cursor') == 1
 
 
+def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        def answer() -> None:
+            until(lambda: ctx.stopped)
+            with pytest.raises(orrery.Stopped):
+                ctx.emit("late")
+
+        ctx.step("answer", answer, timeout="1ms")
+
+    assert told(shared_rig.start_def(run).stream()) == [("answer", "late"), "completed"]
+
+
 def test_emit_stops_a_loop_in_a_cancelled_job(shared_rig: Rig) -> None:
     has_emitted, is_stopped = threading.Event(), threading.Event()
 
@@ -280,7 +295,7 @@ def test_emit_stops_a_loop_in_a_cancelled_job(shared_rig: Rig) -> None:
     assert has_emitted.wait(HANGS_AFTER_SECONDS)
     until(lambda: "stream" in job.get().raw)
     job.cancel()
-    assert told(job.stream()) == [("answer", "first"), "discard answer", "cancelled"]
+    assert told(job.stream())[-2:] == ["discard answer", "cancelled"]
     assert is_stopped.is_set()
 
 

@@ -24,7 +24,7 @@ from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
 from .job_filter import JobFilter, list_query
-from .stream_events import StreamEvent
+from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events_async
 from .stream_response import StreamResponse, WebRequest, stream_response_async
 
@@ -237,6 +237,10 @@ class AsyncJobHandle(Generic[R]):
         """
         return events_async(self._follower(after))
 
+    async def emitted(self) -> list[Any]:
+        """The values that its steps have emitted so far, without those that were discarded."""
+        return kept_values([one async for one in events_async(self._follower(None, follows=False))])
+
     async def stream_response(self, request: WebRequest) -> StreamResponse:
         """Passes its stream on to a browser. Takes the request of Django, Flask or FastAPI.
 
@@ -331,6 +335,6 @@ class AsyncJobHandle(Generic[R]):
         """
         await self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
 
-    def _follower(self, last_event_id: str | None) -> Follower:
+    def _follower(self, last_event_id: str | None, follows: bool = True) -> Follower:
         source = self._client._or_stand_in()._streams
-        return Follower(source, self.id, last_event_id, self._calls.attempts)
+        return Follower(source, self.id, last_event_id, self._calls.attempts, follows)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
@@ -50,6 +51,17 @@ class StreamEnd:
 
 
 StreamEvent = StreamChunk | StreamDiscard | StreamJob | StreamEnd
+
+
+def kept_values(events: Iterable[StreamEvent]) -> list[Any]:
+    """Those of the chunks that no later event discards."""
+    kept: list[StreamChunk] = []
+    for event in events:
+        if event.type == "chunk":
+            kept.append(event)
+        elif event.type == "discard":
+            kept = [one for one in kept if event.step not in (None, one.step)]
+    return [one.value for one in kept]
 
 
 class Frame(NamedTuple):

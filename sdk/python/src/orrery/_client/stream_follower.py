@@ -39,15 +39,22 @@ class Follower:
     """One reader's place in the stream, and what it makes of each response."""
 
     def __init__(
-        self, source: StreamSource, job_id: str, last_event_id: str | None, attempts: int
+        self,
+        source: StreamSource,
+        job_id: str,
+        last_event_id: str | None,
+        attempts: int,
+        follows: bool,
     ) -> None:
+        """Unless it `follows`, the end comes after what is stored now."""
         self.source = source
         self.job_id = job_id
         self.is_over = False
         self.has_old_node = False
         self.attempts: int | None = attempts
-        """How many connections may fail. After a node's first answer, there is no limit."""
-        self._path = f"{job_path(job_id)}/stream"
+        """How many connections may fail. One that follows has no limit after a node's answer."""
+        self._path = f"{job_path(job_id)}/stream" + ("" if follows else "?follow=false")
+        self._follows = follows
         self._last_id = last_event_id and check_header(last_event_id, "the last event's id")
         self._reader = FrameReader()
         self._failures = 0
@@ -65,7 +72,7 @@ class Follower:
         if status == 204:
             self.is_over = True
         elif status == 200 and response.headers.get_content_type() == "text/event-stream":
-            self.attempts = None
+            self.attempts = None if self._follows else self.attempts
         elif response.ok:
             detail = "the response is no stream of events: is the url that of a node?"
             raise RefusedError(status, {"status": status, "detail": detail})

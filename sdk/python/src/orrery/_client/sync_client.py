@@ -24,7 +24,7 @@ from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
 from .job_filter import JobFilter, list_query
-from .stream_events import StreamEvent
+from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
 from .stream_response import StreamResponse, WebRequest, stream_response
 
@@ -229,6 +229,10 @@ class JobHandle(Generic[R]):
         """
         return events(self._follower(after))
 
+    def emitted(self) -> list[Any]:
+        """The values that its steps have emitted so far, without those that were discarded."""
+        return kept_values(events(self._follower(None, follows=False)))
+
     def stream_response(self, request: WebRequest) -> StreamResponse:
         """Passes its stream on to a browser. Takes the request of Django, Flask or FastAPI.
 
@@ -323,6 +327,6 @@ class JobHandle(Generic[R]):
         """
         self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
 
-    def _follower(self, last_event_id: str | None) -> Follower:
+    def _follower(self, last_event_id: str | None, follows: bool = True) -> Follower:
         source = self._client._or_stand_in()._streams
-        return Follower(source, self.id, last_event_id, self._calls.attempts)
+        return Follower(source, self.id, last_event_id, self._calls.attempts, follows)

@@ -74,10 +74,6 @@ class SubmittedJob(JobHandle[Any]):
             for one in self._job.awaited
         ]
 
-    def emitted(self) -> list[Any]:
-        """The values that its steps have emitted so far, without those that were discarded."""
-        return [parse(text) for text in self._job.stream.values]
-
 
 class Expected:
     """A submission that a test looks for."""

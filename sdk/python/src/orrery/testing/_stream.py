@@ -30,17 +30,6 @@ class Stream:
         self._unstored: dict[str, None] = {}
         """The steps whose tries have emitted, and are neither stored nor discarded."""
 
-    @property
-    def values(self) -> list[str]:
-        """What a reader has who obeys `discard`."""
-        kept: list[Entry] = []
-        for entry in self.entries:
-            if entry.value is not None:
-                kept.append(entry)
-            else:
-                kept = [one for one in kept if entry.step not in (None, one.step)]
-        return [one.value for one in kept if one.value is not None]
-
     def add(
         self, entries: Iterable[Mapping[str, Any]], cursors: Iterable[Mapping[str, Any]]
     ) -> list[str]:

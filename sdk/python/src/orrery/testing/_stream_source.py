@@ -15,15 +15,18 @@ from ._driver import Driver, Work, drive, drive_async
 from ._jobs import Jobs
 from ._stored_job import StoredJob
 
-_EVENT_ID = re.compile(r"(\d{1,9})(-end)?")
+_EVENT_ID = re.compile(r"(\d{1,9})(?:-([a-z]+))?")
 
 
 class _Reader:
-    def __init__(self, jobs: Jobs, driver: Driver, job: StoredJob, place: int) -> None:
+    def __init__(
+        self, jobs: Jobs, driver: Driver, job: StoredJob, place: int, follows: bool
+    ) -> None:
         self._jobs = jobs
         self._driver = driver
         self._job = job
         self._place = place
+        self._follows = follows
         self._shown: Frame | None = None
 
     def next_piece(self) -> Work[bytes]:
@@ -39,9 +42,9 @@ class _Reader:
                 data = entry.data.encode(errors="backslashreplace")
                 frames.append(Frame("discard" if entry.value is None else "chunk", str(at), data))
             self._shown, self._place = shown, len(job.stream.entries)
-            if job.is_finished:
-                data = json.dumps({"state": job.state}).encode()
-                frames.append(Frame("end", f"{self._place}-end", data))
+            if job.is_finished or not self._follows:
+                data = json.dumps({"state": job.shown_state}).encode()
+                frames.append(Frame("end", f"{self._place}-{job.shown_state}", data))
         return b"".join(frame.text() for frame in frames)
 
     def _has_entries(self) -> bool:
@@ -86,10 +89,11 @@ class Streams:
         if (last := _EVENT_ID.fullmatch(asked.get("last-event-id", "0"))) is None:
             problem = {"status": 400, "detail": "Last-Event-ID is not the id of an event"}
             return Response(400, headers, problem), None
-        if last[2] and job.is_finished and int(last[1]) == len(job.stream.entries):
+        if last[2] == job.state and job.is_finished and int(last[1]) == len(job.stream.entries):
             return Response(204, headers, None), None
         headers["content-type"] = "text/event-stream"
-        return Response(200, headers, None), _Reader(self._jobs, self._driver, job, int(last[1]))
+        reader = _Reader(self._jobs, self._driver, job, int(last[1]), "?follow=false" not in path)
+        return Response(200, headers, None), reader
 
 
 def _job_frame(job: StoredJob) -> Frame:

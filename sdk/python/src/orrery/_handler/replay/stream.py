@@ -70,6 +70,10 @@ class Stream:
                 self._reports = StreamReports(attempt.lock, attempt.send, self._break)
             output.batch = self._reports.add({"name": step.name, "turn": step.turn, "value": text})
             output.last = self._reports.count
+            # A late result still counts, so it must have this chunk. And a step with undo may
+            # finish after a stop, so that its effect can be undone.
+            if step.seconds_left <= 0 or all(one.undo is None for one in step.outwards()):
+                attempt.raise_if_stopped()
             return self._reports.obstacle
 
     def refusal_of(self, output: TryOutput) -> Exception | None:
@@ -114,9 +118,6 @@ class Stream:
                 " for the threads and tasks that emit",
                 retryable=False,
             )
-        # A step with undo may finish after a stop, so that its effect can be undone.
-        if step.seconds_left <= 0 or all(one.undo is None for one in step.outwards()):
-            attempt.raise_if_stopped()
         if attempt.revision < _REVISION:
             attempt.postpone_until_upgrade("ctx.emit", "0.9.0")
             attempt.abandon(step)
