@@ -16,7 +16,7 @@ const quotas = z.strictObject({
   }),
   storageMiB: field(z.int().min(1).max(1_000_000_000).nullable().default(null), {
     description:
-      "Storage quota for the namespace's payloads, results and checkpoints; null: no limit.",
+      "Storage quota for the namespace's payloads, results, checkpoints and streams; null: no limit.",
     unit: "MiB",
   }),
   strictStorage: field(z.boolean().default(false), {

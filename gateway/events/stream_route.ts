@@ -97,12 +97,11 @@ async function pass(
       let text = "";
       for (const event of await reader.next()) {
         if (event.kind === "gone") return stream.end("bye", { detail: "the job no longer exists" });
-        if (event.kind !== "end") text += textOf(event, id);
-        else {return stream.end(
-            "end",
-            { state: event.state },
-            `${idOf(event.place)}.${event.state}`,
-          );}
+        if (event.kind === "end") {
+          const { state, place } = event;
+          return stream.end("end", { state }, `${idOf(place)}.${state}`);
+        }
+        text += textOf(event, id);
       }
       stream.write(text);
     }

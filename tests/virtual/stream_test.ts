@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../handler/define.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+import { storeCallsOf } from "../support/store_calls.ts";
 import { StreamReader } from "../support/stream_reader.ts";
 
 type Run = (ctx: HandlerContext, pause: (ms: number) => Promise<void>, payload: Json) => unknown;
@@ -300,4 +301,17 @@ Deno.test("a reader follows many runs that each wait before their first chunk", 
   });
   const { reader } = await follow({ payload: { run: 1 } });
   assert.deepEqual([reader.values, reader.events.at(-1)!.data], [[8], { state: "completed" }]);
+});
+
+Deno.test("steps that emit nothing ask no more of the store than their lines", async () => {
+  const callsOf = async (emits: boolean) => {
+    const { submit, pass, world } = await scene(async (ctx) => {
+      for (const name of "abc") await ctx.step(name, () => emits ? ctx.emit(name) : undefined);
+    });
+    await pass(1_000);
+    return await storeCallsOf(world.store, () => submit({ name: "main" }).then(() => pass(200)));
+  };
+  // The job's start, its three steps, and its end.
+  assert.equal((await callsOf(false)).commits, 5);
+  assert.equal((await callsOf(true)).commits, 8);
 });
