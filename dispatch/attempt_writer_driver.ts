@@ -31,7 +31,7 @@ import type { AttemptKey, AttemptOutcome, CheckpointMarks } from "../actors/job/
 import type { JobMessage, JobReply } from "../actors/job/messages.ts";
 import { LOG_STREAM } from "../actors/job/state.ts";
 import type { FanOutQuotas } from "../actors/job/quota/quota_counter.ts";
-import { WaitRequests } from "./wait_requests_driver.ts";
+import { refusalIn, WaitRequests } from "./wait_requests_driver.ts";
 
 /** A write that takes this long has waited for the store, even if it never failed, ms. */
 export const SLOW_WRITE_MS = 1_000;
@@ -77,7 +77,7 @@ interface Batch {
   /** It is one step, which has emitted. */
   readonly emitter?: Emitter | undefined;
   /** Why the job has refused that step. */
-  refusal?: string | undefined;
+  refusal?: WaitAnswer["refusal"] | undefined;
 }
 
 /** A step in the job's stream, and the number of its last chunk. */
@@ -183,7 +183,8 @@ export class AttemptWriter {
       this.#unstored = this.#unstored.filter((one) => one !== batch);
       throw error;
     }
-    if (batch.refusal !== undefined) throw new Error(batch.refusal);
+    const { refusal } = batch;
+    if (refusal !== undefined) throw Object.assign(new Error(refusal.message), refusal);
   }
 
   /** One try to store the oldest steps. */
@@ -204,7 +205,7 @@ export class AttemptWriter {
   async #storeWithChunks(batch: Batch, emitter: Emitter): Promise<boolean> {
     const standing = await this.#send(
       { kind: "emitted-step", token: this.key.token, ...emitter, line: batch.lines[0]! },
-      (reply) => batch.refusal = reply?.kind === "done" ? reply.refusal : undefined,
+      (reply) => batch.refusal = reply && refusalIn(reply)?.refusal,
     );
     if (standing === "current") this.#unstored = this.#unstored.filter((one) => one !== batch);
     return standing === "current";

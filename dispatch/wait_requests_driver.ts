@@ -42,7 +42,7 @@ export interface JobLink {
   readonly read: (stream: string, after: number) => Promise<readonly JournalLine[]>;
 }
 
-function refusalIn(reply: JobReply): WaitAnswer | undefined {
+export function refusalIn(reply: JobReply): WaitAnswer | undefined {
   if (reply.kind !== "done" || reply.refusal === undefined) return undefined;
   return { refusal: { message: reply.refusal, retryable: reply.mayRetry === true } };
 }

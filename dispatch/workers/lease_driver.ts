@@ -448,7 +448,9 @@ export class Lease implements Execution {
     const writes = this.#writes ??= new Map<string, Promise<LocalVerdict>>();
     const written = writes.get(name) ?? write().then(() => OK, (error: Error): LocalVerdict => {
       writes.delete(name);
-      return this.state === "ending" ? null : { verdict: "refused", message: error.message };
+      if (this.state === "ending") return null;
+      const retryable = "retryable" in error && error.retryable === true;
+      return { verdict: "refused", message: error.message, ...(retryable && { retryable }) };
     });
     writes.set(name, written);
     return written;

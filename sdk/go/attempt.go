@@ -260,7 +260,7 @@ func (a *attempt) stored(r *report) error {
 	case verdictOK:
 		return nil
 	case verdictRefused:
-		if r.body.Kind == "step" { // a retry would repeat its effect, and be refused again
+		if r.body.Kind == "step" && !v.Retryable { // a retry would repeat its effect, and be refused again
 			return Permanent(fmt.Errorf("orrery: the step was refused after %q had run: %s", r.body.Name, v.Message))
 		}
 		return fmt.Errorf("orrery: the %s was refused: %s", r.body.Kind, v.Message)

@@ -238,6 +238,7 @@ Deno.test("a worker's reports count once, and a lost attempt's not at all", asyn
   assert.match((await verdict(chunks(5, "5"))).message!, /earlier chunks .* are missing/);
   assert.match((await verdict(chunks(4, "not JSON"))).message!, /must be JSON text/);
   assert.match((await verdict(step(2))).message!, /last chunk has the number 3/);
+  assert.equal((await verdict(step(4))).retryable, true);
   assert.equal((await verdict(step(3))).verdict, "ok");
   await verdict({ kind: "emit", first: 4, entries: [{ name: "a", turn: 1, discard: true }] });
   await verdict({ kind: "completed" });
