@@ -122,7 +122,8 @@ async function offersNothing(browser: Browser, url: string, key: string): Promis
     await picture(page, `reader-${name}`);
     const offered = page.locator("main .button:visible:not(.pager *, .filters *)");
     assert.deepEqual(
-      await offered.filter({ hasNotText: /^(Download|Columns…)$/ }).allTextContents(),
+      await offered.filter({ hasNotText: /^(Download|Columns…|Hide child jobs)$/ })
+        .allTextContents(),
       [],
       name,
     );
