@@ -405,3 +405,23 @@ Deno.test("a retry after an undo runs the child that failed the job, though anot
   await job.result();
   assert.deepEqual(done, ["bob failed", "ann", "ann", "bob"]);
 });
+
+Deno.test("a step that was undone without a stored result runs only once more", async () => {
+  const { done, effect, undo } = shop();
+  let calls = 0;
+  const { job, node } = await start({
+    undo,
+    main: async (ctx) => {
+      // The first result can't be stored.
+      const book = () => (done.push("book"), ++calls === 1 ? () => {} : "room");
+      await ctx.step("book", book, { undo: { name: "undo", payload: () => "book" } });
+      await ctx.sleep("1h");
+      await ctx.step("pay", effect("pay"));
+    },
+  });
+  await assert.rejects(job.result());
+  await node.pass("1m");
+  await job.retry();
+  await job.result();
+  assert.deepEqual(done, ["book", "undo book", "book", "pay"]);
+});

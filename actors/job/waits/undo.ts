@@ -45,7 +45,10 @@ export function storeUndo(
 ): JobStep {
   if (job.running?.token !== token) return refused(job, "the attempt is no longer the current one");
   const change = new WaitsChange(job, nowMs);
-  const { undos = [], undoLines = 0 } = change.waits;
+  const { undos = [], undoLines = 0, rerun } = change.waits;
+  // A try that was undone without being stored leaves its number to this one, which must not run again.
+  const others = rerun?.filter((one) => one[0] !== name || one[1] !== turn || one[2] !== tries);
+  if (others?.length !== rerun?.length) change.set({ rerun: others });
   const check = fnv1a(child.job.payload);
   const same = undos.find((one) => one.name === name && one.turn === turn && one.check === check);
   if (same?.superseded) {
