@@ -49,6 +49,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       collect: { type: "boolean" },
       probation: { type: "boolean" },
       sick: { type: "boolean" },
+      streams: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },

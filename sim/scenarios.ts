@@ -7,6 +7,7 @@ import { partialPlanOf } from "./partial/plan.ts";
 import { collectPlanOf } from "./collect_plan.ts";
 import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
+import { streamPlanOf, textOfStreamPlan } from "./streams/plan.ts";
 import { type ScenarioName, type Verdict, verdictOf } from "./verdict.ts";
 
 interface Scenario {
@@ -38,5 +39,9 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   sick: {
     characterOf: (seed) => textOfPlan(sickPlanOf(seed)),
     run: async (seed, lines) => (await import("./sick/run.ts")).runSick(seed, lines),
+  },
+  streams: {
+    characterOf: (seed) => textOfStreamPlan(streamPlanOf(seed)),
+    run: async (seed, lines) => (await import("./streams/run.ts")).runStreams(seed, lines),
   },
 };

@@ -5,7 +5,14 @@
 import type { Failure, RunReport, RunStats } from "./run.ts";
 
 /** Each is a flag of the simulator. */
-export const SCENARIO_NAMES = ["backlog", "collect", "partial", "probation", "sick"] as const;
+export const SCENARIO_NAMES = [
+  "backlog",
+  "collect",
+  "partial",
+  "probation",
+  "sick",
+  "streams",
+] as const;
 
 export type ScenarioName = typeof SCENARIO_NAMES[number];
 

@@ -14,6 +14,7 @@ import { ORDER_MUTATIONS } from "./order_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
 import { STORE_MUTATIONS, WIRE_MUTATIONS } from "./store_mutations.ts";
+import { STREAM_MUTATIONS } from "./stream_mutations.ts";
 import { WAIT_MUTATIONS } from "./wait_mutations.ts";
 
 /** The list, without repeated names. */
@@ -33,4 +34,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SUBMISSION_MUTATIONS,
   ...WAIT_MUTATIONS,
   ...CLUSTER_MUTATIONS,
+  ...STREAM_MUTATIONS,
 ];

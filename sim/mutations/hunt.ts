@@ -25,7 +25,9 @@ export async function hunt(
   for (let seeds = 1; seeds <= options.seedsMax; seeds++) {
     const seed = options.seed + seeds - 1;
     const { cluster = false, collects = false } = mutation;
-    const { failure } = await run(seed, { mutation, cluster, collects });
+    const { failure } = mutation.streams
+      ? await (await import("../streams/run.ts")).runStreams(seed, 0, mutation)
+      : await run(seed, { mutation, cluster, collects });
     if (failure) return { mutation, caught: { seed, seeds, failure } };
   }
   return { mutation, caught: null };

@@ -21,6 +21,7 @@ import type { Draft } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Perform } from "../../runtime/system/directory.ts";
 import type { WakeLimit } from "../../runtime/wakeups/wake_admission.ts";
+import type { Relay } from "../streams/balancer.ts";
 
 /** The job's behaviour, as composed. */
 export type JobBehaviour = Behaviour<JobState, JobMessage, JobReply, JobEffect>;
@@ -41,6 +42,10 @@ export interface Mutation {
   readonly cluster?: boolean;
   /** True: only the runs with items for lists can reveal it. */
   readonly collects?: boolean;
+  /** True: only the runs with streams can reveal it. Those take no other parts than `wire` and `relay`. */
+  readonly streams?: boolean;
+  /** Breaks the requests that a gateway gets, or its responses. */
+  readonly relay?: Relay;
   /** Breaks the store itself, beneath the recorder. Called once per run. */
   readonly store?: (store: Store) => Store;
   /** Breaks the runtime's view of the store. */

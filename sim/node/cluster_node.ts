@@ -33,6 +33,8 @@ export interface JoiningProcess {
   readonly life: ProcessLife;
   readonly shards: number;
   readonly slots: Pick<Slots, "total" | "running">;
+  /** Absent: one that no feature takes for new enough. */
+  readonly version?: string;
 }
 
 export class ClusterNode {
@@ -40,7 +42,7 @@ export class ClusterNode {
   readonly #transport: Transport;
 
   constructor({ hub, seeds, random, address, key }: ClusterNodeOptions, joiner: JoiningProcess) {
-    const { claimant: { node, boot }, clock, life, shards, slots } = joiner;
+    const { claimant: { node, boot }, clock, life, shards, slots, version = "0.0.0" } = joiner;
     // For a process that was killed: its end of the connections has ended with it.
     void hub.at(address)?.close();
     this.#transport = lifeTransport(hub.open({ node, boot, address }, { log: () => {} }), life);
@@ -60,7 +62,7 @@ export class ClusterNode {
           roles: ["gateway", "worker"],
           weight: 1,
           slots: slots.total,
-          version: "0.0.0",
+          version,
           protocol: { min: PROTOCOL.oldest, max: PROTOCOL.newest },
           draining: false,
           leaving: false,

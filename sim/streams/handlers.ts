@@ -1,0 +1,84 @@
+/**
+ * Handlers: run the programs of a stream plan with the real `ctx`. The result of each try names the chunks that it has emitted.
+ * @module
+ */
+import { defineJob, type HandlerContext, type JobDefinition } from "../../handler/define.ts";
+import { delay } from "../../runtime/async.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { Random } from "../world/random.ts";
+import { digestOf, type Emitted } from "./checker.ts";
+import type { Part, PlannedStep, Program } from "./plan.ts";
+
+/** Only the nodes have the first, and only the workers the second. */
+export const HANDLER_NAMES = { local: "write-here", remote: "write-there" } as const;
+
+export class Handlers {
+  /** From now on, no try or attempt fails on purpose. */
+  isHealed = false;
+  #tries = 0;
+  #chunks = 0;
+
+  constructor(private readonly random: Random, private readonly isStrict: boolean) {}
+
+  /** `clock` is that of the process, so that the handler pauses and dies with it. */
+  define(name: string, clock: Clock): JobDefinition<never> {
+    return defineJob({
+      name,
+      strict: this.isStrict,
+      run: async (ctx, { runs: [parts = [], ...runs], failShare }: Program) => {
+        await this.#runParts(ctx, parts, clock);
+        if (this.#fails(failShare)) throw new Error("the attempt fails as planned");
+        if (runs.length > 0) await ctx.continueAsNew({ runs, failShare });
+      },
+    });
+  }
+
+  async #runParts(ctx: HandlerContext, parts: readonly Part[], clock: Clock): Promise<void> {
+    for (const part of parts) {
+      if ("sleepMs" in part) await ctx.sleep(part.sleepMs);
+      else if (!("parallel" in part)) await this.#runStep(ctx, part, clock);
+      else await Promise.all(part.parallel.map((step) => this.#runStep(ctx, step, clock)));
+    }
+  }
+
+  async #runStep(ctx: HandlerContext, step: PlannedStep, clock: Clock): Promise<void> {
+    const { name, key, timeoutMs: timeout, retry, hasUndo, isCaught } = step;
+    const options = { ...(key && { key }), timeout, retry, undo: hasUndo ? "noop" : undefined };
+    try {
+      await ctx.step(name, () => this.#runTry(ctx, step, clock), options);
+    } catch (error) {
+      if (!isCaught || ctx.signal.aborted) throw error;
+    }
+  }
+
+  async #runTry(ctx: HandlerContext, step: PlannedStep, clock: Clock): Promise<Emitted[]> {
+    const { random } = this;
+    const { chunks: [before, after], timeoutMs } = step;
+    const number = ++this.#tries;
+    const failsAt = this.#fails(step.failShare) ? random.int(0, before + after) : undefined;
+    const emitted: Emitted[] = [];
+    for (let at = 0;; at++) {
+      if (at === before) await this.#runParts(ctx, step.inner, clock);
+      if (at === failsAt) {
+        if (timeoutMs === undefined) throw new Error("the try fails as planned");
+        await delay(timeoutMs + random.int(0, 300), { clock });
+      }
+      if (at === before + after) return emitted;
+      const value = this.#valueOf(step, `${number}.${at}`);
+      emitted.push([++this.#chunks, digestOf(value)]);
+      const accepted = ctx.emit(value);
+      if (step.awaits) await accepted;
+      if (step.gapMs > 0) await delay(random.int(0, step.gapMs), { clock });
+    }
+  }
+
+  #valueOf({ style }: PlannedStep, label: string): unknown {
+    if (style === "equal") return "the";
+    if (style === "large") return label.padEnd(this.random.int(1, 70_000), "é");
+    return style === "burst" ? label : this.random.pick([label, `${label}\n\n`, { label }, null]);
+  }
+
+  #fails(share: number): boolean {
+    return !this.isHealed && this.random.chance(share);
+  }
+}
