@@ -19,6 +19,8 @@ export interface Expected {
   /** The signals that it takes. Those of one name must be sent in this order. */
   readonly signals: PlannedSignal[];
   readonly logs: string[];
+  /** The paths of the steps that work, and are awaited. */
+  readonly steps: string[];
   /** By path. An abandoned child is cancelled at its parent's end. */
   readonly children: Map<string, "awaited" | "abandoned" | "submitted">;
 }
@@ -26,7 +28,7 @@ export interface Expected {
 class Thrown extends Error {}
 
 export function expectedOf(workflow: Workflow): Expected {
-  const expected: Expected = { flakes: 0, signals: [], logs: [], children: new Map() };
+  const expected: Expected = { flakes: 0, signals: [], logs: [], steps: [], children: new Map() };
   try {
     expected.values = valuesOf(workflow, "", expected);
   } catch (error) {
@@ -86,7 +88,8 @@ function valueOf(statement: Statement, path: string, expected: Expected): unknow
   }
 }
 
-function valueOfRacer(racer: Racer, path: string, { children }: Expected): unknown {
+function valueOfRacer(racer: Racer, path: string, { children, steps }: Expected): unknown {
+  if (racer.op === "step") steps.push(path);
   if (racer.op !== "call") return path;
   children.set(path, "awaited");
   const { values, error } = expectedOf(racer.child.workflow);

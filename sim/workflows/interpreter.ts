@@ -75,7 +75,8 @@ export interface Observation {
 
 /** The test that runs the workflow. */
 export interface Host {
-  work(ms: number): Promise<void>;
+  /** It runs in a step. `path` is there if the workflow awaits that step. */
+  work(ms: number, path?: string): Promise<void>;
   observe(observation: Observation): void;
   /** Further fields for the payloads of children. */
   readonly payload?: object;
@@ -170,7 +171,7 @@ class Interpreter {
     const name = nameOf(path);
     switch (racer.op) {
       case "step":
-        return ctx.step(name, () => this.host.work(racer.ms).then(() => path));
+        return ctx.step(name, () => this.host.work(racer.ms, path).then(() => path));
       case "sleep":
         return ctx.sleep(racer.ms, racer.named ? { name } : {}).then(() => path);
       case "time-out":

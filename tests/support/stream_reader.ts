@@ -2,11 +2,17 @@
  * StreamReader: reads `GET /job/{id}/stream` as a browser would, and obeys `discard`.
  * @module
  */
+import assert from "node:assert/strict";
 
 export interface ServerEvent {
   readonly id: string | undefined;
   readonly event: string;
   readonly data: { step?: string | null; value?: unknown; state?: string; detail?: string };
+}
+
+/** A reader of the job `id` on the node at `url`. */
+export function readerAt(url: string, id: string): StreamReader {
+  return new StreamReader((headers) => fetch(`${url}/job/${id}/stream`, { headers }));
 }
 
 export class StreamReader {
@@ -48,6 +54,12 @@ export class StreamReader {
       }
     }
     return 200;
+  }
+
+  /** Reads one connection, which must bring `end`, and resolves with the values. */
+  async readToEnd(): Promise<unknown[]> {
+    assert.deepEqual([await this.read(), this.events.at(-1)?.event], [200, "end"]);
+    return this.values;
   }
 
   #take(taken: ServerEvent): void {

@@ -8,6 +8,7 @@ import { arePossible, REASONS } from "./reasons.ts";
 import type { Case } from "./run.ts";
 import { HOUR_MS, type Job, KEY, type Program, QUEUE, type Scene } from "./scene.ts";
 import { FAULTS, type Json } from "./site.ts";
+import { answer } from "./streams.ts";
 
 /** A job fails once it has lost more than three attempts. */
 const FAULTS_MAX = 3;
@@ -69,7 +70,7 @@ export function drawCase(seed: number): Case {
   );
   addItems(commands, random.fork("items"));
   const places = Array.from({ length: FAULTS_MAX }, () => random.int(0, commands.length));
-  const calls = some(CALLS);
+  const calls = [...random.fork("stream").chance(0.4) ? [answer] : [], ...some(CALLS)];
   return {
     reasons,
     commands,

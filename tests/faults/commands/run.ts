@@ -8,6 +8,7 @@ import { Promises } from "./promises.ts";
 import { arePossible, impose, lift, REASONS } from "./reasons.ts";
 import { type Job, type Program, Scene, type SceneOptions, Violation } from "./scene.ts";
 import type { Fault, Json } from "./site.ts";
+import { checkStreams } from "./streams.ts";
 
 export interface Case {
   readonly reasons: readonly string[];
@@ -60,6 +61,7 @@ export async function runCase(one: Case, options: SceneOptions): Promise<Verdict
       site.plan(fault);
       await site.heal();
     });
+    await checkStreams(scene);
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     scene.violations.push(error);

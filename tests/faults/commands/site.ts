@@ -10,6 +10,7 @@ import { MemoryStore } from "../../../runtime/store/memory.ts";
 import type { Random } from "../../../sim/world/random.ts";
 import { StoreFaults } from "../../../sim/world/store_faults.ts";
 import { eventLoopTurn } from "../../../sim/world/virtual_time.ts";
+import { StreamReader } from "../../support/stream_reader.ts";
 
 export type Json = Record<string, unknown>;
 export const FAULTS = ["flaky", "slow", "outage", "full", "kill", "kill"] as const;
@@ -112,6 +113,14 @@ export class Site {
       return { status: response.status, body: JSON.parse(await response.text() || "{}") };
     };
     return await this.#until(answer()) ?? { status: 504, body: {} };
+  }
+
+  /** Resolves with a reader that has read this stream until the node ended it. */
+  async readStream(path: string): Promise<StreamReader> {
+    const request = new Request(`http://localhost${path}`);
+    const reader = new StreamReader(async () => await this.#world.gateway.fetch(request));
+    await this.#until(reader.read());
+    return reader;
   }
 
   async pass(ms: number): Promise<void> {

@@ -7,6 +7,7 @@ import { createClient, RefusedError, UnreachableError } from "../../../sdk/types
 import type { FlowJobRequest, Job } from "../../../sdk/typescript/client/api_types.ts";
 import { expectedOf } from "../../../sim/workflows/expected.ts";
 import { eventually, pause } from "../../support/eventually.ts";
+import { StreamReader } from "../../support/stream_reader.ts";
 import type { Program } from "./interpreter.ts";
 import type { PlannedJob, QueueSettings, Request } from "./plan.ts";
 
@@ -153,6 +154,16 @@ export class Application {
     const { lines } = await this.#insist(() => job.logs({ limit: 1_000 }));
     const { signals } = await this.#insist(() => job.timeline());
     return { log: lines.map(({ text }) => text), unread: signals.length };
+  }
+
+  /** What a reader of a finished job's stream ends with. */
+  streamOf(id: string): Promise<unknown[]> {
+    const url = `${ORIGIN}/job/${encodeURIComponent(id)}/stream`;
+    const reader = new StreamReader((headers) => this.balancer(url, { headers }));
+    return eventually(async () => {
+      await reader.read();
+      return reader.events.at(-1)?.event === "end" ? reader.values : undefined;
+    }, { what: `the stream of ${id}`, everyMs: 300 });
   }
 
   /** Sends each of a workflow's signals until it is acknowledged, and some once more. */

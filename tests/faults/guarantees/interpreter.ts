@@ -47,6 +47,13 @@ export interface Returned {
 /** A checkpoint: the attempt's fence, and how many checkpoints that attempt has made. */
 export type Checkpoint = readonly [fence: number, count: number];
 
+/** What a step emits before its work and after it. */
+export interface Chunk {
+  readonly path: string;
+  readonly fence: number;
+  readonly part: "before" | "after";
+}
+
 type Event =
   | {
     readonly what: "begin";
@@ -59,6 +66,7 @@ type Event =
   | { readonly what: "signalled" }
   | { readonly what: "step-ran"; readonly path: string }
   | { readonly what: "step-resolved"; readonly path: string; readonly ranBy: number }
+  | { readonly what: "emitted"; readonly chunk: Chunk }
   | { readonly what: "checkpoint"; readonly checkpoint: Checkpoint }
   | { readonly what: "observed" } & Observation
   | { readonly what: "postpone"; readonly untilMs: number };
@@ -91,7 +99,7 @@ export function handlerNamed(name: string, workflows: typeof runWorkflow) {
       try {
         const returned = await attempt.run(program, "");
         const result = workflow && await workflows(ctx, workflow, {
-          work: (ms) => attempt.sleep(ms),
+          work: (ms, path) => attempt.emitAround(path, () => attempt.sleep(ms)),
           observe: (observation) => attempt.note({ what: "observed", ...observation }),
           payload: { program: [] },
         });
@@ -157,7 +165,7 @@ class Attempt {
       case "step": {
         const { fence, children } = await ctx.step(instruction.name, () => {
           this.note({ what: "step-ran", path });
-          return this.run(instruction.body, `${path}.`);
+          return this.emitAround(path, () => this.run(instruction.body, `${path}.`));
         });
         this.note({ what: "step-resolved", path, ranBy: fence });
         return children;
@@ -172,6 +180,23 @@ class Attempt {
         return { [path]: await ctx.submit(name, payload, options) };
       }
     }
+  }
+
+  /** Only steps whose paths end with an even digit emit, so that others are tested too. Releases before 0.9.0 can't. */
+  async emitAround<Result>(path: string | undefined, work: () => Promise<Result>): Promise<Result> {
+    const { ctx } = this;
+    if (path === undefined || !/[02468]$/.test(path) || !Reflect.has(ctx, "emit")) {
+      return await work();
+    }
+    const emit = (part: Chunk["part"]) => {
+      const chunk = { path, fence: ctx.fence, part };
+      this.note({ what: "emitted", chunk });
+      return ctx.emit(chunk);
+    };
+    await emit("before");
+    const result = await work();
+    await emit("after");
+    return result;
   }
 
   sleep(ms: number): Promise<void> {

@@ -15,6 +15,7 @@ import { checkRequests } from "./request_checks.ts";
 import { Site } from "./site.ts";
 import type { TestStore } from "./stores.ts";
 import { replaysCheckpoints } from "./programs.ts";
+import { checkStreams } from "./stream_checks.ts";
 import { checkWorkflows } from "./workflow_checks.ts";
 
 export interface RunOptions {
@@ -182,7 +183,16 @@ class Run {
       attemptsOf: (id: string) => attempts.get(id) ?? [],
       jobsLabelled: (label: string) => labelled.get(label) ?? [],
     };
-    for (const check of [checkJobs, checkRequests, checkLimits, checkOrder, checkWorkflows]) {
+    for (
+      const check of [
+        checkJobs,
+        checkRequests,
+        checkLimits,
+        checkOrder,
+        checkWorkflows,
+        checkStreams,
+      ]
+    ) {
       await check(evidence, this.#report);
     }
     const count = (what: string) => record.filter((entry) => entry.what === what).length;
