@@ -14,6 +14,7 @@ export const CORE_FILES: Readonly<Record<string, readonly string[]>> = {
   "an outage": ["tests/cluster/store_faults_test.ts"],
   "a full disk": ["tests/faults/node_disk_test.ts"],
   "a sick node": ["tests/cluster/slow_node_test.ts"],
+  "whole nodes in the simulator": ["tests/faults/sim_streams_test.ts"],
   "every store's contract": [
     "tests/node/store_sqlite_test.ts",
     "tests/cluster/store_redis_test.ts",
