@@ -114,6 +114,8 @@ export class AttemptWriter {
   #hasWaited = false;
   #end: { readonly outcome: AttemptOutcome; readonly report: ReportEnd } | null = null;
   #asking: Promise<Standing> | null = null;
+  /** Those that the job's replies have had. */
+  #warnings: Set<string> | undefined;
   #isOutdated = false;
   #hasReportedEnd = false;
   /** Why one of the attempt's waits was refused, if it was because a node is too old. */
@@ -153,10 +155,6 @@ export class AttemptWriter {
       nowMs: () => this.#options.clock.wallMs(),
       steps: () => this.#steps,
       begun: (waits) => this.#waits = waits,
-      log: (line) => {
-        const time = new Date(this.#options.clock.wallMs()).toISOString();
-        this.log([`${time} ${line}`], { once: true });
-      },
       ask: (message) => this.#ask(message),
       read: (stream, after) => this.#read(stream, after),
     });
@@ -401,7 +399,10 @@ export class AttemptWriter {
   #send(message: JobMessage, replied?: (reply: JobReply | undefined) => void): Promise<Standing> {
     return new Promise((resolve) =>
       this.#options.signal(actorId(this.key.jobId), message, (settled) => {
-        if (settled.kind === "handled") replied?.(settled.reply);
+        if (settled.kind === "handled") {
+          if (settled.reply?.kind === "done") this.#warn(settled.reply.warning);
+          replied?.(settled.reply);
+        }
         const standing = standingOf(settled);
         if (standing === "outdated" && !this.#isOutdated && !this.#hasReportedEnd) {
           this.#isOutdated = true;
@@ -410,6 +411,13 @@ export class AttemptWriter {
         resolve(standing);
       })
     );
+  }
+
+  #warn(warning: string | undefined): void {
+    if (warning === undefined || this.#warnings?.has(warning)) return;
+    (this.#warnings ??= new Set()).add(warning);
+    const time = new Date(this.#options.clock.wallMs()).toISOString();
+    this.log([`${time} ${warning}`], { once: true });
   }
 
   #pause(failures: number): Promise<void> {

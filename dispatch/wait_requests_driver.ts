@@ -35,8 +35,6 @@ export interface JobLink {
   readonly steps: () => number;
   /** Called with the number of waits that the job has begun. */
   readonly begun: (waits: number) => void;
-  /** Adds a line to the job's log. */
-  readonly log: (line: string) => void;
   readonly ask: (message: JobMessage) => Promise<JobReply>;
   /** Some of the lines after the first `after` ones. */
   readonly read: (stream: string, after: number) => Promise<readonly JournalLine[]>;
@@ -101,12 +99,11 @@ export class WaitRequests {
   }
 
   async #emit({ first, entries }: EmitReport): Promise<WaitAnswer> {
-    const { token, ask, log, queue, quotas } = this.job;
+    const { token, ask, queue, quotas } = this.job;
     const noRoom = queue !== undefined && quotas.holds({ queue })
       ? await this.#takeRoom(queue, entries.reduce((sum, entry) => sum + charsOfEntry(entry), 0))
       : undefined;
     const reply = await ask({ kind: "emit", token, report: { first, entries }, noRoom });
-    if (reply.kind === "done" && reply.warning !== undefined) log(reply.warning);
     return refusalIn(reply) ?? {};
   }
 

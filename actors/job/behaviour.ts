@@ -59,6 +59,7 @@ import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import { withDiscards } from "./stream/discarding.ts";
 import { emit, storeEmittedStep } from "./stream/emitting.ts";
+import { withResumeWarning } from "./stream/resuming.ts";
 import { amend } from "./commands/amend.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release, withParking } from "./upfront.ts";
 import { update } from "./commands/update.ts";
@@ -142,7 +143,7 @@ export function jobBehaviour(
       if (received.state === job) return received;
       const change = { before: job, message };
       const timed = withParking(withRerunOrder(received, change, context), change, context);
-      const warned = withSignalWarningLogged(timed, job);
+      const warned = withResumeWarning(withSignalWarningLogged(timed, job), change);
       const changed = withDiscards(
         withAftermath(withChangedBy(warned, message), job, context),
         change,

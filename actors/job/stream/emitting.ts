@@ -14,7 +14,7 @@ import type { EmitEntry } from "../attempt/chunks.ts";
 import { stepStream } from "../attempt/step_journal.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
+import { type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import { ALWAYS_STORED_BYTES } from "../waits/waiting.ts";
 import { encodeStreamLine, FIRST_CHECK, lineOf, stepOf, type StreamEntry } from "./line.ts";
 import { type JobStream, nextLineOf, placeOfLine, STREAM_BYTES_MAX } from "./state.ts";
@@ -60,11 +60,10 @@ export function emit(
   }
   const lines = before.lines + 1;
   const stream = { ...counted, lines, bytes, check: line.checks.at(-1)!, discards: [] };
-  const reply = replyTo(job, open);
   // Those who wait for the stream learn of it by this one event.
   const step = before.lines === 0
-    ? transitionTo(job, { stream }, { nowMs, reply })
-    : unchanged({ ...job, stream }, reply);
+    ? transitionTo(job, { stream }, { nowMs })
+    : unchanged({ ...job, stream });
   const journal = placeOfLine(stream, lines).stream;
   return { ...step, carries: { lines: { stream: journal, texts: [text] } } };
 }
@@ -108,18 +107,6 @@ function taken(
     } else if (open.delete(step)) added.push({ step });
   });
   return { added, open: [...open] };
-}
-
-/** Warns of a step that begins to emit where its cursor points. */
-function replyTo({ waits, stream }: JobState, open: JobStream["open"]): JobReply {
-  const isIn = (steps: JobStream["open"], step: string) => steps.some(([one]) => one === step);
-  const resumed = waits?.cursors?.map(stepOf)
-    .find((step) => isIn(open, step) && !isIn(stream?.open ?? [], step));
-  if (resumed === undefined) return DONE;
-  const warning = `the step ${JSON.stringify(resumed)} emits after its cursor, but the stream ` +
-    "keeps only the chunks of a step's last try. Emit the earlier ones again when the step " +
-    "resumes, or give each part an inner step of its own";
-  return { kind: "done", warning };
 }
 
 function refusal(job: JobState, why: string): JobStep {

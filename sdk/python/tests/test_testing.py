@@ -392,6 +392,23 @@ def test_what_a_job_has_emitted() -> None:
         assert [one.value for one in scope["chunks"]] == job.emitted()
 
 
+@pytest.mark.parametrize("place", ["its cursor", "a checkpoint"])
+def test_a_step_that_emits_and_saves_its_place_is_warned_once(place: str) -> None:
+    @orrery.handler
+    def export(ctx: orrery.Context, _: None) -> None:
+        def rows() -> None:
+            save = ctx.current_step().save_cursor if place == "its cursor" else ctx.checkpoint
+            for row in (1, 2):
+                ctx.emit(row)
+                save(row)
+
+        ctx.step("rows", rows)
+
+    with TestNode(eager=True) as node:
+        log = str(node.client.submit(export, None).logs())
+    assert log.count(f"emits, and may resume from {place}") == 1
+
+
 def test_a_step_whose_chunks_the_store_has_lost_runs_again(monkeypatch: pytest.MonkeyPatch) -> None:
     def answer(host: Host, pending: Any, verdict: dict[str, Any]) -> None:
         original(host, pending, verdict | {"retryable": True})

@@ -261,7 +261,7 @@ def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects)
 
     job = shared_rig.start_def(run)
     result_of(job)
-    assert log_of(job).count('the step "export" emits after its cursor') == 1
+    assert log_of(job).count('the step "export" emits, and may resume from its cursor') == 1
 
 
 def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:

@@ -142,6 +142,7 @@ class Host:
             case "checkpoint":
                 _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
                 history.store_checkpoint(report)
+                self._log_once(job.stream.checkpoint_warnings())
             case "step":
                 _check_value(report["result"], f"the result of step {json.dumps(report['name'])}")
                 if history.size >= _HISTORY_MAX:
@@ -154,9 +155,11 @@ class Host:
                     moment_ms(kept, 0) == 0 for kept in job.request.get("retention", {}).values()
                 ):
                     raise Refusal(422, _NOT_KEPT)
-                job.log += job.stream.add(report["entries"], history.cursors.values())
+                job.stream.add(report["entries"])
+                self._log_once(job.stream.cursor_warnings(history.cursors.values()))
             case "cursor":
                 history.cursors[report["name"], report["turn"]] = report
+                self._log_once(job.stream.cursor_warnings([report]))
             case "undo":
                 _check_child(report)
                 history.is_plain = False
@@ -207,6 +210,9 @@ class Host:
             if "undo" in terms:
                 _check_child({"request": terms["undo"], "payload": "null"})
         return self._jobs.begin_waits(self.job, report)
+
+    def _log_once(self, lines: list[str]) -> None:
+        self.job.log += [line for line in lines if line not in self.job.log]
 
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job

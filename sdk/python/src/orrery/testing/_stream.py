@@ -30,11 +30,7 @@ class Stream:
         self._unstored: dict[str, None] = {}
         """The steps whose tries have emitted, and are neither stored nor discarded."""
 
-    def add(
-        self, entries: Iterable[Mapping[str, Any]], cursors: Iterable[Mapping[str, Any]]
-    ) -> list[str]:
-        """Returns warnings for the job's log."""
-        resumed = {_step_of(one) for one in cursors if one["value"] != "null"} - {*self._unstored}
+    def add(self, entries: Iterable[Mapping[str, Any]]) -> None:
         new = [Entry(_step_of(one), one.get("value")) for one in entries]
         size = sum(len(f"{one.step}{one.value or ''}".encode(errors="replace")) for one in new)
         if self.bytes + size > _BYTES_MAX:
@@ -47,13 +43,13 @@ class Stream:
                 self._unstored.pop(step, None)
             else:
                 self._unstored[step] = None
-        return [
-            f"the step {json.dumps(step)} emits after its cursor, but the stream keeps only the"
-            " chunks of a step's last try. Emit the earlier ones again when the step resumes, or"
-            " give each part an inner step of its own"
-            for step in self._unstored
-            if step in resumed
-        ]
+
+    def cursor_warnings(self, cursors: Iterable[Mapping[str, Any]]) -> list[str]:
+        saved = {_step_of(one) for one in cursors if one["value"] != "null"}
+        return [_may_resume(step, "its cursor") for step in self._unstored if step in saved]
+
+    def checkpoint_warnings(self) -> list[str]:
+        return [_may_resume(step, "a checkpoint") for step in self._unstored][:1]
 
     def keep(self, report: Mapping[str, Any]) -> None:
         """The step's result is stored."""
@@ -68,6 +64,14 @@ class Stream:
         if self.bytes:
             self.entries.append(Entry(None, None))
             self.bytes = 0
+
+
+def _may_resume(step: str, place: str) -> str:
+    return (
+        f"the step {json.dumps(step)} emits, and may resume from {place}, but the stream keeps only"
+        " the chunks of a step's last try. Emit the earlier ones again when the step resumes, or"
+        " give each part an inner step of its own"
+    )
 
 
 def _step_of(use: Mapping[str, Any]) -> str:

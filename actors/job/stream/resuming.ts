@@ -1,0 +1,36 @@
+/**
+ * Resuming: warns of a step that both emits and saves its place. A try that resumes from there doesn't emit the earlier
+ * chunks, which were discarded with their try. The warning comes with the first try, since a later one may emit nothing.
+ * @module
+ */
+import type { JobMessage } from "../messages.ts";
+import type { JobState } from "../state.ts";
+import type { JobStep } from "../step.ts";
+import { stepOf } from "./line.ts";
+
+/** `step`, which `message` has made of the job `before`, with that warning in its reply. */
+export function withResumeWarning(
+  step: JobStep,
+  { before, message: { kind } }: { readonly before: JobState; readonly message: JobMessage },
+): JobStep {
+  const { stream } = step.state;
+  if (stream === undefined) return step;
+  if (kind === "checkpoint") return warned(step, stream.open[0]?.[0], "a checkpoint");
+  if (kind !== "cursor" && kind !== "emit") return step;
+  const known = new Set(emittersWithCursor(before));
+  return warned(step, emittersWithCursor(step.state).find((one) => !known.has(one)), "its cursor");
+}
+
+function emittersWithCursor({ waits, stream }: JobState): string[] {
+  if (waits?.cursors === undefined) return [];
+  const open = new Map(stream?.open);
+  return waits.cursors.map(stepOf).filter((step) => open.has(step));
+}
+
+function warned(step: JobStep, name: string | undefined, place: string): JobStep {
+  if (name === undefined) return step;
+  const warning = `the step ${JSON.stringify(name)} emits, and may resume from ${place}, but the ` +
+    "stream keeps only the chunks of a step's last try. Emit the earlier ones again when the step " +
+    "resumes, or give each part an inner step of its own";
+  return { ...step, reply: { kind: "done", warning } };
+}
