@@ -23,7 +23,8 @@ const EVERY_MS = 100;
 
 const OUTSIDE_OF_STEP =
   "ctx.emit must be called inside a step, so that the text of a failed try can be taken back: " +
-  'await ctx.step("answer", async () => { await ctx.emit(value); })';
+  'await ctx.step("answer", async () => { await ctx.emit(value); }). A listener on a connection ' +
+  "that was opened outside of the step is outside too: read its events with `for await` instead";
 
 export interface EmitterParts {
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
@@ -66,7 +67,12 @@ export class Emitter {
 
   /** `scope`: the step whose code calls it, also if that has ended. */
   emit(scope: StepScope | undefined, chunk: unknown): Promise<void> {
-    if (scope === undefined) return Promise.reject(new StepRefusedError(OUTSIDE_OF_STEP));
+    if (scope === undefined) {
+      // A callback seldom awaits its call, and the job must not complete without these chunks.
+      const error = new StepRefusedError(OUTSIDE_OF_STEP);
+      this.#parts.fail(error);
+      return Promise.reject(error);
+    }
     const { name, turn } = scope;
     if (!scope.isOpen) {
       const late = new StepRefusedError(

@@ -25,9 +25,11 @@ func Emit(ctx context.Context, value any) error {
 	}
 	try, _ := ctx.Value(tryOutputKey{}).(*tryOutput)
 	if try == nil || try.step != stepIn(ctx) {
-		return stepRefusal(errors.New("orrery: Emit must be called inside a step, with the context that the step's function gets, " +
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		return a.doom(stepRefusal(errors.New("orrery: Emit must be called inside a step, with the context that the step's function gets, " +
 			"so that the text of a failed try can be taken back: " +
-			`orrery.Step(ctx, "answer", func(ctx context.Context) (any, error) { return nil, orrery.Emit(ctx, value) })`))
+			`orrery.Step(ctx, "answer", func(ctx context.Context) (any, error) { return nil, orrery.Emit(ctx, value) })`)))
 	}
 	text, invalid := storable("it", value)
 	if size := chars(text); size > chunkCharsMax {

@@ -162,7 +162,7 @@ Deno.test("continuing as new begins a new stream, and a retry after undos takes 
 
 Deno.test("a wrong use fails the job for good, and says what to do", async () => {
   const runs: Record<string, (ctx: HandlerContext) => unknown> = {
-    outside: (ctx) => ctx.emit("hi"),
+    outside: (ctx) => ctx.emit("hi").catch(() => {}),
     large: (ctx) => ctx.step("a", () => ctx.emit("x".repeat(262_143)).catch(() => {})),
     unfit: (ctx) => ctx.step("a", () => void ctx.emit(new Uint8Array(1))),
     endless: (ctx) =>
@@ -199,18 +199,30 @@ Deno.test("a retention of 0 and a full namespace refuse chunks", async () => {
   assert.equal(job.attempts.length, 2);
 });
 
-Deno.test("a step that resumes from its cursor is told that its earlier chunks are gone", async () => {
-  const { follow, logOf } = await scene((ctx) =>
+Deno.test("a step that emits and saves its place is told once that a resumed try loses chunks", async () => {
+  const { follow, logOf } = await scene((ctx, pause, { place, failsAt, hasParts }) =>
     ctx.step("export", async () => {
       const step = ctx.currentStep<number>();
-      await ctx.emit(step.cursor ?? 0);
-      await step.saveCursor(1);
-      if (ctx.attempt === 1) throw new Error("cut off");
+      const first = Number(place === "cursor" ? step.cursor ?? 0 : ctx.lastCheckpoint);
+      for (let n = first; n < 3; n++) {
+        await (hasParts ? ctx.step("part", () => ctx.emit(n), { key: n }) : ctx.emit(n));
+        await pause(200);
+        await (place === "cursor" ? step.saveCursor(n + 1) : ctx.checkpoint(n + 1));
+        if (n === failsAt) throw new Error("cut off");
+      }
     })
   );
-  const { id, reader } = await follow();
-  assert.deepEqual(reader.values, [1]);
-  assert.match(await logOf(id), /emits after its cursor/);
+  for (const place of ["cursor", "checkpoint"]) {
+    const outcomeOf = async (payload: Json) => {
+      const { id, reader } = await follow({ payload: { place, ...payload } });
+      return [reader.values, (await logOf(id)).match(RegExp(`may resume from \\w+ ${place}`, "g"))];
+    };
+    const warning = [`may resume from ${place === "cursor" ? "its" : "a"} ${place}`];
+    assert.deepEqual(await outcomeOf({}), [[0, 1, 2], warning]);
+    assert.deepEqual(await outcomeOf({ failsAt: 0 }), [[1, 2], warning]);
+    assert.deepEqual(await outcomeOf({ failsAt: 2 }), [[], warning]);
+    assert.deepEqual(await outcomeOf({ failsAt: 1, hasParts: true }), [[0, 1, 2], null]);
+  }
 });
 
 Deno.test("a worker's reports count once, and a lost attempt's not at all", async () => {

@@ -215,11 +215,11 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await failsForGood(scene, unkept, /^StepRefusedError: the stream was refused: .*retention/);
   },
 
-  async "stream: emit outside of a step fails the job, and shows the step to write"(scene) {
+  async "stream: emit outside of a step fails the job even if caught, and shows the step"(scene) {
     await scene.worker();
     await failsForGood(
       scene,
-      await scene.script([emit("a")]),
+      await scene.script([caught(emit("a"))]),
       /^StepRefusedError: .*inside a step.*"answer"/,
     );
   },

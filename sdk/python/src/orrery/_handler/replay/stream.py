@@ -51,7 +51,7 @@ class Stream:
         attempt = self._attempt
         attempt.raise_if_suspended()
         if (step := current_step.get()) is None:
-            raise self._outside_of_steps()
+            raise attempt.refuse(self._outside_of_steps())  # A thread's error may reach nobody.
         output = current_output.get()
         with attempt.lock:
             self._check(output)
