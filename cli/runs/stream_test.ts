@@ -25,7 +25,13 @@ const KEPT = '{"tool":"search"}\nRight\nNone.\n';
 async function streamed(to: "terminal" | "pipe", events: string[], ...flags: string[]) {
   let shown = "";
   const { world } = fakeWorld({
-    fetch: () => Promise.resolve(new Response(events.splice(0).join(""))),
+    // After these events, the job is gone.
+    fetch: () =>
+      Promise.resolve(
+        events.length > 0
+          ? new Response(events.splice(0).join(""))
+          : Response.json({ detail: "there is no job j1" }, { status: 404 }),
+      ),
     print: (line) => shown += `${line}\n`,
     complain: (line) => shown += `[${line}]\n`,
     write: to === "pipe" ? null : (text) => shown += printable(text).toWellFormed(),
@@ -49,7 +55,7 @@ Deno.test("stream gives a pipe only what is kept, and says why that waits", asyn
     `~${KEPT}`,
   );
   const cut = await streamed("pipe", [job("running"), chunk("answer", "Wro")]);
-  assert.deepEqual([cut.code, cut.shown.includes("Wro")], [3, false]);
+  assert.deepEqual([cut.code, cut.shown.includes("Wro")], [1, false]);
 });
 
 Deno.test("stream shows only what a finished job has kept", async () => {

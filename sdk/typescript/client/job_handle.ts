@@ -128,11 +128,24 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     }
   }
 
-  /** What its steps emit, from the start or behind the `eventId` in `after`, until the job has ended. */
-  stream<Value = unknown>(
+  /**
+   * What its steps emit, from the start or behind the `eventId` in `after`, until the job has ended. Once a node has
+   * answered, it outlasts any outage.
+   */
+  async *stream<Value = unknown>(
     { after, signal }: CallOptions & { readonly after?: string | undefined } = {},
   ): AsyncGenerator<StreamEvent<Value>, void> {
-    return this.#streamEvents({ path: this.#stream, lastEventId: after, signal });
+    let hasBegun = false;
+    const onOutage = (error: unknown) => {
+      if (!hasBegun) throw error;
+      const why = (error as Error).message;
+      console.warn(`orrery: the stream of job ${this.id} keeps reconnecting: ${why}`);
+    };
+    const options = { path: this.#stream, lastEventId: after, signal, onOutage };
+    for await (const event of this.#streamEvents<Value>(options)) {
+      hasBegun = true;
+      yield event;
+    }
   }
 
   /** The values that its steps have emitted so far, without discarded ones. */

@@ -79,9 +79,21 @@ Deno.test("stream() goes on behind its last event, whatever breaks, and stops at
   assert.deepEqual(asked, ["0", "a", "a", "a", "b"]);
 });
 
-Deno.test("stream() has nothing behind the end, and gives up on a node that stays away", async () => {
+Deno.test("stream() has nothing behind the end, and gives up on a node that never answers", async () => {
   assert.deepEqual(await Array.fromAsync(scripted([NOTHING_NEW()]).job.stream({ after: "c" })), []);
   await assert.rejects(scripted([DOWN, DOWN], { attempts: 2 }).job.stream().next(), {
+    name: "UnreachableError",
+  });
+});
+
+Deno.test("stream() outlasts a long outage with one warning, and emitted() doesn't", async () => {
+  using warnings = caughtWarnings();
+  const { job } = scripted([JOB, ...Array<Answer>(20).fill(DOWN), END]);
+  assert.deepEqual(await Array.fromAsync(job.stream(), ({ type }) => type), ["job", "end"]);
+  assert.deepEqual(warnings.lines(), [
+    "orrery: the stream of job j1 keeps reconnecting: no answer from http://secret: connection refused",
+  ]);
+  await assert.rejects(scripted([JOB, DOWN, DOWN], { attempts: 2 }).job.emitted(), {
     name: "UnreachableError",
   });
 });
@@ -139,6 +151,12 @@ Deno.test("streamResponse() stops a browser only for good reasons, and keeps the
     assert.doesNotMatch(await response.text() + [...response.headers], /secret/);
     assert.match(warnings.lines().join(), logged);
   }
+});
+
+Deno.test("streamResponse() answers an id that no job can have with 404, and logs nothing", async () => {
+  using warnings = caughtWarnings();
+  const { job } = scripted([problem(400, "invalid")], {}, "a\nb");
+  assert.deepEqual([(await job.streamResponse(browser())).status, warnings.lines()], [404, []]);
 });
 
 Deno.test("streamResponse() ends without `end` if the job is deleted meanwhile", async () => {

@@ -71,7 +71,10 @@ export async function streamResponse(
     const { kind, status = 500 } = error instanceof RefusedError
       ? error
       : {} as Partial<RefusedError>;
-    if (kind === "not-found") return refusal(404, "There is no such job.");
+    // Without that header, only the job's id can be invalid.
+    if (kind === "not-found" || kind === "invalid" && !seen) {
+      return refusal(404, "There is no such job.");
+    }
     if (status === 400 && seen) return refusal(400, "The header Last-Event-ID is not valid.");
     warn(error);
     if (status < 500 || error instanceof UnsendableError) {
