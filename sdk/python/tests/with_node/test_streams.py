@@ -139,18 +139,20 @@ def test_code_that_a_failed_try_has_left_running_cannot_emit(rig: Rig, effects: 
 
 
 def test_threads_of_a_step_need_its_context(rig: Rig) -> None:
-    async def run(ctx: orrery.AsyncContext, _: None) -> str:
-        def answer() -> str:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        def answer() -> None:
             with ThreadPoolExecutor(4) as pool:
                 for number in range(4):
                     emit = emitting(ctx, *([number, at] for at in range(700)))
                     pool.submit(contextvars.copy_context().run, emit)
-                return str(pool.submit(ctx.emit, "lost").exception())
+                pool.submit(ctx.emit, "lost")  # Nobody asks for its error.
 
-        return await ctx.step("answer", answer)
+        await ctx.step("answer", answer)
 
     job = rig.start(run)
-    assert "copy_context" in result_of(job)
+    attempts, error = failure_of(job)
+    assert attempts == 1
+    assert "copy_context" in error
     values = [event.value for event in job.stream() if event.type == "chunk"]
     for number in range(4):
         assert [at for of, at in values if of == number] == list(range(700))
