@@ -29,6 +29,7 @@ import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./applicatio
 import { measureScale } from "./application/scale.ts";
 import { measureRestart, measureSize } from "./application/size.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
+import { measureStreams } from "./application/streams.ts";
 import { measureThrottled } from "./application/throttled.ts";
 import { measureFanOut, measureSleepers, measureWorkflows } from "./application/workflows.ts";
 import { run } from "./harness/command.ts";
@@ -83,6 +84,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "options": measureJobOptions,
   /** Events in collected lists, beside BullMQ with a job for each. */
   "collect": measureCollect,
+  /** From `ctx.emit` to a reader; many answers, many readers of one, and a stream at its limit. */
+  "streams": measureStreams,
   /** 12,000 tenants that have reached their rate limit, on three nodes. */
   "throttled": measureThrottled,
   /** How late the first jobs of a new node start. */

@@ -62,6 +62,11 @@ export async function appendedBytes(port: number): Promise<number> {
   return Number(/aof_current_size:(\d+)/.exec(await sendAll(port, "INFO persistence"))?.[1]);
 }
 
+/** All commands that the server has run, also those of scripts. */
+export async function commandsProcessed(port: number): Promise<number> {
+  return Number(/total_commands_processed:(\d+)/.exec(await sendAll(port, "INFO stats"))?.[1]);
+}
+
 async function installedVersion(): Promise<string | undefined> {
   try {
     const { stdout } = await new Deno.Command("redis-server", { args: ["--version"] }).output();

@@ -25,6 +25,7 @@ import { type OptionRound, prepareOption } from "./job_options.ts";
 import { orrery } from "./orrery.ts";
 import { pgBoss } from "./pg_boss.ts";
 import type { Producer, Route, Side } from "./side.ts";
+import { emitAnswers, readAnswers, type StreamRound } from "./streams.ts";
 
 const SIDES = {
   orrery,
@@ -56,6 +57,8 @@ const REQUESTS = {
   prepareEvents: async (round: EventRound) => void (timed = await prepareEvents(address, round)),
   handleEvents: (side: EventRound["side"]) => handleEvents(side, address),
   untilHandled,
+  emitAnswers: () => emitAnswers(address),
+  readAnswers: (round: StreamRound) => readAnswers(address, round),
   run: () => timed!(),
   fill: async (jobs: number, queues: number) => fill(await queue(), jobs, queues),
   untilCompleted: async (jobs: number, everyMs: number) =>
