@@ -6,10 +6,11 @@
  * Not here: which events a reader gets (services/streams/).
  * @module
  */
+import { isDamage } from "../../actors/job/stream/line.ts";
 import { z } from "../../deps.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
-import { Fault } from "../../runtime/fault.ts";
 import type { StreamEvent, StreamPlace, StreamReader } from "../../services/streams/events.ts";
+import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { INVALID_EVENT_ID, LAST_EVENT_ID, type RequestHeader } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
@@ -67,7 +68,12 @@ export function streamRoute(deps: EventsDeps): Route {
       204: { description: "Last-Event-ID is that of `end`, and nothing has happened since" },
     },
     handle: async ({ params: { id }, query, headers: { "Last-Event-ID": seen }, raw }, caller) => {
-      const reader = await caller.jobs.stream(id, { after: seen?.place, follows: query.follow });
+      const reader = await caller.jobs.stream(id, { after: seen?.place, follows: query.follow })
+        // Clients would try again for ever after a status of 500.
+        .catch((error) =>
+          isDamage(error) ? new Problem("conflict", error.message) : Promise.reject(error)
+        );
+      if (reader instanceof Problem) return reader;
       if (reader === undefined) return missing("job", id);
       // A browser reconnects for ever, unless it gets this status.
       const isOver = seen?.endedAs !== undefined && seen.endedAs === reader.endedAs;
@@ -107,9 +113,8 @@ async function pass(
     }
   } catch (error) {
     reportIfBug(error);
-    const isDamaged = error instanceof Fault && error.code === "corrupt";
-    const detail = isDamaged
-      ? "the job's stored stream is damaged: retry the job with fromStart to get a new one"
+    const detail = isDamage(error)
+      ? error.message
       : "the stream can't be read at present: reconnect with Last-Event-ID";
     stream.end("bye", { detail });
   }

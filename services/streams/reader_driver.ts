@@ -59,6 +59,20 @@ export class WatchingReader implements StreamReader {
     return checks?.length === entries + 1 && checks[entries] === check ? this.job.state : undefined;
   }
 
+  /** Rejects if the stream is damaged where this reader goes on. Clients would take a later fault for a passing one. */
+  async assertReadable(): Promise<void> {
+    const watch = this.#watch;
+    for (const n of [this.#place.line, this.#place.line + 1]) {
+      while (this.job !== undefined && n <= watch.lines && watch.cached(n) === undefined) {
+        if (await watch.load(n)) continue;
+        const since = this.job?.stream?.since;
+        // A new run deletes the lines of the one before.
+        await watch.refresh();
+        if (n <= watch.lines && this.job?.stream?.since === since) throw damagedStream();
+      }
+    }
+  }
+
   async next(): Promise<readonly StreamEvent[]> {
     const watch = this.#watch;
     while (!this.#isClosed) {

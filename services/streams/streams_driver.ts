@@ -32,6 +32,7 @@ export class Streams {
     try {
       // The caller may have just retried the job, or come from a node that knew more.
       await watch.refresh();
+      await reader.assertReadable();
     } catch (error) {
       reader.close();
       throw error;

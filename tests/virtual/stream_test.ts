@@ -328,3 +328,14 @@ Deno.test("steps that emit nothing ask no more of the store than their lines", a
   assert.equal((await callsOf(false)).commits, 5);
   assert.equal((await callsOf(true)).commits, 8);
 });
+
+Deno.test("a stream with a lost or unreadable line is refused, with the remedy", async () => {
+  const { follow, get, until, world } = await scene((ctx) => ctx.step("a", () => ctx.emit("x")));
+  const { id } = await follow();
+  for (const lines of [[], [{ n: 1, text: "[" }]]) {
+    world.store.journal = () => Promise.resolve(lines);
+    const response = await until(get(id));
+    assert.equal(response.status, 409);
+    assert.match(await response.text(), /stream is lost or unreadable.*fromStart/);
+  }
+});

@@ -71,6 +71,11 @@ export function decodeStreamLine(text: string): StreamLine {
 }
 
 export function damagedStream(): Fault {
-  const message = "a part of the job's stored stream is lost or unreadable";
+  const message = "a part of the job's stored stream is lost or unreadable: retry the job " +
+    "with fromStart to get a new one";
   return new Fault("stream.decode", "corrupt", { message });
+}
+
+export function isDamage(error: unknown): error is Fault {
+  return error instanceof Fault && error.op === "stream.decode";
 }
