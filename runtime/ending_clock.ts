@@ -11,6 +11,7 @@
  * @module
  */
 import type { Clock, Timer } from "./clock.ts";
+import { ChurnSet } from "./memory/churn_map.ts";
 
 /** Nothing to cancel. */
 const NO_TIMER: Timer = { cancel() {} };
@@ -18,7 +19,7 @@ const NO_TIMER: Timer = { cancel() {} };
 /** See the module's header. */
 export class EndingClock implements Clock {
   readonly #clock: Clock;
-  readonly #timers = new Set<Timer>();
+  readonly #timers = new ChurnSet<Timer>();
   #ended = false;
 
   constructor(clock: Clock) {
@@ -52,6 +53,6 @@ export class EndingClock implements Clock {
   /** Cancels every timer; promises that wait for one never settle, and are collected. Idempotent. */
   end(): void {
     this.#ended = true;
-    for (const timer of [...this.#timers]) timer.cancel();
+    for (const timer of this.#timers.values()) timer.cancel();
   }
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ChurnMap } from "./churn_map.ts";
+import { ChurnMap, ChurnSet } from "./churn_map.ts";
 
 Deno.test("ChurnMap has the entries and the order of a Map, through many moves", () => {
   const [map, model] = [new ChurnMap<number, number>(), new Map<number, number>()];
@@ -8,4 +8,13 @@ Deno.test("ChurnMap has the entries and the order of a Map, through many moves",
     assert.equal(map.delete(at * 5 % 29), model.delete(at * 5 % 29));
     assert.deepEqual([map.keys(), map.values()], [[...model.keys()], [...model.values()]]);
   }
+});
+
+Deno.test("a loop that deletes each value of a ChurnSet meets all of them, across moves", () => {
+  const set = new ChurnSet<number>();
+  const all = Array.from({ length: 1_000 }, (_, at) => at);
+  for (const value of all) set.add(value);
+  const met = [];
+  for (const value of set) if (set.delete(value)) met.push(value);
+  assert.deepEqual([met, set.size, set.has(7)], [all, 0, false]);
 });
