@@ -141,7 +141,7 @@ function orreries(
   ));
 }
 
-function figuresOf({ rate, primaries }: Shape, { stores }: BenchOptions): Figures<FleetRun> {
+function figuresOf({ rate, primaries, nodes }: Shape, { stores }: BenchOptions): Figures<FleetRun> {
   const speed: Figures<FleetRun> = rate === 0
     ? {
       "jobs a second": (run) => run.rate,
@@ -159,6 +159,12 @@ function figuresOf({ rate, primaries }: Shape, { stores }: BenchOptions): Figure
     "workers": ({ us }) => us.workers,
     "producer": ({ us }) => us.producer,
     "all": totalUs,
+    ...nodes === 1 && {
+      "the node's KB a job: allocated": ({ garbage }) => garbage.allocatedKB,
+      "promoted": ({ garbage }) => garbage.promotedKB,
+      "its pauses, ms: median": ({ garbage }) => garbage.pauseMs,
+      "longest": ({ garbage }) => garbage.longestPauseMs,
+    },
     ...primaries > 1 && { "busiest primary": ({ mainUs }) => Math.max(...mainUs.store) },
     ...stores[0] === "redis" && {
       "scripts a job": (run) => run.scripts,

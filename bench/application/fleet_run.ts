@@ -3,6 +3,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { type Garbage, GARBAGE_ENV, garbageOf } from "../harness/garbage.ts";
 import { mainThreadMs } from "../harness/processor_time.ts";
 import { PROFILED_ENV, recordProfile } from "../harness/profile.ts";
 import type { BenchOptions } from "../options.ts";
@@ -31,6 +32,8 @@ interface Round extends Run {
 
 /** The timed round. Redis's calls and the times are for one job. */
 export interface FleetRun extends Round, Calls {
+  /** Of the first node, for each job of the round. */
+  readonly garbage: Garbage;
   /** Of the main thread of each node, and of each server of the store. */
   readonly mainUs: Readonly<Record<"nodes" | "store", readonly number[]>>;
 }
@@ -42,7 +45,7 @@ export async function runFleet(
   { stores, profile }: BenchOptions,
 ): Promise<FleetRun> {
   const isProfiled = profile !== undefined && program === "worker" && build === CHECKOUT;
-  const env = isProfiled ? PROFILED_ENV : {};
+  const env = isProfiled ? PROFILED_ENV : GARBAGE_ENV;
   await using store: Store = program === "worker" && shape.primaries > 1
     ? await startRedisCluster(shape.primaries)
     : await STORES[program === "bullmq" ? "redis" : stores[0]!]();
@@ -54,10 +57,19 @@ export async function runFleet(
   await takeCalls(store.redisPorts ?? []);
   const nodesUs = timeMainThreads(site.nodes.map(({ pid }) => pid), shape);
   const storeUs = timeMainThreads(store.pids, shape);
+  const collections = site.nodes[0]?.collections ?? [];
+  const earlier = collections.length;
   const timed = await round(site, shape);
+  const garbage = garbageOf(collections.slice(earlier), timed.rate);
   const mainUs = { nodes: nodesUs(), store: storeUs() };
   const { scripts, commands } = await takeCalls(store.redisPorts ?? []);
-  return { ...timed, mainUs, scripts: scripts / shape.jobs, commands: commands / shape.jobs };
+  return {
+    ...timed,
+    garbage,
+    mainUs,
+    scripts: scripts / shape.jobs,
+    commands: commands / shape.jobs,
+  };
 }
 
 /** How many jobs can run at once. */

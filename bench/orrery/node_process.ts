@@ -4,6 +4,7 @@
  * @module
  */
 import { type Build, CHECKOUT, installedCommand } from "../application/project.ts";
+import { type Collection, collectionIn } from "../harness/garbage.ts";
 import { lines } from "../harness/lines.ts";
 
 /** A ready node. */
@@ -12,6 +13,8 @@ export interface NodeProcess {
   readonly pid: number;
   /** From the start of the process to its ready line. */
   readonly readyMs: number;
+  /** Grows with each collection of its garbage, if it was started with `GARBAGE_ENV`. */
+  readonly collections: readonly Collection[];
   stop(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
 }
 
@@ -41,12 +44,14 @@ export async function startNodeProcess(
     if (done) throw new Error("the node ended before it was ready");
     const line = parse(value);
     if (line["event"] !== "node.ready") continue;
-    void drain(output);
+    const collections: Collection[] = [];
+    void drain(output, collections);
     let isStopped = false;
     return {
       url: new URL(String(line["http"])),
       pid: child.pid,
       readyMs: performance.now() - startedMs,
+      collections,
       stop: async (signal) => {
         if (!isStopped) child.kill(signal);
         isStopped = true;
@@ -121,6 +126,9 @@ function parse(line: string): Readonly<Record<string, unknown>> {
 }
 
 /** A full pipe would block the node. */
-async function drain(output: AsyncGenerator<string>): Promise<void> {
-  while (!(await output.next()).done);
+async function drain(output: AsyncGenerator<string>, collections: Collection[]): Promise<void> {
+  for await (const line of output) {
+    const collection = collectionIn(line);
+    if (collection !== undefined) collections.push(collection);
+  }
 }
