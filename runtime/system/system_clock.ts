@@ -3,7 +3,7 @@
  * @module
  */
 import { builtinModule } from "../builtin_module_driver.ts";
-import type { Clock } from "../clock.ts";
+import type { Clock, Timer } from "../clock.ts";
 
 /** Longest delay of one platform timer; for a longer one several follow each other. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -23,7 +23,26 @@ export const systemClock: Clock = {
       const immediate = setImmediate(fire);
       return { cancel: () => clearImmediate(immediate) };
     }
-    const timer = setTimeout(fire, Math.min(Math.max(0, delayMs), TIMER_MS_MAX));
-    return { cancel: () => clearTimeout(timer) };
+    return new PlatformTimer(Math.min(Math.max(0, delayMs), TIMER_MS_MAX), fire);
   },
 };
+
+/** Forgets its callback when it ends. Deno's table of timers keeps ended ones, and with them whole finished jobs. */
+class PlatformTimer implements Timer {
+  readonly #timer: ReturnType<typeof setTimeout>;
+  #fire: (() => void) | undefined;
+
+  constructor(delayMs: number, fire: () => void) {
+    this.#fire = fire;
+    this.#timer = setTimeout(() => {
+      const fire = this.#fire;
+      this.#fire = undefined;
+      fire?.();
+    }, delayMs);
+  }
+
+  cancel(): void {
+    this.#fire = undefined;
+    clearTimeout(this.#timer);
+  }
+}

@@ -24,6 +24,7 @@ import {
 import type { RedisAddress } from "./address.ts";
 import type { CredentialOptions } from "./credentials.ts";
 import { refusalCode } from "./faults.ts";
+import { TIME_LIMITS } from "./time_limits.ts";
 import { SCRIPTS } from "../scripts.ts";
 
 /** The client that the driver needs; scripts are further methods of it. */
@@ -44,8 +45,7 @@ function pauseMs(times: number): number {
 const CONNECTION = {
   autoResendUnfulfilledCommands: false, // (redis.RS3)
   connectTimeout: REDIS_CALL_MS,
-  commandTimeout: REDIS_CALL_MS,
-  socketTimeout: REDIS_CALL_MS, // (redis.RS6)
+  ...TIME_LIMITS, // (redis.RS6)
   // Otherwise a server could make the client lengthen these limits and switch its connection.
   maintNotifications: "disabled",
 } as const;

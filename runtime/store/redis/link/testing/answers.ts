@@ -157,7 +157,7 @@ export const CLIENT_ANSWERS: readonly RedisAnswer[] = [
   { text: "read ECONNRESET", means: "timeout" },
   { text: "Socket closed unexpectedly", means: "timeout" },
   {
-    text: "Socket timeout. Expecting data, but didn't receive any in 2000ms.",
+    text: "Socket timeout: the server has sent nothing for 2000 ms",
     means: "timeout",
   },
   {
