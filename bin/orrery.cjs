@@ -14,7 +14,8 @@ const EXIT_FAILED = 1;
 const ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"];
 const ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"];
 /** As in runtime/memory/v8_flags.ts. */
-const V8_FLAGS = "--v8-flags=--expose-gc,--heap-growing-percent=100";
+const V8_FLAGS =
+  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring";
 /** A copy keeps little alive, and so needs a third less memory with a small heap. It leaves that cache alone. */
 const COPY_FLAGS = [
   "--no-code-cache",

@@ -1,8 +1,11 @@
 /**
  * V8's flags for all processes of a node. The programs that start one repeat them.
  *
- * A busy heap may double between collections, where V8 would let it grow fourfold. A process with other flags would
- * replace the others' entries in Deno's cache of compiled code.
+ * A busy heap may double between collections, where V8 would let it grow fourfold. No object begins in the old
+ * generation: once V8 has chosen that for a line of the code, its objects keep their finished jobs alive, and the node
+ * promotes about 3 KB more for each job (`deno task bench --only steady`).
+ * A process with other flags would replace the others' entries in Deno's cache of compiled code.
  * @module
  */
-export const V8_FLAGS = "--v8-flags=--expose-gc,--heap-growing-percent=100";
+export const V8_FLAGS =
+  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring";
