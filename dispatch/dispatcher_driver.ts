@@ -135,17 +135,25 @@ export class Dispatcher implements WakeAdmission {
   match(due: DueActors): void {
     const { remoteWorkers } = this.#options;
     if (remoteWorkers.orphans.holdsBack) return; // (worker.O2)
+    const workers = remoteWorkers.dispatcher;
+    // Most matches follow a poll or an end, and have no job to give.
+    if (due.pools().length === 0) return workers.endMatch(workers.beginMatch(due), due);
+    this.#pair(this.#matching(due), due);
+  }
+
+  #pair(matching: Matching, due: DueActors): void {
+    const workers = this.#options.remoteWorkers.dispatcher;
     const peers = this.#peers;
-    const matching = this.#matching(due);
     const own = this.here.demand(matching, peers && ((run) => peers.reserveHere(run)));
-    const polls = remoteWorkers.dispatcher.beginMatch(matching);
+    const takes = workers.beginMatch(due);
+    const polls = workers.pollsFor(takes, matching);
     due.match({
-      waitingFor: (pool) => own.pools.includes(pool) ? [own] : polls?.waitingFor(pool) ?? [],
+      waitingFor: (pool) => own.pools.includes(pool) ? [own] : polls.waitingFor(pool),
       limitOf: this.#limitOf,
-      sharesLimits: (pool) => !isPeerPool(pool),
+      sharesLimits,
     });
-    polls?.end();
-    peers?.match(matching);
+    workers.endMatch(takes, due, polls);
+    if (due.pools().length > 0) peers?.match(matching);
   }
 
   /** The message for a job that is being woken. */
@@ -248,4 +256,8 @@ export class Dispatcher implements WakeAdmission {
     if (worker !== undefined) return this.#options.remoteWorkers;
     return boot === this.#options.boot ? this.here : this.#peers;
   }
+}
+
+function sharesLimits(pool: string): boolean {
+  return !isPeerPool(pool);
 }

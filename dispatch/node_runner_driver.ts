@@ -102,10 +102,13 @@ export class NodeRunner implements Runner {
   /** Its pools that have due jobs which don't wait for a sandbox, with free slots or without. */
   poolsIn(due: Pick<Matching, "pools">, { withSlots }: { withSlots: boolean }): NodePool[] {
     const { slots } = this.#options;
-    return due.pools().map((name) => this.#pools.get(name)).filter((pool): pool is NodePool =>
-      pool !== undefined && slots.freeFor(pool.line) > 0 === withSlots &&
-      !(pool.need && this.sandboxes.shortageOf(pool.need))
-    );
+    const pools: NodePool[] = [];
+    for (const name of due.pools()) {
+      const pool = this.#pools.get(name);
+      if (pool === undefined || slots.freeFor(pool.line) > 0 !== withSlots) continue;
+      if (!(pool.need && this.sandboxes.shortageOf(pool.need))) pools.push(pool);
+    }
+    return pools;
   }
 
   /** Its pools whose due jobs wait for a slot or for a sandbox. */

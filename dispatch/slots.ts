@@ -16,6 +16,7 @@
  */
 import type { Refusal } from "../actors/limiter/limits.ts";
 import type { Admission, JobsAhead, LimitReached } from "../actors/limiter/local/admission.ts";
+import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import { laneWithoutKey } from "../runtime/snapshot.ts";
 
 /** A queue's limits; none: only the node's slots bound it. */
@@ -55,9 +56,9 @@ export interface LaneLimit {
 class QueueCounts {
   readonly limits = new Map<string, QueueSlotLimits>();
   /** Slots taken in each queue, and in each lane of a key. */
-  readonly taken = new Map<string, number>();
+  readonly taken = new ChurnMap<string, number>();
   /** In the same way, the jobs that wait for a claim. They are not in `taken`, which limiters are told of. */
-  readonly claiming = new Map<string, number>();
+  readonly claiming = new ChurnMap<string, number>();
   /** The queues that each group has refused. */
   readonly refused = new Map<string, Set<string>>();
   admission: Admission | null = null;
@@ -322,9 +323,12 @@ export class Slots {
   sharedOf(lane: string): readonly string[] {
     if (this.#queues.limits.size === 0) return NONE;
     const line = laneWithoutKey(lane);
-    const isShared = (name: string) => this.#queues.limits.get(name)?.shared === true;
-    return [...(isShared(line) ? [lane] : []), ...this.groupsOf(line).filter(isShared)];
+    const groups = this.groupsOf(line);
+    const shared = groups.length === 0 ? NONE : groups.filter(this.#isShared);
+    return this.#isShared(line) ? [lane, ...shared] : shared;
   }
+
+  readonly #isShared = (name: string) => this.#queues.limits.get(name)?.shared === true;
 
   #countIn(lane: string, by: number, counts = this.#queues.taken): void {
     add(counts, lane, by);
@@ -334,7 +338,7 @@ export class Slots {
   }
 }
 
-function add(counts: Map<string, number>, name: string, by: number): void {
+function add(counts: ChurnMap<string, number>, name: string, by: number): void {
   const count = (counts.get(name) ?? 0) + by;
   if (count > 0) counts.set(name, count);
   else counts.delete(name);

@@ -7,9 +7,10 @@
  * Source: Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches" (1998).
  * @module
  */
+import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 
 export class KeyShares {
-  readonly #byKey = new Map<string, number>();
+  readonly #byKey = new ChurnMap<string, number>();
   #free: number;
 
   /** `keyMax`: what a key can have while the others have nothing. All together can have twice as much. */

@@ -111,7 +111,7 @@ export class Leases {
   readonly #options: LeasesOptions;
   readonly #host: LeaseHost;
   /** By the worker's id, and the token that it has. */
-  readonly #byWorker = new Map<string, ChurnMap<string, Lease>>();
+  readonly #byWorker = new ChurnMap<string, ChurnMap<string, Lease>>();
   readonly #storedEnds = new StoredEnds();
   #isLooking = false;
 
@@ -275,7 +275,7 @@ export class Leases {
   /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */
   report(sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
     const { clock } = this.#options;
-    this.#forgetVerdictsBefore(sender, reports);
+    if (reports.some(({ kind }) => kind === "wait")) this.#forgetVerdictsBefore(sender, reports);
     return new Promise((resolve) => {
       const verdicts = new Array<LocalVerdict>(reports.length).fill(SLOW);
       const nowMs = clock.monotonicMs();
@@ -392,29 +392,43 @@ export class Leases {
   }
 
   #lookLater(): void {
-    const { clock, mayWork, unheard, endPolls, inquire } = this.#options;
+    const { clock } = this.#options;
     const lookedMs = clock.monotonicMs();
     this.#isLooking = true;
     clock.after(LOOK_EVERY_MS, () => {
-      const nowMs = clock.monotonicMs();
-      const mayBeUnheard = unheard();
-      const overdue: string[] = [];
-      for (const [workerId, own] of [...this.#byWorker]) {
-        const leases = own.values();
-        const hears = mayWork() && leases[0] && !mayBeUnheard(leases[0].terms.worker);
-        // A timer that is late shows for how long this process was paused or blocked.
-        const deafMs = Math.max(0, nowMs - lookedMs - (hears ? 2 * LOOK_EVERY_MS : 0));
-        const silent = leases.filter((lease) =>
-          lease.state === "held" && lease.isHandedOut && lease.look({ nowMs, deafMs })
-        );
-        if (silent.length > 0) endPolls(workerId);
-        if (leases.filter((lease) => lease.needsInquiry(nowMs)).length > 0) overdue.push(workerId);
-      }
-      if (overdue.length > 0) inquire(overdue);
+      this.#look(lookedMs);
       if (this.#byWorker.size > 0) this.#lookLater();
       else this.#isLooking = false;
     });
   }
+
+  #look(lookedMs: number): void {
+    const { clock, mayWork, unheard, endPolls, inquire } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const mayBeUnheard = unheard();
+    // A timer that is late shows for how long this process was paused or blocked.
+    const hearing = { nowMs, deafMs: Math.max(0, nowMs - lookedMs - 2 * LOOK_EVERY_MS) };
+    const deaf = { nowMs, deafMs: Math.max(0, nowMs - lookedMs) };
+    const overdue: string[] = [];
+    this.#byWorker.values().forEach((own) => {
+      const leases = own.values();
+      const worker = leases[0]?.terms.worker;
+      if (worker === undefined) return;
+      const times = mayWork() && !mayBeUnheard(worker) ? hearing : deaf;
+      const isSilent = holdsForAny(
+        leases,
+        (lease) => lease.state === "held" && lease.isHandedOut && lease.look(times),
+      );
+      if (isSilent) endPolls(worker.id);
+      if (holdsForAny(leases, (lease) => lease.needsInquiry(nowMs))) overdue.push(worker.id);
+    });
+    if (overdue.length > 0) inquire(overdue);
+  }
+}
+
+/** Like `some`, but asks every lease. */
+function holdsForAny(leases: readonly Lease[], holds: (lease: Lease) => boolean): boolean {
+  return leases.reduce((found, lease) => holds(lease) || found, false);
 }
 
 /** Puts off large verdicts once the answer is full: one that fits into no message would hold up all of its reports. */

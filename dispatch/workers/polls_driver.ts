@@ -78,7 +78,8 @@ export interface OpenPoll {
 
 export interface Poll extends PollRequest {
   waits: boolean;
-  readonly answer: (attempts: readonly HandedAttempt[]) => void;
+  /** Undefined once it is answered. */
+  resolve: ((attempts: readonly HandedAttempt[]) => void) | undefined;
   /** Infinity while it may wait. */
   takesLeft: number;
   /** It has waited, and its worker is a library, which polls again after any answer (worker.P3). */
@@ -87,7 +88,12 @@ export interface Poll extends PollRequest {
   /** The nodes that it has taken from (worker.P4). */
   readonly asked: InstanceId[];
   /** The take that is under way, or that brought its attempts. */
-  take: { readonly from: InstanceId; readonly request: TakeRequest } | null;
+  take: PollTake | null;
+}
+
+interface PollTake {
+  readonly from: InstanceId;
+  readonly request: TakeRequest;
 }
 
 /** This node's jobs for a poll. */
@@ -118,7 +124,7 @@ export class Polls {
   }
 
   open({ worker, number, free, waits }: PollRequest): OpenPoll {
-    const { promise: attempts, resolve: answer } = withResolvers<
+    const { promise: attempts, resolve } = withResolvers<
       readonly HandedAttempt[]
     >();
     const poll: Poll = {
@@ -126,7 +132,7 @@ export class Polls {
       number,
       free: Math.min(free, POLL_ATTEMPTS_MAX),
       waits,
-      answer,
+      resolve,
       takesLeft: Infinity,
       isOld: false,
       hasWaited: false,
@@ -134,7 +140,6 @@ export class Polls {
       take: null,
     };
     this.#open.add(worker.key.name, 1);
-    void attempts.then(() => this.#open.add(worker.key.name, -1));
     this.#arrive(poll);
     return {
       attempts,
@@ -153,7 +158,7 @@ export class Polls {
   }
 
   /** The waiting polls of these fleets, the longest waiting first. */
-  waitingIn(fleets: Iterable<Fleet>): Iterable<Poll> {
+  waitingIn(fleets: readonly Fleet[]): Iterable<Poll> {
     return this.#waiting.ofFleets(fleets);
   }
 
@@ -162,9 +167,13 @@ export class Polls {
   }
 
   /** Sends those new polls to other nodes whose turn it is, and returns the rest. */
-  beforeMatch(ownJobsFor: (worker: WorkerInfo) => OwnJobs | undefined): ReadonlySet<Poll> {
-    for (const poll of this.#offers.isEmpty ? [] : this.#arrived) {
-      const own = ownJobsFor(poll.worker);
+  beforeMatch<Due>(
+    due: Due,
+    ownJobsFor: (worker: WorkerInfo, due: Due) => OwnJobs | undefined,
+  ): ReadonlySet<Poll> {
+    if (this.#offers.isEmpty) return this.#arrived;
+    for (const poll of this.#arrived) {
+      const own = ownJobsFor(poll.worker, due);
       if (own !== undefined) this.#forward(poll, own);
     }
     return this.#arrived;
@@ -172,7 +181,8 @@ export class Polls {
 
   afterMatch(): void {
     const arrived = this.#arrived;
-    if (arrived.size > 0) this.#arrived = new Set();
+    if (arrived.size === 0) return;
+    this.#arrived = new Set();
     for (const poll of arrived) this.#unmatched(poll);
   }
 
@@ -182,40 +192,21 @@ export class Polls {
   }
 
   /** The poll takes from that node, and these will be its attempts (worker.P1). */
-  async takes(
-    poll: Poll,
-    take: NonNullable<Poll["take"]>,
-    answer: Promise<readonly HandedAttempt[]>,
-  ): Promise<void> {
-    const { clock, abandon, fleetOf } = this.#options;
+  takes(poll: Poll, take: PollTake, answer: Promise<readonly HandedAttempt[]>): void {
     const wasWaiting = this.#leave(poll);
     invariant(wasWaiting && poll.take === null, "only a waiting poll takes");
     poll.takesLeft--;
     poll.take = take;
     this.#taking.set(poll, answer);
-    try {
-      const attempts = await answer;
-      const fleet = fleetOf(poll.worker.id);
-      if (fleet) this.#balancerOf(fleet).count(attempts.length, clock.monotonicMs());
-      if (attempts.length > 0) return poll.answer(attempts);
-    } catch (error) {
-      reportIfBug(error);
-      this.#offers.drop(({ from }) => from === take.from);
-      // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
-      const isLost = error instanceof Fault && error.ambiguous;
-      if (isLost && poll.take !== null) return this.#abandon(poll);
-      abandon(take.from, take.request); // (worker.P2)
-    } finally {
-      this.#taking.delete(poll);
-    }
-    poll.take = null;
-    if (poll.takesLeft > 0) this.#arrive(poll);
-    else poll.answer([]);
+    answer.then(
+      (attempts) => this.#taken(poll, attempts),
+      (error) => this.#takeFailed(poll, take, error),
+    );
   }
 
   /** Answers a waiting poll without attempts. */
   end(poll: Poll): void {
-    if (this.#leave(poll)) poll.answer([]);
+    if (this.#leave(poll)) this.#answer(poll, []);
   }
 
   /** The node `from` has jobs that could start. True: a poll follows, or a new one will (worker.P3). */
@@ -276,6 +267,40 @@ export class Polls {
   endAll(): void {
     for (const poll of this.#taking.keys()) poll.takesLeft = 0;
     for (const poll of this.#waiting.all()) this.end(poll);
+  }
+
+  #taken(poll: Poll, attempts: readonly HandedAttempt[]): void {
+    const { clock, fleetOf } = this.#options;
+    this.#taking.delete(poll);
+    const fleet = fleetOf(poll.worker.id);
+    if (fleet) this.#balancerOf(fleet).count(attempts.length, clock.monotonicMs());
+    if (attempts.length > 0) this.#answer(poll, attempts);
+    else this.#tryAgain(poll);
+  }
+
+  #takeFailed(poll: Poll, take: PollTake, error: unknown): void {
+    reportIfBug(error);
+    this.#taking.delete(poll);
+    this.#offers.drop(({ from }) => from === take.from);
+    // It may have started attempts. Their next supervisor knows only the poll, so that must get no others.
+    const isLost = error instanceof Fault && error.ambiguous;
+    if (isLost && poll.take !== null) return this.#abandon(poll);
+    this.#options.abandon(take.from, take.request); // (worker.P2)
+    this.#tryAgain(poll);
+  }
+
+  #tryAgain(poll: Poll): void {
+    poll.take = null;
+    if (poll.takesLeft > 0) this.#arrive(poll);
+    else this.#answer(poll, []);
+  }
+
+  /** Only its first answer counts. */
+  #answer(poll: Poll, attempts: readonly HandedAttempt[]): void {
+    if (poll.resolve === undefined) return;
+    poll.resolve(attempts);
+    poll.resolve = undefined;
+    this.#open.add(poll.worker.key.name, -1);
   }
 
   #restart(polls: readonly Poll[]): void {
@@ -343,7 +368,7 @@ export class Polls {
     for (const one of this.#offersWhere(isUsed)) this.#offers.followed(one, clock.monotonicMs());
     if (!poll.isOld && !poll.asked.includes(from)) poll.asked.push(from);
     const request = this.requestOf(poll);
-    void this.takes(poll, { from, request }, take(from, request));
+    this.takes(poll, { from, request }, take(from, request));
   }
 
   #offersWhere(holds: (received: ReceivedOffer) => boolean): ReceivedOffer[] {
@@ -369,7 +394,7 @@ export class Polls {
       lost({ id: request.id, from, workerId: poll.worker.id, poll: poll.number });
     }
     poll.take = null;
-    poll.answer([]);
+    this.#answer(poll, []);
   }
 
   #balancerOf(fleet: Fleet): PollBalancer {

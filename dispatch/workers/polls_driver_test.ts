@@ -62,7 +62,7 @@ Deno.test("a contested offer is answered when it is known whether a taking poll 
 Deno.test("an abandoned take from this node is noted for the next supervisor (dispatch.SB3)", () => {
   const { polls, answer, lost, open } = setup();
   const poll = [...polls.waitingIn([fleet])][0]!;
-  void polls.takes(
+  polls.takes(
     poll,
     { from: "a" as InstanceId, request: polls.requestOf(poll) },
     answer.promise,
@@ -75,7 +75,7 @@ Deno.test("a contested offer doesn't wait for a slow take once another poll is f
   const { polls, answer } = setup();
   const slow = [...polls.waitingIn([fleet])][0]!;
   const take = { from: "d" as InstanceId, request: polls.requestOf(slow) };
-  void polls.takes(slow, take, new Promise(() => {}));
+  polls.takes(slow, take, new Promise(() => {}));
   polls.open({ worker: { ...worker, id: "w2" }, number: 1, free: 1, waits: true });
   polls.offered(offer, "b" as InstanceId);
   const follows = polls.offered({ ...offer, isContested: true }, "c" as InstanceId);

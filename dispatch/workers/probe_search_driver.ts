@@ -31,8 +31,9 @@ export class ProbeSearch {
     let isPassed = false;
     this.#timer?.cancel();
     return {
-      ...room,
+      count: room.count,
       start: { ...room.start, refusedRetries },
+      beforeWake: (entry) => room.beforeWake?.(entry),
       // Only a job that has not started gets here.
       afterWake: (entry) =>
         new Promise((decide) => {

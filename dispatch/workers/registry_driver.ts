@@ -150,9 +150,11 @@ export class WorkerRegistry {
   serves(name: string, queue?: string): boolean {
     if (queue === undefined) return this.#byTerm.has(name);
     const kind: JobKind = { queue, name };
-    for (const term of [name, fallbackTermOf(queue)]) {
-      for (const { worker } of this.#byTerm.get(term) ?? []) if (takes(worker, kind)) return true;
-    }
+    return this.#anyTakes(name, kind) || this.#anyTakes(fallbackTermOf(queue), kind);
+  }
+
+  #anyTakes(term: string, kind: JobKind): boolean {
+    for (const { worker } of this.#byTerm.get(term) ?? []) if (takes(worker, kind)) return true;
     return false;
   }
 

@@ -32,6 +32,10 @@ export class StoredEnds {
   }
 
   get(token: string): StoredEnd | undefined {
-    return [...this.#completions, ...this.#others].find((ends) => ends.has(token))?.get(token);
+    return endIn(this.#completions, token) ?? endIn(this.#others, token);
   }
+}
+
+function endIn(kept: Generations, token: string): StoredEnd | undefined {
+  return kept[0].get(token) ?? kept[1].get(token);
 }

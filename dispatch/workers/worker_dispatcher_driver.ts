@@ -9,14 +9,13 @@
  * @module
  */
 import { fnv1a, type InstanceId } from "../../runtime/ids.ts";
-import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { ChurnMap, ChurnSet } from "../../runtime/memory/churn_map.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
-import type { Consumers, NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
-import { type Hold, holdSlots } from "../hold_driver.ts";
+import type { DueActors, NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
+import { holdSlots } from "../hold_driver.ts";
 import type { Matching, Reservation } from "../runner.ts";
 import type { Slots } from "../slots.ts";
 import type { WaitCause } from "../wait_causes_driver.ts";
-import { queueOfLane } from "../../actors/job/codec.ts";
 import type { HistoryGate } from "../history_gate_driver.ts";
 import type { Leases } from "./leases_driver.ts";
 import { ANSWER_CHARS_MAX, POLL_ATTEMPTS_MAX } from "./limits.ts";
@@ -37,6 +36,7 @@ import {
 } from "./protocol.ts";
 import type { ConnectedWorker, WorkerRegistry } from "./registry_driver.ts";
 import { charsOf, Take, type TakeRequest } from "./take_driver.ts";
+import { type ReservationHost, TakeReservation } from "./take_reservation_driver.ts";
 import type { Asker, Trials } from "./trials_driver.ts";
 import type { WorkerPool, WorkerPools } from "./worker_pools.ts";
 
@@ -63,24 +63,17 @@ export interface WorkerDispatcherOptions extends RemotePollsOptions {
   readonly mayWork: () => boolean;
 }
 
-/** The polls of one match. */
-export interface MatchedPolls extends Pick<Consumers, "waitingFor"> {
-  /** The takes get no more, and other nodes hear of the jobs that are left. */
-  end(): void;
-}
+/** The due jobs, for those who only look. */
+type Due = Pick<DueActors, "pools" | "sizeOf" | "frontOf">;
 
-/** Jobs of one lane that are being woken for a take. */
-interface Woken {
-  readonly take: Take;
-  readonly jobs: DueJobs;
-  left: number;
-}
+const NO_TAKES: readonly Take[] = [];
 
 /** One per node. */
 export class WorkerDispatcher {
   readonly #options: WorkerDispatcherOptions;
   readonly #pools: WorkerPools;
   readonly #host: MatchHost;
+  readonly #reservationHost: ReservationHost;
   readonly #remote = new Map<WorkerPool, RemotePolls>();
   /** Takes that are not answered yet, by id. */
   readonly #takes = new ChurnMap<string, Take>();
@@ -88,7 +81,8 @@ export class WorkerDispatcher {
   readonly #arrived: { readonly take: Take; readonly from: InstanceId }[] = [];
   /** Nodes that have sent a take for a worker of which this one had not heard yet. */
   readonly #early = new Set<InstanceId>();
-  readonly #woken = new ChurnMap<Woken, true>();
+  /** Those whose jobs are being woken. */
+  readonly #woken = new ChurnSet<TakeReservation>();
   /** By queue and handler: the size of the last attempt, if it was large, as the guess for the next. */
   readonly #chars = new Map<string, number>();
   /** When each pool of suspects last had jobs that waited only for a worker (monotonic, ms). */
@@ -96,7 +90,7 @@ export class WorkerDispatcher {
 
   constructor(options: WorkerDispatcherOptions) {
     this.#options = options;
-    const { clock, pools, polls, slots, trials, leases, registry } = options;
+    const { clock, pools, polls, slots, trials, leases, registry, histories } = options;
     this.#pools = pools;
     this.#host = {
       pools,
@@ -106,6 +100,14 @@ export class WorkerDispatcher {
       takeOf: (poll) => new Take(polls.requestOf(poll), { clock, leases, worker: poll.worker }),
       remoteOf: (pool) => this.#remoteOf(pool),
       reserve: (run, terms) => this.#reserve(run, terms),
+    };
+    this.#reservationHost = {
+      slots,
+      trials,
+      leases,
+      histories,
+      noteSize: (lane, attempt) => this.#noteSize(lane, charsOf(attempt)),
+      over: (reservation) => this.#woken.delete(reservation),
     };
     registry.onChange((changed) => this.#changed(changed));
   }
@@ -152,28 +154,36 @@ export class WorkerDispatcher {
     this.#offerAgain(from, { isRefused: false });
   }
 
-  beginMatch(due: Matching): MatchedPolls {
-    const { self, polls, probations } = this.#options;
-    const arrived = this.#arrived.splice(0);
-    for (const { take, from } of arrived) {
-      this.#polled(take, due, { from, isOld: take.request.isOld });
-    }
-    for (const poll of polls.beforeMatch((worker) => this.#ownJobsFor(worker, due))) {
+  /** Returns the takes that other nodes have sent since the last match. {@link endMatch} must follow. */
+  beginMatch(due: Due): readonly Take[] {
+    const { self, polls } = this.#options;
+    const takes = this.#arrived.length === 0 ? NO_TAKES : this.#arrivedTakes(due);
+    const newPolls = polls.beforeMatch(due, this.#ownJobsFor);
+    if (newPolls.size === 0 || this.#remote.size === 0) return takes;
+    for (const poll of newPolls) {
       const { worker, isOld } = poll;
       this.#polled({ worker, request: poll, woken: 0 }, due, { from: self, isOld });
     }
-    const takes = arrived.map(({ take }) => take);
-    const match = new PollMatch(due, takes, this.#host);
-    return {
-      waitingFor: (pool) => match.waitingFor(pool),
-      end: () => {
-        for (const take of takes) take.close();
-        this.#endOwnTakes(match);
-        polls.afterMatch();
-        this.#offer(match, due);
-        probations.matched(match.surplus.keys());
-      },
-    };
+    return takes;
+  }
+
+  /** The consumers for the due jobs: those takes, and the polls at this node. */
+  pollsFor(takes: readonly Take[], due: Matching): PollMatch {
+    return new PollMatch(due, takes, this.#host);
+  }
+
+  /** The takes get no more, and other nodes hear of the jobs that are left. Without `match`, no job was due. */
+  endMatch(takes: readonly Take[], due: Due, match?: PollMatch): void {
+    const { polls, probations } = this.#options;
+    takes.forEach((take) => take.close());
+    if (match !== undefined) this.#endOwnTakes(match);
+    polls.afterMatch();
+    const surplus = match?.surplus;
+    this.#remote.forEach((remote, pool) => {
+      if (due.sizeOf(pool.name) === 0) remote.satisfied();
+      else if (surplus?.has(pool)) this.#offer(pool, due, surplus.get(pool)!);
+    });
+    probations.matched(surplus?.keys() ?? []);
   }
 
   /** This node's suspects that wait for a worker like this one, as they are treated now, the highest level first. */
@@ -188,9 +198,9 @@ export class WorkerDispatcher {
 
   /** The kinds of the jobs that are being woken for the workers of this process, but for one that is to run alone. */
   wokenFor(process: string): DueJobs[] {
-    return this.#woken.keys()
-      .filter(({ take, jobs }) =>
-        processOf(take.worker.id) === process && this.#options.trials.groupSizeOf(jobs) > 1
+    return this.#woken.values()
+      .filter(({ worker, jobs }) =>
+        processOf(worker.id) === process && this.#options.trials.groupSizeOf(jobs) > 1
       )
       .flatMap(({ jobs, left }) => new Array<DueJobs>(left).fill(jobs));
   }
@@ -217,61 +227,63 @@ export class WorkerDispatcher {
     return remote;
   }
 
+  #arrivedTakes(due: Due): Take[] {
+    return this.#arrived.splice(0).map(({ take, from }) => {
+      this.#polled(take, due, { from, isOld: take.request.isOld });
+      return take;
+    });
+  }
+
   /** A poll has used up the offers that it could follow (worker.OF2). */
   #polled(
     asker: Asker,
-    due: Matching,
+    due: Due,
     { from, isOld }: { from: InstanceId; isOld: boolean | undefined },
   ): void {
     const { self, trials } = this.#options;
-    for (const [pool, remote] of this.#remote) {
+    for (const pool of this.#remote.keys()) {
       const { jobs } = pool;
       if (from === self && !jobs.needsNewPoll) continue;
       const { id } = asker.worker;
       if (this.#pools.partOf(id, pool) === 0 && !pool.probations?.has(id)) continue;
       const isRefused = due.sizeOf(pool.name) > 0 && !trials.allows(asker, jobs);
-      if (!isRefused || !isOld || !jobs.needsNewPoll) remote.polled(from, { isRefused });
+      if (isRefused && isOld && jobs.needsNewPoll) continue;
+      this.#remoteOf(pool).polled(from, { isRefused });
     }
   }
 
-  #ownJobsFor({ id }: WorkerInfo, due: Matching): OwnJobs | undefined {
+  readonly #ownJobsFor = ({ id }: WorkerInfo, due: Due): OwnJobs | undefined => {
     const [first, second] = this.#pools.among(due.pools())
       .filter((pool) => this.#pools.partOf(id, pool) > 0);
     return first && { front: second ? undefined : due.frontOf(first.name) };
-  }
+  };
 
   #endOwnTakes({ ownTakes, tooOld }: PollMatch): void {
     const { self: from, polls } = this.#options;
-    for (const [poll, take] of ownTakes) {
+    ownTakes.forEach((take, poll) => {
       if (take.woken > 0) {
         take.close();
-        void polls.takes(poll, { from, request: take.request }, this.#attemptsOf(take));
+        polls.takes(poll, { from, request: take.request }, this.#attemptsOf(take));
       } else if (!take.isOpen) {
         polls.end(poll); // (worker.P3)
-        for (const pool of tooOld.keys()) this.#remoteOf(pool).expectNewPoll();
+        for (const pool of tooOld?.keys() ?? []) this.#remoteOf(pool).expectNewPoll();
       }
-    }
+    });
   }
 
-  #offer({ surplus }: PollMatch, due: Matching): void {
-    for (const [pool, remote] of this.#remote) {
-      const left = surplus.get(pool);
-      if (due.sizeOf(pool.name) === 0) remote.satisfied();
-      else if (left !== undefined) {
-        if (pool.jobs.level) this.#suspects.set(pool, this.#options.clock.monotonicMs());
-        remote.offer(() => this.#offerOf(pool, due, left), left);
-      }
-    }
+  #offer(pool: WorkerPool, due: Due, left: Surplus): void {
+    if (pool.jobs.level) this.#suspects.set(pool, this.#options.clock.monotonicMs());
+    this.#remoteOf(pool).offer(() => this.#offerOf(pool, due, left), left);
   }
 
   #offerOf(
     { name, jobs, fleets, probations }: WorkerPool,
-    due: Matching,
+    due: Due,
     { isScarce }: Surplus,
   ): Offer {
     const { trials, polls } = this.#options;
     const throughputs = Object.fromEntries(
-      Array.from(fleets, (fleet) => [fleet.id, polls.throughputOf(fleet)]),
+      fleets.map((fleet) => [fleet.id, polls.throughputOf(fleet)]),
     );
     const isContested = isScarce && this.#pools.among(due.pools()).length > 1;
     const offer = {
@@ -285,15 +297,18 @@ export class WorkerDispatcher {
     return { ...offer, except: { pool: fnv1a(name), workerIds } };
   }
 
-  async #attemptsOf(take: Take): Promise<HandedAttempt[]> {
+  #attemptsOf(take: Take): Promise<HandedAttempt[]> {
+    this.#takes.set(take.request.id, take);
+    return take.attempts().then((attempts) => this.#handOut(take, attempts));
+  }
+
+  #handOut({ request }: Take, attempts: HandedAttempt[]): HandedAttempt[] {
     const { leases, peers } = this.#options;
-    const { id, workerId, isOld = false } = take.request;
-    this.#takes.set(id, take);
-    // Taken out, because their leases keep the take in memory.
-    const attempts = (await take.attempts()).splice(0);
+    const { id, workerId, isOld = false } = request;
     this.#takes.delete(id);
     const chars = attempts.reduce((sum, attempt) => sum + charsOf(attempt), 0);
-    return leases.handOut(attempts, { workerId, isOld, chars, nodes: peers.all() });
+    // Taken out, because their leases keep the take in memory.
+    return leases.handOut(attempts.splice(0), { workerId, isOld, chars, nodes: peers.all() });
   }
 
   #reserve(
@@ -331,57 +346,9 @@ export class WorkerDispatcher {
     if (concurrency < Infinity) (take.wokenUnder ??= new Map()).set(name, under + hold.count);
     take.expect(run, { count: hold.count, chars });
     this.#suspects.delete(pool);
-    const room = this.#reservation(run[0].lane, { take, jobs, hold });
+    const room = new TakeReservation(run[0].lane, { take, jobs, hold }, this.#reservationHost);
+    this.#woken.add(room);
     return probation ? probations.admit(room, probation, run[0]) : room;
-  }
-
-  #reservation(
-    dueIn: string,
-    { take, jobs, hold }: { take: Take; jobs: DueJobs; hold: Hold },
-  ): Reservation {
-    const { slots, trials, leases, histories } = this.#options;
-    const lane = baseLane(dueIn);
-    const isLarge = isLargeLane(dueIn);
-    const { worker: { id, leaseMs }, request } = take;
-    const worker = { id, leaseMs, poll: request.poll, isLimited: slots.countsAttempts(lane) };
-    const ready = (attempt?: HandedAttempt) => {
-      if (attempt !== undefined) this.#noteSize(dueIn, charsOf(attempt));
-      take.settled(attempt);
-    };
-    const trial = trials.admit(take, jobs);
-    const terms = {
-      worker,
-      lane,
-      queue: queueOfLane(lane) ?? "",
-      takeId: request.id,
-      ready,
-      trial,
-    };
-    const woken: Woken = { take, jobs, left: hold.count };
-    const over = () => --woken.left === 0 && this.#woken.delete(woken);
-    this.#woken.set(woken, true);
-    return {
-      count: hold.count,
-      start: { kind: "start", lane: dueIn, worker },
-      beforeWake: () =>
-        trial?.isReady?.then(async (isReady) => {
-          const decision = await hold.decision ?? "wake";
-          return isReady ? decision : "again";
-        }) ?? hold.decision,
-      run: (effect) => {
-        over();
-        trial?.begin(effect.trialMs ?? 0);
-        leases.start(effect, terms);
-        if (isLarge) histories.withdrawn(effect.order.key.jobId);
-      },
-      release: ({ id }) => {
-        over();
-        if (isLarge) histories.withdrawn(id);
-        trial?.end();
-        take.settled();
-        hold.release();
-      },
-    };
   }
 
   #noteSize(lane: string, chars: number): void {

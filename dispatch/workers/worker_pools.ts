@@ -33,7 +33,7 @@ export interface WorkerPool {
   readonly name: string;
   /** Stands for all of its jobs: a worker that takes this kind takes the others. */
   readonly jobs: DueJobs;
-  readonly fleets: ReadonlySet<Fleet>;
+  readonly fleets: readonly Fleet[];
   /** Of the workers that get its jobs only as probes, by id; and their slots together. */
   readonly probations?: ReadonlyMap<string, Probation>;
   readonly slotsOnProbation?: number;
@@ -130,9 +130,9 @@ export class WorkerPools {
   /** The worker's part of all slots for the pool's jobs, up to 1; 0: it doesn't take them now. */
   partOf(workerId: string, { fleets, probations, slotsOnProbation = 0 }: WorkerPool): number {
     const member = this.#members.get(workerId);
-    if (member === undefined || !fleets.has(member.fleet)) return 0;
+    if (member === undefined || !fleets.includes(member.fleet)) return 0;
     if (probations?.get(workerId)?.isProbeDue === false) return 0;
-    return member.slots / Math.max(member.slots, slotsOf(fleets) - slotsOnProbation);
+    return member.slots / Math.max(member.slots, fleets.reduce(plusSlots, 0) - slotsOnProbation);
   }
 
   #fleetsFor(jobs: JobKind): Fleet[] {
@@ -146,7 +146,7 @@ export class WorkerPools {
     for (const [id, probation] of this.#probations.get(of.name) ?? []) {
       if (probation.withheld === "none") continue;
       const member = this.#members.get(id);
-      if (!member || !pool.fleets.has(member.fleet) || !probation.covers(lane)) continue;
+      if (!member || !pool.fleets.includes(member.fleet) || !probation.covers(lane)) continue;
       probations.set(id, probation);
       slotsOnProbation += member.slots;
     }
@@ -182,13 +182,11 @@ export class WorkerPools {
     const own = `${needsNewPoll ? level : ""}${isLargeLane(lane) ? " large" : ""}`;
     const name = `job/workers ${fleets.map(({ number }) => number)} ${own}`;
     const jobs = needsNewPoll ? { ...kind, level, needsNewPoll } : kind;
-    if (!this.#pools.has(name)) this.#pools.set(name, { name, jobs, fleets: new Set(fleets) });
+    if (!this.#pools.has(name)) this.#pools.set(name, { name, jobs, fleets });
     return this.#pools.get(name);
   }
 }
 
-function slotsOf(fleets: Iterable<Fleet>): number {
-  let slots = 0;
-  for (const fleet of fleets) slots += fleet.slots;
-  return slots;
+function plusSlots(sum: number, { slots }: Fleet): number {
+  return sum + slots;
 }

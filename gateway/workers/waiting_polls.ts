@@ -3,6 +3,7 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import { ChurnSet } from "../../runtime/memory/churn_map.ts";
 import type { RequestRate } from "../../services/rates/token_bucket.ts";
 import type { OpenPoll } from "../../services/workers/worker_service.ts";
 import type { Lifecycle } from "../http/lifecycle.ts";
@@ -15,11 +16,11 @@ const WAIT_MS = { min: 3_000, max: 10_000 } as const;
 type Signals = readonly (AbortSignal | undefined)[];
 
 export class WaitingPolls {
-  readonly #polls = new Set<OpenPoll>();
+  readonly #polls = new ChurnSet<OpenPoll>();
 
   constructor(private readonly lifecycle: Lifecycle, private readonly clock: Clock) {
     lifecycle.stopping.addEventListener("abort", () => {
-      for (const poll of this.#polls) poll.stopWaiting();
+      for (const poll of this.#polls.values()) poll.stopWaiting();
     });
   }
 
@@ -35,12 +36,12 @@ export class WaitingPolls {
   /** Abandons the poll when one of the signals aborts. Returns the function to call when it is answered. */
   watch(poll: OpenPoll, signals: Signals): () => void {
     this.#polls.add(poll);
-    for (const signal of signals) signal?.addEventListener("abort", poll.abandon);
+    signals.forEach((signal) => signal?.addEventListener("abort", poll.abandon));
     if (signals.some((signal) => signal?.aborted)) poll.abandon();
     if (this.lifecycle.stopping.aborted) poll.stopWaiting();
     return () => {
       this.#polls.delete(poll);
-      for (const signal of signals) signal?.removeEventListener("abort", poll.abandon);
+      signals.forEach((signal) => signal?.removeEventListener("abort", poll.abandon));
     };
   }
 

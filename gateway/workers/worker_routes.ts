@@ -53,7 +53,6 @@ type IncomingWork = RouteRequest<
 >;
 
 interface Admitted {
-  readonly workers: WorkerService;
   readonly worker: WorkerInfo;
   readonly principal: Principal;
   /** When the request had been read (monotonic, ms). */
@@ -130,7 +129,7 @@ function workRoute(parts: WorkerRouteParts): Route {
       // Only this answer makes a worker repeat its heartbeat with the whole declaration.
       if (worker === UNKNOWN_DECLARATION) return UNKNOWN_DECLARATION;
       if (worker instanceof Problem) return overRate?.refusal ?? worker;
-      const admitted = { workers, worker, principal, beganMs };
+      const admitted = { worker, principal, beganMs };
       if (overRate === undefined) return answerWork(request, admitted);
       const isConnected = workers.isConnected(worker);
       const withoutPoll = { ...request, body: { ...request.body, poll: undefined } };
@@ -143,24 +142,25 @@ function workRoute(parts: WorkerRouteParts): Route {
 }
 
 /** Makes the function that answers the admitted requests of one gateway. */
-function workAnswerer({ clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
+function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
   const waiting = new WaitingPolls(lifecycle, clock);
+  const areNodesSince = (version: string) => workers.areNodesSince(version);
   // Not async, and no closure has the body: a poll that waits must not keep it in memory.
   return (
     { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory }:
       IncomingWork,
-    { workers, worker, principal, beganMs }: Admitted,
+    { worker, principal, beganMs }: Admitted,
   ): Problem | Promise<AnswerView | LateAnswer<AnswerView>> => {
-    const areNodesSince = (version: string) => workers.areNodesSince(version);
     const { heartbeat, reports: sent = [] } = body;
     const isStopping = lifecycle.stopping.aborted;
     const isPollOnly = sent.length === 0 && heartbeat === undefined;
     if (isStopping && isPollOnly) return STOPPING;
-    const nowMs = clock.wallMs();
-    const read = sent.map((report) => readReport(report, { nowMs, valueBytesMax, areNodesSince }));
-    const reports = read.filter((report): report is Report => typeof report !== "string");
-    const refusals = read.map((report) => typeof report === "string" ? report : null);
-    const mayWait = isPollOnly || readsEarly && reports.length === sent.length;
+    const { reports, refusals } = readReports(sent, {
+      nowMs: clock.wallMs(),
+      valueBytesMax,
+      areNodesSince,
+    });
+    const mayWait = isPollOnly || readsEarly && refusals === undefined;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
     const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
     const response = withResolvers<AnswerView | LateAnswer<AnswerView>>();
@@ -171,6 +171,10 @@ function workAnswerer({ clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
       );
     let unwatch: (() => void) | undefined;
     let stopPulses: (() => void) | undefined;
+    const stopWatching = () => {
+      unwatch?.();
+      stopPulses?.();
+    };
     const answering: Promise<AnswerView> = workers.exchange(
       { worker, poll, reports, heartbeat, slowRequest },
       {
@@ -199,22 +203,40 @@ function workAnswerer({ clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
           return memory.roomForAnswer(chars, forMs);
         },
       },
-    ).finally(() => {
-      unwatch?.();
-      stopPulses?.();
-    }).then((answer) => ({
-      attempts: answer.attempts.map(attemptView),
-      verdicts: withRefusals(answer.verdicts, refusals),
-      stop: answer.stop,
-      heartbeatMs: heartbeatMsOf(worker.leaseMs),
-      pollWaitMs: waiting.advisedWaitMs(principal.rate, workers.countOfKey(worker.key.name)),
-      instance: answer.instance,
-      waitedMs: Math.round(clock.monotonicMs() - beganMs),
-      declaration: workers.digests.digestOf(worker),
-    }));
+    ).then((answer) => {
+      stopWatching();
+      return {
+        attempts: answer.attempts.map(attemptView),
+        verdicts: refusals ? withRefusals(answer.verdicts, refusals) : answer.verdicts,
+        stop: answer.stop,
+        heartbeatMs: heartbeatMsOf(worker.leaseMs),
+        pollWaitMs: waiting.advisedWaitMs(principal.rate, workers.countOfKey(worker.key.name)),
+        instance: answer.instance,
+        waitedMs: Math.round(clock.monotonicMs() - beganMs),
+        declaration: workers.digests.digestOf(worker),
+      };
+    }, (error) => {
+      stopWatching();
+      throw error;
+    });
     answering.then(response.resolve, response.reject);
     return response.promise;
   };
+}
+
+/** The reports that could be read. `refusals` is absent if that is all of them. */
+function readReports(
+  sent: readonly unknown[],
+  options: Parameters<typeof readReport>[1],
+): { readonly reports: readonly Report[]; readonly refusals?: readonly (string | null)[] } {
+  const read = sent.map((report) => readReport(report, options));
+  if (read.every(isReport)) return { reports: read };
+  const refusals = read.map((report) => isReport(report) ? null : report);
+  return { reports: read.filter(isReport), refusals };
+}
+
+function isReport(read: Report | string): read is Report {
+  return typeof read !== "string";
 }
 
 /** `refusals` has, for each report, why it couldn't be read; `verdicts` are those of the others. */

@@ -8,7 +8,7 @@
  * @module
  */
 import { groupBy } from "../../runtime/group_by.ts";
-import { fallBackTo } from "../../runtime/caught_bug.ts";
+import { fallBackTo, reportIfBug } from "../../runtime/caught_bug.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
@@ -91,10 +91,21 @@ export class ReportRouter {
     return stop;
   }
 
-  async #route(first: InstanceId, sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {
-    const verdicts = await this.#ask(first, sender, reports);
+  #route(first: InstanceId, sender: Sender, reports: readonly Report[]): Promise<Verdict[]> {
+    return this.#send(first, sender, reports).then(
+      (verdicts) =>
+        verdicts.includes(null) ? this.#reroute(sender, reports, verdicts) : verdicts as Verdict[],
+      (error) => this.#reroute(sender, reports, unanswered(reports, error)),
+    );
+  }
+
+  /** Asks the store about the reports that have no verdict yet, and then their supervisors. */
+  async #reroute(
+    sender: Sender,
+    reports: readonly Report[],
+    verdicts: readonly LocalVerdict[],
+  ): Promise<Verdict[]> {
     const rest = reports.filter((_, at) => verdicts[at] === null);
-    if (rest.length === 0) return verdicts as Verdict[];
     const supervisors = await this.#supervisors(sender, rest.map(({ token }) => token));
     const known = this.#deps.workers.nodes.all();
     const later = (await byNode(
@@ -102,19 +113,19 @@ export class ReportRouter {
       ({ token }) => supervisors.get(token),
       (node, part) =>
         node && known.includes(node)
-          ? this.#ask(node, sender, part)
+          ? this.#send(node, sender, part).catch((error) => unanswered(part, error))
           : part.map(() => node === null ? STALE : null),
     )).values();
     return verdicts.map((verdict) => verdict ?? later.next().value ?? UNREACHED);
   }
 
   /** A verdict is null if that node doesn't answer for its report. */
-  #ask(node: InstanceId, sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
+  #send(node: InstanceId, sender: Sender, reports: readonly Report[]): Promise<LocalVerdict[]> {
     const { nodes, reports: channel } = this.#deps.workers;
-    const ask = () => channel.ask(node, { sender, reports });
-    return (node === nodes.self ? ask() : this.#hedged.send(reports, ask)).catch(
-      fallBackTo(reports.map(() => null)),
-    );
+    const body = { sender, reports };
+    return node === nodes.self
+      ? channel.ask(node, body)
+      : this.#hedged.send(reports, () => channel.ask(node, body));
   }
 
   /** The supervisor of each of the sender's attempts; null: it is stale (workers.WS1). Only those that were read in time. */
@@ -148,6 +159,12 @@ export class ReportRouter {
     }
     return supervisors;
   }
+}
+
+/** The verdicts of a node that could not be asked. */
+function unanswered(reports: readonly Report[], error: unknown): LocalVerdict[] {
+  reportIfBug(error);
+  return reports.map(() => null);
 }
 
 /** Asks about each node's reports at the same time, and returns the answers in the order of the reports. */

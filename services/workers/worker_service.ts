@@ -10,7 +10,7 @@ import { stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import type { FeatureName } from "../versions/features.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
-import type { LeasedJob } from "../../dispatch/workers/leases_driver.ts";
+import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
 import {
@@ -40,6 +40,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { Refused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
 import { ReportRouter } from "./report_router.ts";
+import { TimedPoll } from "./timed_poll.ts";
 
 /** How long a listing waits for another node, ms. */
 const LIST_WAIT = { deadlineMs: 2_000 } as const;
@@ -80,7 +81,15 @@ export interface WorkAnswer {
 }
 
 /** What has come of a request's reports and heartbeat. */
-type Applied = readonly [verdicts: readonly Verdict[], stop: readonly StopOrder[] | undefined];
+interface Applied {
+  readonly verdicts: readonly Verdict[];
+  /** Absent: it has no heartbeat. */
+  readonly stop?: readonly StopOrder[];
+}
+
+type Attempts = WorkAnswer["attempts"];
+
+const NONE: readonly never[] = [];
 
 /** A request that was admitted. */
 interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
@@ -150,36 +159,21 @@ export class WorkerService {
   }
 
   /** Answers one request. Rejects with `Refused`; then it is to be sent again. */
-  async exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
-    const { versions, workers: { standby, links, detours } } = this.#deps;
-    const { worker, reports, heartbeat } = request;
-    const sender = { id: worker.id, key: worker.key };
-    const { whyNoWorkers } = standby;
-    if (heartbeat !== undefined) standby.heard(sender);
-    if (whyNoWorkers !== undefined) {
-      links.called(worker, undefined);
-      if (reports.length > 0) standby.heard(sender, reports);
-      throw new Refused("excluded", whyNoWorkers);
+  exchange(request: WorkRequest, hooks: ExchangeHooks = {}): Promise<WorkAnswer> {
+    // Not async: every request would pay for a second promise.
+    try {
+      this.#refuseOnStandby(request);
+      const feature = newestFeatureOf(request.worker);
+      const mayPoll = this.#deps.versions.allows(feature);
+      // An older node that joins later must not cost running attempts their leases.
+      if (mayPoll || hasAttempts(request)) {
+        return this.#answer(this.#begin(request, mayPoll), hooks);
+      }
+      return requireFeature(this.#deps, feature)
+        .then(() => this.#answer(this.#begin(request, true), hooks));
+    } catch (error) {
+      return Promise.reject(error);
     }
-    // An older node that joins later must not cost running attempts their leases.
-    const isRunning = reports.length > 0 || heartbeat !== undefined;
-    const feature = newestFeatureOf(worker);
-    const mayPoll = versions.allows(feature);
-    if (!mayPoll && !isRunning) await requireFeature(this.#deps, feature);
-    links.called(worker, request.slowRequest);
-    const whyElsewhere = heartbeat === undefined && detours.whyElsewhere(worker.id); // (worker.DT2)
-    if (whyElsewhere) throw new Refused("excluded", whyElsewhere);
-    this.#admit(request, { isRunning });
-    const applied = isRunning
-      ? Promise.all([
-        this.#router.report(sender, reports),
-        heartbeat && this.#router.heartbeat(sender, heartbeat),
-      ])
-      : undefined;
-    const poll = mayPoll || !isRunning ? request.poll : undefined;
-    const isTimed = heartbeat === undefined && (isRunning || poll !== undefined);
-    // Not awaited: a poll that waits must not keep the reports in memory.
-    return this.#answer({ worker, poll, applied, isTimed }, hooks);
   }
 
   /** The workers of the cluster, as a caller with these namespaces may see them. */
@@ -232,6 +226,39 @@ export class WorkerService {
     return { unserved, ...(counts.size > UNSERVED_MAX && { unservedLimit: UNSERVED_MAX }) };
   }
 
+  #refuseOnStandby({ worker, reports, heartbeat }: WorkRequest): void {
+    const { standby, links } = this.#deps.workers;
+    const { whyNoWorkers } = standby;
+    if (heartbeat !== undefined) standby.heard(senderOf(worker));
+    if (whyNoWorkers === undefined) return;
+    links.called(worker, undefined);
+    if (reports.length > 0) standby.heard(senderOf(worker), reports);
+    throw new Refused("excluded", whyNoWorkers);
+  }
+
+  /** The result doesn't have the reports: a poll that waits must not keep them in memory. */
+  #begin(request: WorkRequest, mayPoll: boolean): Admitted {
+    const { links, detours } = this.#deps.workers;
+    const { worker, heartbeat } = request;
+    const isRunning = hasAttempts(request);
+    links.called(worker, request.slowRequest);
+    const whyElsewhere = heartbeat === undefined && detours.whyElsewhere(worker.id); // (worker.DT2)
+    if (whyElsewhere) throw new Refused("excluded", whyElsewhere);
+    this.#admit(request, { isRunning });
+    const applied = isRunning ? this.#apply(request) : undefined;
+    const poll = mayPoll ? request.poll : undefined;
+    const isTimed = heartbeat === undefined && (isRunning || poll !== undefined);
+    return { worker, poll, applied, isTimed };
+  }
+
+  #apply({ worker, reports, heartbeat }: WorkRequest): Promise<Applied> {
+    const sender = senderOf(worker);
+    const reported = this.#router.report(sender, reports);
+    if (heartbeat === undefined) return reported.then((verdicts) => ({ verdicts }));
+    return Promise.all([reported, this.#router.heartbeat(sender, heartbeat)])
+      .then(([verdicts, stop]) => ({ verdicts, stop }));
+  }
+
   #admit({ worker, poll, heartbeat }: WorkRequest, { isRunning }: { isRunning: boolean }): void {
     const { registry, polls } = this.#deps.workers;
     const { id } = worker;
@@ -276,60 +303,74 @@ export class WorkerService {
 
   async #answer(request: Admitted, hooks: ExchangeHooks): Promise<WorkAnswer> {
     try {
-      const attempts = await this.#poll(request, hooks);
-      const [verdicts = [], stop = []] = await request.applied ?? [];
-      const { links, nodes } = this.#deps.workers;
-      if (!request.isTimed || nodes.isOnlyNode) return { attempts, verdicts, stop };
-      links.answered(request.worker);
-      return { attempts, verdicts, stop, instance: nodes.self };
+      const poll = this.#open(request, hooks);
+      let attempts: Attempts = NONE;
+      if (poll !== undefined) {
+        attempts = await poll.open.attempts;
+        poll.answered();
+        if (attempts.length > 0) attempts = await this.#complete(attempts, poll, request, hooks);
+      }
+      return this.#answerOf(request, attempts, await request.applied);
     } finally {
       this.#deps.workers.registry.requestEnded(request.worker.id);
     }
   }
 
-  /** A poll waits at least for the verdicts of its request: the reported ends may make room for jobs. */
-  async #poll(
+  #answerOf(request: Admitted, attempts: Attempts, applied: Applied | undefined): WorkAnswer {
+    const { links, nodes } = this.#deps.workers;
+    const verdicts = applied?.verdicts ?? NONE;
+    const stop = applied?.stop ?? NONE;
+    if (!request.isTimed || nodes.isOnlyNode) return { attempts, verdicts, stop };
+    links.answered(request.worker);
+    return { attempts, verdicts, stop, instance: nodes.self };
+  }
+
+  #open(
     { worker, poll, applied }: Admitted,
-    { opened, sendAhead, roomFor }: ExchangeHooks,
-  ): Promise<WorkAnswer["attempts"]> {
+    { opened, sendAhead }: ExchangeHooks,
+  ): TimedPoll | undefined {
     const { clock, workers } = this.#deps;
-    if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return [];
-    const { number, free } = poll;
-    const untilMs = clock.monotonicMs() + poll.waitMs;
-    let waits = applied === undefined;
-    let isAnswered = false;
-    const open = workers.polls.open({ worker, number, free, waits });
-    let timer = waits ? clock.after(poll.waitMs, open.stopWaiting) : undefined;
-    applied?.then(([verdicts, stop]) => {
-      if (isAnswered || sendAhead === undefined || stop !== undefined) return open.stopWaiting();
-      // Attempts that were started in the commit of the ends still make it into a plain answer, which is cheaper.
-      timer = clock.after(0, () => {
-        const leftMs = untilMs - clock.monotonicMs();
-        waits = leftMs > 0 && this.#mayWait(worker, number) && sendAhead(verdicts, open);
-        if (!waits) return open.stopWaiting();
-        timer = clock.after(leftMs, open.stopWaiting);
-        open.keepWaiting();
-      });
+    if (poll === undefined || this.#whyNoPoll(worker.id, poll.number) !== null) return undefined;
+    const { number, free, waitMs } = poll;
+    const open = workers.polls.open({ worker, number, free, waits: applied === undefined });
+    const timed = new TimedPoll(open, waitMs, clock);
+    if (applied === undefined) timed.wait(waitMs);
+    applied?.then(({ verdicts, stop }) => {
+      if (sendAhead === undefined || stop !== undefined) return open.stopWaiting();
+      timed.waitAfter(() => this.#mayWait(worker, number) && sendAhead(verdicts, open));
     }, open.abandon);
     opened?.(open);
-    const attempts = await open.attempts;
-    isAnswered = true;
-    timer?.cancel();
-    if (attempts.length === 0) return [];
+    return timed;
+  }
+
+  /**
+   * Resolves with the attempts and their steps when the verdicts are known, too. If that is too late, they are given back:
+   * their leases run already, and heartbeats can't renew them before the worker has them.
+   */
+  #complete(
+    attempts: readonly HandedAttempt[],
+    { open, waits }: TimedPoll,
+    { worker, applied }: Admitted,
+    { roomFor }: ExchangeHooks,
+  ): Promise<Attempts> {
+    const { clock, workers } = this.#deps;
     const takenMs = clock.monotonicMs();
     // Verdicts and stop orders don't wait for memory.
     const waitMs = waits ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
-    const completing = this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs });
-    // Their leases run already, and heartbeats can't renew them before the worker has them. A verdict from a node that
-    // can't be reached may take longer than a whole lease.
+    const completing = attempts.some(({ hasSteps }) => hasSteps)
+      ? this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs }).catch(fallBackTo(null))
+      : attempts;
+    const both = applied?.then(() => completing) ?? Promise.resolve(completing);
+    // A verdict from a node that can't be reached may take longer than a whole lease.
     const halfMs = worker.leaseMs / 2;
-    const both = Promise.all([completing.catch(fallBackTo(null)), applied]);
-    const [complete] = waits || workers.nodes.isOnlyNode
-      ? await both
-      : await deadline(both, halfMs, { clock }).catch(fallBackTo([null]));
-    if (complete && clock.monotonicMs() - takenMs < halfMs) return complete;
-    open.abandon();
-    return [];
+    const inTime = waits || workers.nodes.isOnlyNode
+      ? both
+      : deadline(both, halfMs, { clock }).catch(fallBackTo(null));
+    return inTime.then((complete) => {
+      if (complete && clock.monotonicMs() - takenMs < halfMs) return complete;
+      open.abandon();
+      return NONE;
+    });
   }
 
   /** Without room for their histories, the attempts with large ones are given back, and the others don't wait. */
@@ -339,8 +380,7 @@ export class WorkerService {
       workerId: string;
       waitMs: number;
     },
-  ): Promise<WorkAnswer["attempts"]> {
-    if (!attempts.some(({ hasSteps }) => hasSteps)) return attempts;
+  ): Promise<Attempts> {
     const isLarge = ({ historyChars = 0 }: HandedAttempt) => historyChars > SMALL_BYTES;
     const small = attempts.filter((attempt) => !isLarge(attempt));
     const chars = attempts.reduce((sum, { historyChars = 0 }) => sum + historyChars, 0);
@@ -354,7 +394,7 @@ export class WorkerService {
     );
   }
 
-  async #withOwnSteps(attempt: HandedAttempt): Promise<WorkAnswer["attempts"][number]> {
+  async #withOwnSteps(attempt: HandedAttempt): Promise<Attempts[number]> {
     if (!attempt.hasSteps) return attempt;
     const lines = await this.#deps.system.journal({
       id: actorId(attempt.jobId),
@@ -371,6 +411,15 @@ export class WorkerService {
       ...history,
     };
   }
+}
+
+function senderOf({ id, key }: WorkerInfo): Sender {
+  return { id, key };
+}
+
+/** Tells whether the request is also about attempts that its worker may have. */
+function hasAttempts({ reports, heartbeat }: WorkRequest): boolean {
+  return reports.length > 0 || heartbeat !== undefined;
 }
 
 /** A caller with namespaces sees the workers whose keys share one of them. */

@@ -42,9 +42,10 @@ export interface MatchHost {
 export class PollMatch {
   /** Of the polls at this node that were looked at. */
   readonly ownTakes = new Map<Poll, Take>();
-  readonly surplus = new Map<WorkerPool, Surplus>();
-  /** The takes whose next job needs a new poll, by that job's pool (worker.P3). */
-  readonly tooOld = new Map<WorkerPool, Take[]>();
+  /** Undefined: no jobs are left. */
+  surplus: Map<WorkerPool, Surplus> | undefined;
+  /** The takes whose next job needs a new poll, by that job's pool (worker.P3); undefined: there are none. */
+  tooOld: Map<WorkerPool, Take[]> | undefined;
   readonly #demands = new Map<Take, Demand>();
 
   /** `takes`: those of other nodes. */
@@ -76,7 +77,9 @@ export class PollMatch {
     const { due, host: { pools, trials } } = this;
     const names: string[] = [];
     let part = 0;
-    for (const pool of pools.among(due.pools())) {
+    for (const name of due.pools()) {
+      const pool = pools.named(name);
+      if (pool === undefined) continue;
       if (pools.partOf(take.worker.id, pool) === 0 || !trials.allows(take, pool.jobs)) continue; // (worker.T4)
       names.push(pool.name);
       part += this.#partOf(take, pool) * due.sizeOf(pool.name);
@@ -103,12 +106,12 @@ export class PollMatch {
     }
     const refusal = slots.check(baseLane(run[0].lane));
     if (refusal !== undefined) return refusal;
-    const tooOld = this.tooOld.get(pool) ?? [];
+    const tooOld = this.tooOld?.get(pool) ?? [];
     if (tooOld.length < this.due.sizeOf(pool.name)) {
       // Later jobs must not overtake this one while its worker polls again.
       take.close();
       tooOld.push(take);
-      this.tooOld.set(pool, tooOld);
+      (this.tooOld ??= new Map()).set(pool, tooOld);
     }
     return "no-slot";
   }
@@ -120,7 +123,10 @@ export class PollMatch {
     if (refusal !== undefined) return refusal;
     const room = Math.max(1, slots.tightestOf(lane)?.room ?? Infinity);
     const isScarce = room <= SCARCE_ROOM_MAX;
-    this.surplus.set(pool, { count: Math.min(room, this.due.sizeOf(pool.name)), isScarce });
+    (this.surplus ??= new Map()).set(pool, {
+      count: Math.min(room, this.due.sizeOf(pool.name)),
+      isScarce,
+    });
     const isExpected = trials.groupSizeOf(pool.jobs) === Infinity
       ? remoteOf(pool).mayExist
       : trials.isAwaited(pool.jobs);
