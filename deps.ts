@@ -17,7 +17,7 @@
  * @module
  */
 export { Hono } from "hono";
-export type { Context, MiddlewareHandler } from "hono";
+export type { Context } from "hono";
 export { TrieRouter } from "hono/router/trie-router";
 export { parse as parseCookie, serialize as cookieText } from "hono/utils/cookie";
 export { z } from "zod";

@@ -22,7 +22,6 @@ import { BodyReader } from "./http/body.ts";
 import { Deadlines } from "./http/deadlines.ts";
 import { createRequestPolicy, Lifecycle, type RequestPolicy } from "./http/lifecycle.ts";
 import type { Connection } from "./http/connection.ts";
-import type { RequestEnv } from "./http/middleware.ts";
 import { mount } from "./http/mount.ts";
 import { failureProblem, type Unexpected } from "./http/refusals.ts";
 import { problemResponse } from "./http/problem.ts";
@@ -62,7 +61,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const { bodyBytesMax } = limits;
   const memory = { budget: options.memory, deadlines: bodyDeadlines };
   const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
-  const app: Hono<RequestEnv> = options.api === false
+  const app: Hono = options.api === false
     ? mount(healthRoutes(services.node), { ...common, hint: NO_API })
     : mount(apiRoutes(services, { ...options, ...parts }), { ...common, hint: SEE_DOCS });
   const { hosts, names } = options;
@@ -88,7 +87,7 @@ const NO_API = "this node only runs jobs and has no API: use a node with the gat
 
 /** The app behind its policy, counting what is under way (gateway.G1, gateway.G3). */
 function guarded(
-  app: Hono<RequestEnv>,
+  app: Hono,
   { policy, lifecycle, unexpected }: {
     policy: RequestPolicy;
     lifecycle: Lifecycle;

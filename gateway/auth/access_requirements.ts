@@ -83,3 +83,13 @@ export function unauthorized(detail: string, { invalid }: { readonly invalid: bo
   const challenge = `Bearer realm="orrery"${error}`;
   return new Problem("unauthorized", detail, { headers: { "www-authenticate": challenge } });
 }
+
+/** True for the route of workers. */
+export function isWork(access: AccessRequirement): boolean {
+  return typeof access === "object" && access.scope === "work";
+}
+
+/** True for routes that can change something. */
+export function isWrite(access: AccessRequirement): boolean {
+  return typeof access === "object" && access.scope !== "read";
+}

@@ -191,3 +191,11 @@ Deno.test("a caller that was let in is refused at the next check once its key is
   revocation.abort();
   assert.equal((await caller.recheck())?.detail, "the API key is not recognized");
 });
+
+Deno.test("an answer that is cut down doesn't announce the length of the whole one", async () => {
+  const { ask, as } = guarded(entry("in", { scopes: ["write"] }));
+  const body = { name: "mail", payload: "x".repeat(200_000) };
+  const made = await ask("POST /job", { ...as("in"), body });
+  assert.deepEqual([made.status, Object.keys(made.json)], [202, ["id", "state"]]);
+  assert.equal(made.headers.get("content-length"), null);
+});

@@ -8,10 +8,12 @@
  * places and fixed texts within.
  * @module
  */
+import type { Principal } from "../../services/access/permissions.ts";
 import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { REMOVAL_WARNINGS } from "../../services/jobs/removal/side_effects.ts";
+import { type AccessRequirement, isWork, isWrite } from "./access_requirements.ts";
 
 /** What is told. */
 const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
@@ -21,6 +23,16 @@ const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["alreadyRerun", "withoutStep", "outsidePeriod", "withoutFailedItems"],
   ...["flowJobs", "descendants", "warnings"],
 ]);
+
+/**
+ * True if the key may write by a route, but not read its response. Admin routes show no jobs, and a route's narrower
+ * scope includes reading its response.
+ */
+export function isWriteOnly({ scopes }: Principal, access: AccessRequirement): boolean {
+  if (typeof access !== "object" || !isWrite(access) || isWork(access)) return false;
+  if (scopes.has("read") || access.scope === "admin") return false;
+  return access.or === undefined || !scopes.has(access.or);
+}
 
 /** `response` to a write, cut down to what may be told (auth.WR1). Refusals and streams of ids stay as they are. */
 export async function writeOnlyResponse(response: Response): Promise<Response> {

@@ -56,21 +56,40 @@ export interface BodySource {
   readonly memory: RequestMemory;
 }
 
-/** Reads bodies; shared by all requests of a gateway. Each layer adds no promise of its own: this is the hot path. */
+/** How a body is read as JSON. */
+interface JsonOptions {
+  readonly bytesMax: number;
+  /** `bytesMax` follows from the limit of payloads. */
+  readonly hasPayload?: boolean | undefined;
+  readonly depthMax?: number | undefined;
+  readonly readNumbers?: ReadNumbers | undefined;
+}
+
+type Parsed = { readonly value: unknown } | Problem;
+
+/** Reads bodies; shared by all requests of a gateway. A small body takes no async call: this is the hot path. */
 export class BodyReader {
   constructor(private readonly deadlines: Deadlines) {}
 
   /** The whole body (http.Y1, http.Y2, http.Y3). */
-  bytes({ raw, memory }: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
+  bytes(request: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
+    const { raw, memory } = request;
     const declared = raw.headers.get("content-length");
     // Without touching `raw.body` where it can be helped: that would set up a stream.
-    if (declared === null) return this.#undeclared({ raw, memory }, bytesMax);
+    if (declared === null) return this.#undeclared(request, bytesMax);
     if (Number(declared) > bytesMax) return Promise.resolve(tooLarge(bytesMax));
     const room = memory.roomForBody(Number(declared));
-    if (room === true) return this.#timed(raw.bytes(), bytesMax);
+    return room === true ? this.#timed(raw.bytes(), bytesMax) : this.#withRoom(raw, room, bytesMax);
+  }
+
+  async #withRoom(
+    raw: Request,
+    room: boolean | Promise<boolean>,
+    bytesMax: number,
+  ): Promise<Uint8Array | Problem> {
     // The server throws here if the client has left meanwhile.
     const read = async () => await raw.bytes();
-    return Promise.resolve(room).then((has) => has ? this.#timed(read(), bytesMax) : NO_MEMORY);
+    return await room ? await this.#timed(read(), bytesMax) : NO_MEMORY;
   }
 
   /** Once a body of unknown length is no longer small, it needs room for the largest. */
@@ -104,50 +123,50 @@ export class BodyReader {
   }
 
   /** The whole body as JSON. */
-  async json(
-    request: BodySource,
-    { bytesMax, hasPayload, depthMax = JSON_DEPTH_MAX, readNumbers }: {
-      bytesMax: number;
-      /** `bytesMax` follows from the limit of payloads. */
-      hasPayload?: boolean | undefined;
-      depthMax?: number;
-      readNumbers?: ReadNumbers;
-    },
-  ): Promise<{ readonly value: unknown } | Problem> {
-    const bytes = await this.bytes(request, bytesMax);
-    if (bytes instanceof Problem) {
-      const declared = request.raw.headers.get("content-length");
-      return hasPayload && bytes.kind === "too-large" ? tooLarge(bytesMax, { declared }) : bytes;
-    }
-    const text = decodeUtf8(bytes);
-    if (text instanceof Problem) return text;
-    const scan = scanJson(text);
-    const problem = depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX);
-    if (problem !== null) return problem;
-    const beyond = scan.values * VALUE_COUNTED_BYTES - bytes.length;
-    const isDense = bytes.length > SMALL_BYTES && beyond > SMALL_BYTES;
-    if (isDense && !await request.memory.roomForValues(beyond)) return NO_MEMORY;
-    return parseScanned(text, scan, readNumbers);
+  json(request: BodySource, options: JsonOptions): Promise<Parsed> {
+    return this.bytes(request, options.bytesMax).then((bytes) =>
+      parseBody(bytes, request, options)
+    );
   }
 
   /** The value of a body that must be called JSON. `optional`: no body at all is `undefined`. */
-  async typedJson(
+  typedJson(
     request: BodySource,
-    { optional = false, ...options }: {
-      bytesMax: number;
-      hasPayload?: boolean | undefined;
-      depthMax?: number;
-      optional?: boolean;
-      readNumbers?: ReadNumbers;
-    },
-  ): Promise<{ readonly value: unknown } | Problem> {
-    const type = mediaType(request.raw.headers, JSON_TYPES);
-    const untyped = request.raw.headers.get("content-type") === null;
-    if (type instanceof Problem && !(optional && untyped)) return type;
-    const body = await this.json(request, options);
-    if (optional && body === MISSING) return { value: undefined };
-    return type instanceof Problem ? type : body;
+    options: JsonOptions & { readonly optional?: boolean | undefined },
+  ): Promise<Parsed> {
+    const { headers } = request.raw;
+    const type = mediaType(headers, JSON_TYPES);
+    if (type instanceof Problem && !(options.optional && !headers.has("content-type"))) {
+      return Promise.resolve(type);
+    }
+    const reading = this.json(request, options);
+    if (!options.optional) return reading;
+    return reading.then((body) =>
+      body === MISSING ? { value: undefined } : type instanceof Problem ? type : body
+    );
   }
+}
+
+/** Waits only if the values need much more room than their text. */
+function parseBody(
+  bytes: Uint8Array | Problem,
+  { raw, memory }: BodySource,
+  { bytesMax, hasPayload, depthMax = JSON_DEPTH_MAX, readNumbers }: JsonOptions,
+): Parsed | Promise<Parsed> {
+  if (bytes instanceof Problem) {
+    const declared = raw.headers.get("content-length");
+    return hasPayload && bytes.kind === "too-large" ? tooLarge(bytesMax, { declared }) : bytes;
+  }
+  const text = decodeUtf8(bytes);
+  if (text instanceof Problem) return text;
+  const scan = scanJson(text);
+  const problem = depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX);
+  if (problem !== null) return problem;
+  const beyond = scan.values * VALUE_COUNTED_BYTES - bytes.length;
+  const isDense = bytes.length > SMALL_BYTES && beyond > SMALL_BYTES;
+  if (!isDense) return parseScanned(text, scan, readNumbers);
+  return Promise.resolve(memory.roomForValues(beyond))
+    .then((hasRoom) => hasRoom ? parseScanned(text, scan, readNumbers) : NO_MEMORY);
 }
 
 /** `bytes` as text, or why they are none. */
@@ -194,13 +213,17 @@ export function valuesProblem({ values }: JsonScan, valuesMax: number): Problem 
 export function parseScanned(
   text: string,
   { hasPlainNumbers, mayLoseOrder }: JsonScan,
-  readNumbers: ReadNumbers = (text) => parseWithParts(text, "payload"),
+  readNumbers: ReadNumbers = parseKeepingPayloads,
 ): { readonly value: unknown } | Problem {
   try {
     return { value: hasPlainNumbers && !mayLoseOrder ? JSON.parse(text) : readNumbers(text) };
   } catch (error) {
     return syntaxProblem(error);
   }
+}
+
+function parseKeepingPayloads(text: string): unknown {
+  return parseWithParts(text, "payload");
 }
 
 /** The refusal of text that a parser of JSON threw `error` for. */

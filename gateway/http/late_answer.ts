@@ -50,33 +50,63 @@ export function lateResponse(
   answer?: Pick<LateAnswer<unknown>, "firstLine" | "pulse">,
 ): Response {
   const firstLine = answer?.firstLine;
-  const reading = rest.then((body) => typeof body === "string" ? body : body.getReader());
-  let hasBegun = false;
-  let isCancelled = false;
-  const body = new ReadableStream<Uint8Array>({
-    start(controller) {
-      if (answer === undefined || firstLine === undefined) return;
-      controller.enqueue(ENCODER.encode(firstLine));
-      answer.pulse = () => {
-        if (!hasBegun && !isCancelled) controller.enqueue(ENCODER.encode(" "));
-      };
-    },
-    async pull(controller) {
-      const source = await reading;
-      const { done, value } = typeof source === "string"
-        ? { done: true, value: ENCODER.encode(source) }
-        : await source.read();
-      hasBegun = true;
-      if (value !== undefined) controller.enqueue(value);
-      if (done) controller.close();
-    },
-    cancel() {
-      isCancelled = true;
-      if (!hasBegun) gone();
-      reading.then((source) => typeof source === "string" ? undefined : source.cancel()).catch(
-        () => {},
-      );
-    },
-  });
+  const body = new ReadableStream(new LateBody({ rest, gone, answer, firstLine }));
   return new Response(body, { headers: firstLine === undefined ? jsonHeaders(200) : UNBUFFERED });
+}
+
+interface Expected {
+  readonly rest: Promise<string | ReadableStream<Uint8Array>>;
+  readonly gone: () => void;
+  readonly answer: Pick<LateAnswer<unknown>, "pulse"> | undefined;
+  readonly firstLine: string | undefined;
+}
+
+/** The source of a late response's stream. */
+class LateBody implements UnderlyingDefaultSource<Uint8Array> {
+  /**
+   * Dropped once the value has begun, or the client has gone. A stream that has waited may be in the old generation,
+   * and would keep all this alive until the next full collection.
+   */
+  #expected: Expected | undefined;
+  #pieces: ReadableStreamDefaultReader<Uint8Array> | undefined;
+
+  constructor(expected: Expected) {
+    this.#expected = expected;
+    // Whoever made it tells of its failure, which may come before the stream is read.
+    expected.rest.catch(() => {});
+  }
+
+  start(controller: ReadableStreamDefaultController<Uint8Array>): void {
+    const { answer, firstLine } = this.#expected!;
+    if (answer === undefined || firstLine === undefined) return;
+    controller.enqueue(ENCODER.encode(firstLine));
+    answer.pulse = () => {
+      if (this.#expected !== undefined) controller.enqueue(ENCODER.encode(" "));
+    };
+  }
+
+  async pull(controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
+    if (this.#pieces === undefined) {
+      const rest = await this.#expected!.rest;
+      if (this.#expected === undefined) return;
+      this.#expected = undefined;
+      if (typeof rest === "string") {
+        controller.enqueue(ENCODER.encode(rest));
+        return controller.close();
+      }
+      this.#pieces = rest.getReader();
+    }
+    const { done, value } = await this.#pieces.read();
+    if (done) controller.close();
+    else controller.enqueue(value);
+  }
+
+  cancel(): void {
+    const expected = this.#expected;
+    this.#expected = undefined;
+    expected?.gone();
+    const cancelling = this.#pieces?.cancel() ??
+      expected?.rest.then((rest) => typeof rest === "string" ? undefined : rest.cancel());
+    cancelling?.catch(() => {});
+  }
 }

@@ -34,7 +34,7 @@ export class Lifecycle {
   }
 
   end(): void {
-    if (--this.#underWay > 0) return;
+    if (--this.#underWay > 0 || this.#idle.length === 0) return;
     for (const tell of this.#idle.splice(0)) tell();
   }
 

@@ -1,5 +1,8 @@
 /**
- * Mount: puts the routes on a Hono app, each behind its middleware (middleware.ts).
+ * Mount: puts the routes on a Hono app, each behind the guard.
+ *
+ * Intuition: a request is authorized, handled, cut down to what its key may read, and written to the audit log. These
+ * are steps of one handler, because each of Hono's middleware would cost every request two more async calls.
  *
  * Invariants:
  *   http.M1. No route runs before {@link Guard.authorize} has allowed it. Unknown paths need a key too, so a stranger
@@ -7,27 +10,27 @@
  *   http.M2. An unexpected failure is logged once, and its details are not sent to the client.
  * @module
  */
-import { type Context, Hono, type MiddlewareHandler } from "../../deps.ts";
+import { type Context, Hono } from "../../deps.ts";
 import { type MemoryBudget, SMALL_BYTES } from "../../runtime/memory/budget.ts";
+import type { Principal } from "../../services/access/permissions.ts";
 import type { Audit } from "../audit/audit.ts";
+import { auditRequest } from "../audit/audited_request.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
+import { isWriteOnly, writeOnlyResponse } from "../auth/write_only_response.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { LateAnswer, lateResponse } from "./late_answer.ts";
-import {
-  auditLog,
-  authorization,
-  isWork,
-  isWrite,
-  redaction,
-  refuse,
-  type RequestEnv,
-} from "./middleware.ts";
 import type { MisplacedFields } from "./misplaced_fields.ts";
-import { Problem } from "./problem.ts";
+import { Problem, problemResponse } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
-import { JsonText, responseOf } from "./reply.ts";
+import { jsonText, responseOf } from "./reply.ts";
 import { RequestMemory } from "./request_memory.ts";
-import { type BodyOptions, callHandler, misplacedFieldsOf, type Route } from "./route.ts";
+import {
+  type BodyOptions,
+  callHandler,
+  type Incoming,
+  misplacedFieldsOf,
+  type Route,
+} from "./route.ts";
 import { RouteHints } from "./route_hints.ts";
 import {
   FixedPathRouter,
@@ -36,7 +39,7 @@ import {
   pathBeforeProxy,
   RouteIndex,
 } from "./route_index.ts";
-import { outgoing, withRoomFor } from "./within_budget.ts";
+import { outgoing, type Sending, withRoomFor } from "./within_budget.ts";
 
 /** What all routes are mounted with. */
 export interface MountOptions extends BodyOptions {
@@ -54,23 +57,10 @@ export interface MountOptions extends BodyOptions {
 }
 
 /** Puts `routes` on an app (http.M1, http.M2). */
-export function mount(routes: readonly Route[], options: MountOptions): Hono<RequestEnv> {
-  const { guard, audit, unexpected, hint, routed } = options;
-  const app = new Hono<RequestEnv>({ router: new FixedPathRouter() });
-  for (const route of routes) {
-    const { method, path, access } = route;
-    const use = (step: MiddlewareHandler<RequestEnv>) => app.on(method, [honoPath(path)], step);
-    if (routed !== undefined) {
-      use((_, next) => {
-        routed(method, path);
-        return next();
-      });
-    }
-    if (audit !== undefined) use(auditLog(audit, route));
-    use(authorization(guard, access));
-    if (isWrite(access) && !isWork(access)) use(redaction(access));
-    use(handler(route, options));
-  }
+export function mount(routes: readonly Route[], options: MountOptions): Hono {
+  const { guard, unexpected, hint } = options;
+  const app = new Hono({ router: new FixedPathRouter() });
+  for (const route of routes) app.on(route.method, [honoPath(route.path)], handler(route, options));
 
   const index = new RouteIndex(routes);
   const hints = new RouteHints(routes);
@@ -92,57 +82,89 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono<Req
       return Response.json({ ...problem, detail, instance: path }, response);
     }
     const caller = await guard.authorize(raw.headers, "known");
-    if (caller instanceof DeniedCaller) return refuse(context, caller.problem);
+    if (caller instanceof DeniedCaller) return problemResponse(caller.problem, path);
     if (method !== "OPTIONS" || methods.length === 0) {
       const meant = hints.meant(context.req) ?? hints.related(context.req);
-      return refuse(context, noRouteProblem(path, { methods, hint: meant ?? hint }));
+      return problemResponse(noRouteProblem(path, { methods, hint: meant ?? hint }), path);
     }
     const allow = [...methods, "OPTIONS"].join(", ");
     return new Response(null, { status: 204, headers: { allow } });
   });
-  app.onError((error, context) =>
-    refuse(context, failureProblem(error, { where: context.req.path, unexpected }))
+  app.onError((error, { req: { path } }) =>
+    problemResponse(failureProblem(error, { where: path, unexpected }), path)
   );
   return app;
 }
 
-/** Runs a route, and turns what it returns or throws into a response. */
-function handler(route: Route, options: MountOptions) {
-  const { budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
-  const withRoom = withRoomFor(route);
-  const respond = async (
-    context: Context<RequestEnv>,
-    misplaced?: MisplacedFields,
-  ): Promise<Response> => {
-    const caller = context.get("caller");
+/** Runs a route if the guard allows it (http.M1), and turns what it returns or throws into a response. */
+function handler(route: Route, options: MountOptions): (context: Context) => Promise<Response> {
+  const { guard, audit, routed, budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
+  const call = withRoomFor(route, (incoming: Incoming) => callHandler(route, incoming));
+  const conclude = (
+    answer: Response | Problem,
+    { context, caller: { principal }, misplaced }: Concluded,
+  ): Response => {
+    const problem = answer instanceof Problem ? answer : undefined;
+    const response = answer instanceof Problem ? problemResponse(answer, context.req.path) : answer;
+    misplaced?.warnInHeaders(response);
+    if (audit !== undefined) auditRequest(audit, route, { context, principal, response, problem });
+    return response;
+  };
+  return async (context) => {
+    routed?.(route.method, route.path);
+    const { raw } = context.req;
+    const checked = guard.authorize(raw.headers, route.access);
+    const caller = checked instanceof Promise ? await checked : checked; // (auth.U2)
+    if (caller instanceof DeniedCaller) return conclude(caller.problem, { context, caller });
+    const misplaced = misplacedFieldsOf(route, raw.url);
     const memory = new RequestMemory(budget, caller.principal.name, route.memoryKinds);
-    const call = () =>
-      callHandler(route, { context, caller, memory, misplaced, bodies, bodyBytesMax });
-    const send = (result: unknown) => outgoing(responseOf(result), { context, memory, deadlines });
-    let isLate = false;
+    const incoming = { context, caller, memory, misplaced, bodies, bodyBytesMax, deadlines };
+    let answer: Response | Problem;
+    let result: unknown;
     try {
-      const result = await withRoom(call, memory);
-      if (result instanceof Problem) return refuse(context, misplaced?.explain(result) ?? result);
-      if (!(result instanceof LateAnswer)) {
-        return send(misplaced ? await misplaced.warnInBody(responseOf(result)) : result);
+      result = await call(incoming);
+      if (result instanceof Problem) answer = misplaced?.explain(result) ?? result;
+      else {
+        if (result instanceof LateAnswer) answer = lateResponseOf(result, incoming, unexpected);
+        else {answer = misplaced
+            ? await misplaced.warnInBody(responseOf(result))
+            : responseOf(result);}
+        if (isWriteOnly(caller.principal, route.access)) answer = await writeOnlyResponse(answer);
+        answer = outgoing(answer, incoming);
       }
-      isLate = true;
-      const rest = result.value.then((value) => {
-        const text = result.rest(value);
-        return text.length <= SMALL_BYTES ? text : send(new JsonText(text)).body!;
-      }).finally(() => memory.release());
-      rest.catch((error) => unexpected(error, context.req.path));
-      return lateResponse(rest, result.gone, result);
     } catch (error) {
-      // Hono's onError only gets instances of Error.
-      return refuse(context, failureProblem(error, { where: context.req.path, unexpected }));
+      // Hono's onError only gets instances of Error, and writes no line to the audit log.
+      answer = failureProblem(error, { where: context.req.path, unexpected });
     } finally {
-      if (!isLate) memory.release();
+      if (!(result instanceof LateAnswer)) memory.release();
+    }
+    return conclude(answer, incoming);
+  };
+}
+
+interface Concluded {
+  readonly context: Context;
+  readonly caller: { readonly principal: Principal | null };
+  readonly misplaced?: MisplacedFields | undefined;
+}
+
+/** The request keeps its memory until the answer's value is known. */
+function lateResponseOf<Value>(
+  answer: LateAnswer<Value>,
+  sending: Sending,
+  unexpected: Unexpected,
+): Response {
+  const rest = async () => {
+    try {
+      const text = answer.rest(await answer.value);
+      if (text.length <= SMALL_BYTES) return text;
+      return outgoing(jsonText(text), sending).body!;
+    } catch (error) {
+      unexpected(error, sending.context.req.path);
+      throw error;
+    } finally {
+      sending.memory.release();
     }
   };
-  return (context: Context<RequestEnv>): Promise<Response> => {
-    const misplaced = misplacedFieldsOf(route, context.req.raw.url);
-    const response = respond(context, misplaced);
-    return misplaced ? response.then((made) => misplaced.warnInHeaders(made)) : response;
-  };
+  return lateResponse(rest(), answer.gone, answer);
 }

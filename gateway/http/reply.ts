@@ -27,9 +27,11 @@ export class Reply<Status extends number, Value> {
 /** The response to what a handler returned. */
 export function responseOf(answer: unknown): Response {
   if (answer instanceof Response) return answer;
-  const { status, body, headers } = answer instanceof Reply ? answer : new Reply(200, answer);
-  const text = body instanceof JsonText ? body.text : JSON.stringify(body);
-  return jsonText(text, { status, headers });
+  return answer instanceof Reply ? jsonText(textOf(answer.body), answer) : jsonText(textOf(answer));
+}
+
+function textOf(body: unknown): string {
+  return body instanceof JsonText ? body.text : JSON.stringify(body);
 }
 
 /**
@@ -48,7 +50,7 @@ export function jsonHeaders(status: number): Record<string, string> {
 /** A JSON answer from text that is JSON already; `headers` come beside those that every answer has. */
 export function jsonText(
   text: string,
-  { status = 200, headers = {} }: {
+  { status = 200, headers }: {
     status?: number;
     headers?: Readonly<Record<string, string>>;
   } = {},

@@ -166,7 +166,11 @@ export interface BodyOptions {
   readonly bodyBytesMax: number;
 }
 
-type Incoming = Pick<RouteRequest, "context" | "memory" | "misplaced">;
+/** A request that has passed the guard. */
+export interface Incoming
+  extends BodyOptions, Pick<RouteRequest, "context" | "memory" | "misplaced"> {
+  readonly caller: Caller;
+}
 
 /** Undefined for a read, and for a request without a query. */
 export function misplacedFieldsOf(route: Route, url: string): MisplacedFields | undefined {
@@ -181,17 +185,19 @@ export function misplacedFieldsOf(route: Route, url: string): MisplacedFields | 
 }
 
 /** Reads what `route` declares of a request, and has it handled; at once where there is no body to wait for. */
-export function callHandler(
-  route: Route,
-  options: BodyOptions & Incoming & { readonly caller: Caller },
-): unknown {
-  const { caller, misplaced, bodies, bodyBytesMax } = options;
+export function callHandler(route: Route, incoming: Incoming): unknown {
+  const { caller, misplaced, bodies, bodyBytesMax } = incoming;
   const { body } = route;
-  const request = (body === undefined && misplaced?.refusal()) || readHead(route, options);
+  const request = (body === undefined && misplaced?.refusal()) || readHead(route, incoming);
   if (request instanceof Problem) return request;
   if (body !== undefined) {
-    return readBody(body, { request, bodies, bodyBytesMax })
-      .then((read) => read instanceof Problem ? read : route.handle(read, caller));
+    const { bytesMax = bodyBytesMax, hasPayload, optional, depthMax, readNumbers } = body;
+    const options = { bytesMax, hasPayload, optional, depthMax, readNumbers };
+    // Not awaited: the body must not stay in memory while its handler waits.
+    return bodies.typedJson(request, options).then((read) => {
+      const whole = read instanceof Problem ? read : withBody(request, body.schema, read.value);
+      return whole instanceof Problem ? whole : route.handle(whole, caller);
+    });
   }
   if (route.method === "GET" || route.rawBody !== undefined || request.raw.body === null) {
     return route.handle(request, caller);
@@ -251,19 +257,11 @@ function readQuery(schema: z.ZodObject, { url }: Request): unknown {
   return checked.ok ? checked.value : invalid(checked.errors);
 }
 
-async function readBody(
-  { schema, optional = false, bytesMax, hasPayload, depthMax, readNumbers }: RouteBody,
-  { request, bodies, bodyBytesMax }: BodyOptions & { readonly request: RouteRequest },
-): Promise<RouteRequest | Problem> {
-  const read = await bodies.typedJson(request, {
-    bytesMax: bytesMax ?? bodyBytesMax,
-    hasPayload,
-    optional,
-    ...(depthMax && { depthMax }),
-    ...(readNumbers && { readNumbers }),
-  });
-  if (read instanceof Problem) return read;
-  const sent = read.value === undefined ? {} : read.value;
+function withBody(
+  request: RouteRequest,
+  schema: z.ZodType,
+  sent: unknown = {},
+): RouteRequest | Problem {
   request.misplaced?.compare(sent);
   const refusal = request.misplaced?.refusal();
   if (refusal) return refusal;

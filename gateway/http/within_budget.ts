@@ -15,18 +15,18 @@ import { largeTextOf, responseOf } from "./reply.ts";
 import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
 import type { Route } from "./route.ts";
 
-/** Has `call`, which returns what the route's handler does, run when there is room. */
-type WithRoom = (call: () => unknown, memory: RequestMemory) => unknown;
-
-/** How the requests of `route` get room for their answers. */
-export function withRoomFor(route: Route): WithRoom {
-  if (isPaged(route)) {
-    return (call, memory) => afterWaiting(call, { memory, bytes: LIST_BYTES_MAX });
-  }
-  if (route.method !== "GET") return (call) => call();
-  return async (call, memory) => {
-    const made = responseOrSize(await call(), memory);
-    return typeof made === "number" ? await afterWaiting(call, { memory, bytes: made }) : made;
+/** `call`, which returns what the handler of `route` does, made to run when there is room for the answer. */
+export function withRoomFor<Request extends { readonly memory: RequestMemory }>(
+  route: Route,
+  call: (request: Request) => unknown,
+): (request: Request) => unknown {
+  const callLater = (request: Request, bytes: number) =>
+    afterWaiting(() => call(request), { memory: request.memory, bytes });
+  if (isPaged(route)) return (request) => callLater(request, LIST_BYTES_MAX);
+  if (route.method !== "GET") return call;
+  return async (request) => {
+    const made = responseOrSize(await call(request), request.memory);
+    return typeof made === "number" ? await callLater(request, made) : made;
   };
 }
 
@@ -49,11 +49,15 @@ function responseOrSize(result: unknown, memory: RequestMemory): Response | Prob
   return chars === undefined || memory.answer.resize(chars) ? response : chars;
 }
 
+/** A request whose answer is to be sent. */
+export interface Sending {
+  readonly context: Context;
+  readonly memory: RequestMemory;
+  readonly deadlines: Deadlines;
+}
+
 /** `response` as it is sent: a large one keeps its room until then. */
-export function outgoing(
-  response: Response,
-  { context, memory, deadlines }: { context: Context; memory: RequestMemory; deadlines: Deadlines },
-): Response {
+export function outgoing(response: Response, { context, memory, deadlines }: Sending): Response {
   const text = largeTextOf(response);
   if (text === undefined || context.req.method === "HEAD") return response;
   return pacedAnswer(response, { text, claim: memory.takeAnswer(), deadlines });

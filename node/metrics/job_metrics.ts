@@ -55,7 +55,9 @@ export class JobMetrics {
   /** An actor was inserted. */
   created({ kind, index: { labels } }: Draft): void {
     if (kind !== JOB_KIND) return;
-    let [queue, name, origin]: [string, string, Origin] = ["", "", "request"];
+    let queue = "";
+    let name = "";
+    let origin: Origin = "request";
     for (const label of labels) {
       if (label.startsWith(QUEUE)) queue = label.slice(QUEUE.length);
       else if (label.startsWith(NAME)) name = label.slice(NAME.length);
@@ -69,14 +71,15 @@ export class JobMetrics {
     for (const event of events) this.#count(event);
   }
 
-  #count({ before, after: job }: Pick<JobEvent, "before" | "after">): void {
+  #count(event: Pick<JobEvent, "before" | "after">): void {
+    const { before, after: job } = event;
     const moved = job.state !== before.state;
-    const stepRetries = stepRetriesIn({ before, after: job });
+    const stepRetries = stepRetriesIn(event);
     if (!moved && job.breached === before.breached && stepRetries === 0) return;
     const series = this.#registry.of(job.spec.queue, job.spec.name);
     series.retries.error += stepRetries;
-    for (const level of job.breached.slice(before.breached.length)) {
-      series.breaches[level]++;
+    for (let at = before.breached.length; at < job.breached.length; at++) {
+      series.breaches[job.breached[at]!]++;
     }
     if (!moved) return;
     series.transitions[job.state]++;

@@ -93,9 +93,10 @@ export class StoreMetrics {
 
   #cameWith(write: Write): void {
     if (write.kind === "insert") return this.#options.created(write.draft);
-    if (write.kind !== "transition") return;
-    for (const draft of write.carries?.inserts ?? []) this.#options.created(draft);
-    if (write.carries?.lines !== undefined) this.#options.wrote(write.carries.lines);
+    if (write.kind !== "transition" || write.carries === undefined) return;
+    const { inserts, lines } = write.carries;
+    for (const draft of inserts ?? []) this.#options.created(draft);
+    if (lines !== undefined) this.#options.wrote(lines);
   }
 
   async #timed<Answer>(histogram: Histogram, work: () => Promise<Answer>): Promise<Answer> {

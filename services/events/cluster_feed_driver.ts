@@ -99,7 +99,7 @@ export class ClusterFeed implements WritableJobFeed {
 
   publish(change: JobChange): void {
     this.#own.publish(change);
-    this.#receive([change]);
+    this.#receive(change);
   }
 
   get publishing(): JobChange | undefined {
@@ -260,7 +260,7 @@ export class ClusterFeed implements WritableJobFeed {
       clock,
       peer,
       calls: this.#calls,
-      onEvents: (events) => this.#receive(events),
+      onEvents: (events) => events.forEach((event) => this.#receive(event)),
       missed: (why) => this.#all.markGap(why),
       onAcknowledged: (revision, past) => {
         this.#acknowledge(peer.boot, { revision, past });
@@ -287,16 +287,12 @@ export class ClusterFeed implements WritableJobFeed {
   }
 
   /** Events came, from here or elsewhere. Who listens to single jobs puts them in order by itself. */
-  #receive(changes: readonly JobChange[]): void {
-    if (!this.#interests.has(ALL_JOBS)) {
-      return changes.forEach((change) => this.#all.publish(change));
-    }
+  #receive(change: JobChange): void {
+    if (!this.#interests.has(ALL_JOBS)) return this.#all.publish(change);
+    // It may be held back, and the job may have changed again by then.
+    const held = change.ended === undefined ? change : { ...change, ended: undefined };
     const nowMs = this.#options.clock.monotonicMs();
-    for (const change of changes) {
-      // It may be held back, and the job may have changed again by then.
-      const held = change.ended === undefined ? change : { ...change, ended: undefined };
-      for (const passing of this.#reorderBuffer.push(held, nowMs)) this.#all.publish(passing);
-    }
+    for (const passing of this.#reorderBuffer.push(held, nowMs)) this.#all.publish(passing);
     if (this.#reorderBuffer.size > 0) this.#scheduleRelease();
   }
 

@@ -67,8 +67,10 @@ export class VersionGate {
   }
 
   #allows({ since }: Feature): boolean {
-    return this.others()?.every(({ version }) => version !== null && !isOlder(version, since)) ??
-      false;
+    const others = this.others();
+    if (others === undefined) return false;
+    for (const { version } of others) if (version === null || isOlder(version, since)) return false;
+    return true;
   }
 }
 

@@ -56,6 +56,7 @@ export interface SubmitDeps {
 
 /** `POST /job`. It reads its body itself, with one promise less than others need. */
 export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps): Route {
+  const reading = { bytesMax: deps.bodyBytesMax, hasPayload: true };
   return route({
     method: "POST",
     path: "/job",
@@ -100,10 +101,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
     handle: async ({ headers, raw, memory, misplaced }, caller) => {
       const type = mediaType(raw.headers, JSON_TYPES);
       if (type instanceof Problem) return type;
-      const body = await bodies.json({ raw, memory }, {
-        bytesMax: deps.bodyBytesMax,
-        hasPayload: true,
-      });
+      const body = await bodies.json({ raw, memory }, reading);
       if (body instanceof Problem) return body;
       if (headers["Batch-Name"] !== null) deps.order.begun(headers["Batch-Name"]);
       const sent = body.value;
