@@ -31,7 +31,12 @@ import { measureRestart, measureSize } from "./application/size.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
 import { measureStreams } from "./application/streams.ts";
 import { measureThrottled } from "./application/throttled.ts";
-import { measureFanOut, measureSleepers, measureWorkflows } from "./application/workflows.ts";
+import {
+  measureBesideRestate,
+  measureFanOut,
+  measureSleepers,
+  measureWorkflows,
+} from "./application/workflows.ts";
 import { run } from "./harness/command.ts";
 import { type BenchOptions, parseOptions } from "./options.ts";
 import { measurePayloads } from "./payloads.ts";
@@ -106,6 +111,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "workflows": measureWorkflows,
   "fan-out": measureFanOut,
   "sleepers": measureSleepers,
+  /** Three steps and three children beside Restate, for one caller and for 50. */
+  "restate": measureBesideRestate,
   /** A Python application beside Celery and Dramatiq, and a Go application beside River. */
   "python": measurePython,
   "go": measureGo,

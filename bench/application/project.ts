@@ -6,6 +6,7 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { arch, platform } from "node:process";
 import { esbuild } from "../../tools/bundle/deps.ts";
 import { run } from "../harness/command.ts";
 
@@ -34,10 +35,17 @@ export function buildsOf({ against }: { readonly against: string | undefined }):
   return [CHECKOUT, { project: `${PROJECT}-against`, commit: against, suffix: ` at ${against}` }];
 }
 
+/** The program alone: the package that usually installs it also reports the installation to a third party. */
+export const RESTATE_SERVER = `@restatedev/restate-server-${platform}-${arch}`;
+export const RESTATE_VERSION = "1.7.12";
+
 /** The peers' packages. */
 export const PEERS = {
   "@agendajs/mongo-backend": "4.0.3",
   "@dbos-inc/dbos-sdk": "5.3.0",
+  "@restatedev/restate-sdk": "1.17.2",
+  "@restatedev/restate-sdk-clients": "1.17.2",
+  [RESTATE_SERVER]: RESTATE_VERSION,
   "agenda": "6.2.6",
   "bee-queue": "2.0.0",
   "bullmq": "6.7.0",

@@ -1,7 +1,7 @@
 /**
- * Workflows: three steps beside DBOS, the cost of a fan-out's child, and what sleeping jobs cost a node.
+ * Workflows: three steps beside DBOS and Restate, the cost of a fan-out's child, and what sleeping jobs cost a node.
  *
- * SQLite and PostgreSQL sync each commit to disk. Redis syncs once a second, so it is left out of the comparison with DBOS.
+ * SQLite, PostgreSQL and Restate sync each commit to disk. Redis syncs once a second, so it is left out of the comparisons.
  * @module
  */
 import { ChildProcess } from "../harness/process.ts";
@@ -10,8 +10,9 @@ import type { BenchOptions } from "../options.ts";
 import { residentMiB, startNodeProcess } from "../orrery/node_process.ts";
 import { describe, short, table } from "../report.ts";
 import { quantile, ratios, summarize } from "../stats.ts";
-import type { WorkflowRequests } from "./program/workflow_main.ts";
-import { type Build, buildsOf, CHECKOUT } from "./project.ts";
+import type { Calling, WorkflowRequests } from "./program/workflow_main.ts";
+import { type Build, buildsOf, CHECKOUT, RESTATE_VERSION } from "./project.ts";
+import { startRestate } from "./restate_server.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
 const WORKFLOWS = 5_000;
@@ -20,8 +21,17 @@ const SIGNALS = 1_000;
 /** Jobs before a measurement, so that the code is compiled. */
 const WARM_UP = 2_000;
 
-type Program = "folder" | "worker" | "dbos";
-type Side = readonly [program: Program, store: StoreName, build?: Build];
+/** The cases beside Restate, by their titles. */
+const CALLINGS: Readonly<Record<string, Calling>> = {
+  "three steps, one caller": { name: "three-steps", callers: 1 },
+  "three children, one caller": { name: "three-children", callers: 1 },
+  "three steps, 50 callers": { name: "three-steps", callers: 50 },
+  "three children, 50 callers": { name: "three-children", callers: 50 },
+};
+
+type Program = "folder" | "worker" | "dbos" | "restate";
+/** Restate's server is its own store. */
+type Side = readonly [program: Program, store: StoreName | "restate", build?: Build];
 
 /** Jobs a second, and the processor time of one in all processes. */
 interface Run {
@@ -30,26 +40,30 @@ interface Run {
 }
 
 /** Starts a program on a new store. */
-async function start(program: Program, storeName: StoreName, build = CHECKOUT) {
-  const store = await STORES[storeName]();
+async function start(...[program, storeName, build = CHECKOUT]: Side) {
+  const store = await (storeName === "restate" ? startRestate() : STORES[storeName]());
   const folder = program === "folder" ? "workflow-handlers" : "no-handlers";
   await Deno.mkdir(`${build.project}/${folder}`, { recursive: true });
-  const node = program === "dbos"
+  const node = program === "dbos" || program === "restate"
     ? undefined
     : await startNodeProcess(store.url, { more: ["--handlers", folder], build });
-  const args = node === undefined ? ["dbos", store.url] : ["orrery", node.url.origin];
+  const args = node === undefined ? [program, store.url] : ["orrery", node.url.origin];
   const application = new ChildProcess([`${build.project}/workflows.js`, ...args], {}, "node");
-  const ask = <Name extends keyof WorkflowRequests>(name: Name, count = 0) =>
-    application.ask([name, count]) as ReturnType<WorkflowRequests[Name]>;
+  const ask = <Name extends keyof WorkflowRequests>(name: Name, ...args: [number?, Calling?]) =>
+    application.ask([name, ...args]) as ReturnType<WorkflowRequests[Name]>;
   const pids = [application.pid, ...store.pids, ...node === undefined ? [] : [node.pid]];
   const usedMs = () => pids.reduce((ms, pid) => ms + processorMs(pid), 0);
   if (program === "worker") await ask("work");
+  if ("register" in store) await store.register(await ask("serveRestate"));
   return {
     ask,
     nodeMiB: () => residentMiB(node!.pid),
-    async measure(name: "workflows" | "fanOut", count: number): Promise<Run> {
+    async measure(
+      name: "workflows" | "workflowsFor" | "fanOut",
+      ...args: [number, Calling?]
+    ): Promise<Run> {
       const [beforeMs, startMs] = [usedMs(), performance.now()];
-      await ask(name, count);
+      const count = await ask(name, ...args);
       const rate = count / (performance.now() - startMs) * 1_000;
       const us = (usedMs() - beforeMs) / count * 1_000;
       console.error(
@@ -89,11 +103,15 @@ function ratio(ours: readonly Run[], theirs: readonly Run[], name: keyof Run): s
   return describe(ratios(ours.map((run, at) => ({ ours: run[name], theirs: theirs[at]![name] }))));
 }
 
+/** Orrery's sides on the stores that sync each commit. Each is followed by the same at `--against`. */
+function syncedSidesOf(options: BenchOptions): Side[] {
+  return sidesOf(options).filter(([, store]) => store !== "redis")
+    .flatMap((side) => buildsOf(options).map((build): Side => [...side, build]));
+}
+
 /** Workflows of three steps, each from its start to its result. In every round, DBOS runs first. */
 export async function measureWorkflows(options: BenchOptions): Promise<string[]> {
-  const ours = sidesOf(options).filter(([, store]) => store !== "redis")
-    .flatMap((side) => buildsOf(options).map((build): Side => [...side, build]));
-  const sides: Side[] = [["dbos", "postgres"], ...ours];
+  const sides: Side[] = [["dbos", "postgres"], ...syncedSidesOf(options)];
   const runs = sides.map((): Run[] => []);
   const what = { name: "workflows", count: Math.min(WORKFLOWS, options.jobs) } as const;
   for (let pair = 0; pair < options.pairs; pair++) {
@@ -110,6 +128,40 @@ export async function measureWorkflows(options: BenchOptions): Promise<string[]>
       figure(runs[at]!, "us"),
       ...against.map(() => build === CHECKOUT ? ratio(runs[at]!, runs[at + 1]!, "rate") : ""),
     ]),
+  );
+}
+
+/** Each of {@link CALLINGS} for `seconds`. In every round, Restate runs first. */
+export async function measureBesideRestate(options: BenchOptions): Promise<string[]> {
+  const sides: Side[] = [["restate", "restate"], ...syncedSidesOf(options)];
+  const cases = Object.entries(CALLINGS)
+    .map(([title, calling]) => ({ title, calling, runs: sides.map((): Run[] => []) }));
+  const warmUp = Math.min(options.jobs, WARM_UP);
+  for (let pair = 0; pair < options.pairs; pair++) {
+    for (const [at, side] of sides.entries()) {
+      await using running = await start(...side);
+      await running.ask("workflows", warmUp);
+      await running.ask("workflows", Math.ceil(warmUp / 4), {
+        name: "three-children",
+        callers: 50,
+      });
+      for (const { calling, runs } of cases) {
+        runs[at]!.push(await running.measure("workflowsFor", options.seconds, calling));
+      }
+    }
+  }
+  return cases.flatMap(({ title, runs }) =>
+    table(
+      [title, "workflows a second", "÷ Restate", "µs a workflow"],
+      sides.map(([program, store, build], at) => [
+        build === undefined
+          ? `Restate ${RESTATE_VERSION}`
+          : `${program}${build.suffix} on ${store}`,
+        figure(runs[at]!, "rate"),
+        ratio(runs[at]!, runs[0]!, "rate"),
+        figure(runs[at]!, "us"),
+      ]),
+    )
   );
 }
 

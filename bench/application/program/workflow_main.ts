@@ -1,5 +1,5 @@
 /**
- * The application of the benchmarks of workflows: `node workflows.js orrery|dbos ADDRESS`.
+ * The application of the benchmarks of workflows: `node workflows.js orrery|dbos|restate ADDRESS`.
  *
  * DBOS runs its workflows by direct calls in this process, which is its fastest way: none goes through a queue.
  * @module
@@ -10,10 +10,17 @@ import { setTimeout as delay } from "node:timers/promises";
 import type * as Client from "../../../gateway/client.ts";
 import type * as Worker from "../../../sdk/typescript/worker.ts";
 import { serveRequests } from "../../harness/process.ts";
+import { restateCaller, serveRestate } from "./restate.ts";
 import { CONCURRENCY, installed } from "./side.ts";
-import handlers, { threeSteps } from "./workflow_handlers.ts";
+import handlers, { threeSteps, type WorkflowName } from "./workflow_handlers.ts";
 
 type Workflow = (n: number) => Promise<unknown>;
+
+/** So many callers each start a workflow, await its result, and go on with the next. */
+export interface Calling {
+  readonly name: WorkflowName;
+  readonly callers: number;
+}
 
 interface Dbos {
   setConfig(config: object): void;
@@ -25,7 +32,7 @@ interface Dbos {
 /** Sleepers that are submitted before the earlier ones are asleep. */
 const SLEEPERS_AT_ONCE = 5_000;
 
-const [side, url] = process.argv.slice(2) as ["orrery" | "dbos", string];
+const [side, url] = process.argv.slice(2) as ["orrery" | "dbos" | "restate", string];
 const { createClient } = await installed<typeof Client>("orrery/client");
 const client = side === "orrery" ? createClient({ url }) : undefined!;
 
@@ -47,9 +54,27 @@ async function dbosWorkflow(): Promise<Workflow> {
   return workflow;
 }
 
-const workflow: Workflow = side === "dbos"
-  ? await dbosWorkflow()
-  : async (n) => await (await client.submit("three-steps", n)).result();
+/** DBOS has only the three steps. */
+const workflow: (n: number, name: WorkflowName) => Promise<unknown> = side === "dbos"
+  ? await dbosWorkflow().then((run) => (n: number) => run(n))
+  : side === "restate"
+  ? await restateCaller(url)
+  : async (n, name) => await (await client.submit(name, n)).result();
+
+/** Resolves with the number of workflows. */
+async function callWhile(
+  goesOn: (begun: number) => boolean,
+  { name, callers }: Calling,
+): Promise<number> {
+  let begun = 0;
+  await Promise.all(Array.from({ length: callers }, async () => {
+    while (goesOn(begun)) {
+      const n = begun++;
+      assert.equal(await workflow(n, name), n + 3);
+    }
+  }));
+  return begun;
+}
 
 async function untilAllWait(): Promise<void> {
   for (;; await delay(50)) {
@@ -66,16 +91,21 @@ const REQUESTS = {
     await createWorker({ url, concurrency: CONCURRENCY, handlers }).start();
   },
 
-  /** Starts workflows and awaits their results, `CONCURRENCY` at a time. */
-  async workflows(count: number): Promise<void> {
-    let next = 0;
-    await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
-      for (let n = next++; n < count; n = next++) assert.equal(await workflow(n), n + 3);
-    }));
+  serveRestate,
+
+  /** This and the next two resolve with the number of workflows or children that have run. */
+  workflows(count: number, calling: Calling = { name: "three-steps", callers: CONCURRENCY }) {
+    return callWhile((begun) => begun < count, calling);
   },
 
-  async fanOut(children: number): Promise<void> {
+  workflowsFor(seconds: number, calling: Calling): Promise<number> {
+    const endMs = performance.now() + seconds * 1_000;
+    return callWhile(() => performance.now() < endMs, calling);
+  },
+
+  async fanOut(children: number): Promise<number> {
     assert.equal(await (await client.submit("fan-out", children)).result(), children);
+    return children;
   },
 
   /** Resolves when so many more jobs are asleep. */
@@ -105,7 +135,7 @@ const REQUESTS = {
 export type WorkflowRequests = typeof REQUESTS;
 
 await serveRequests((request) => {
-  const [name, count] = request as [keyof WorkflowRequests, number];
-  return REQUESTS[name](count);
+  const [name, ...args] = request as [keyof WorkflowRequests, number, Calling];
+  return REQUESTS[name](...args);
 });
 process.exit();
