@@ -98,25 +98,26 @@ export function subLane(lane: string, name: string): string {
   return `${queue}${SUB_LANE}${name}${lane.slice(queue.length)}`;
 }
 
-/** Of the latest lane: the same one is asked about several times for every actor that is woken. */
+/** Of the latest sub-lane: the same one is asked about several times for every actor that is woken. */
 let latest: { lane: string; name: string | undefined; base: string } = {
   lane: "",
   name: undefined,
   base: "",
 };
 
-function partsOf(lane: string): typeof latest {
+/** Undefined: it is no sub-lane. */
+function partsOf(lane: string): typeof latest | undefined {
   if (lane === latest.lane) return latest;
   const queue = laneWithoutKey(lane);
   const at = queue.indexOf(SUB_LANE);
-  if (at < 0) return latest = { lane, name: undefined, base: lane };
+  if (at < 0) return undefined;
   const base = queue.slice(0, at) + lane.slice(queue.length);
   return latest = { lane, name: queue.slice(at + SUB_LANE.length), base };
 }
 
 /** The name of a sub-lane; undefined for any other lane. */
 export function subLaneName(lane: string): string | undefined {
-  return partsOf(lane).name;
+  return partsOf(lane)?.name;
 }
 
 /** In a sub-lane's name, it tells that each of its actors may take megabytes, before any is read. */
@@ -135,7 +136,7 @@ export function isLargeLane(lane: string): boolean {
 
 /** The lane that a sub-lane belongs to; any other lane is its own. */
 export function baseLane(lane: string): string {
-  return partsOf(lane).base;
+  return partsOf(lane)?.base ?? lane;
 }
 
 /** One commit of an actor. Its id may have belonged to an earlier actor, with versions of its own. */

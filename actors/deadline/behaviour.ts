@@ -18,7 +18,7 @@ import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import { expiresAtMs } from "../job/deadlines/expiry.ts";
-import { deadlinesOf } from "../job/deadlines/sla.ts";
+import { deadlinesOf, hasSla } from "../job/deadlines/sla.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
@@ -55,11 +55,11 @@ export function draftOfDeadline(
   spec: Pick<JobSpec, "sla" | "runAtMs" | "expiry" | "payload" | "parents">,
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
+  if (!hasSla(spec) && spec.expiry === undefined) return undefined;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec)].filter((ms) =>
     ms !== null
   );
-  if (moments.length === 0) return undefined;
   const hash = (fnv1a(`${nowMs} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
   return draftOfEntry(DEADLINES, {
     id: actorId(`${id}${DEADLINE_MARK}-${hash}`),

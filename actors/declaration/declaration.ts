@@ -131,13 +131,16 @@ export function declaredOptions(
   all: readonly Standing[],
   queue: string,
 ): DefaultOptions | undefined {
-  const rank = ({ isLive, namespaces }: Standing) => (isLive ? 0 : 2) + (namespaces ? 0 : 1);
   let best: Standing | undefined;
   for (const one of all) {
     if (!covers(one.namespaces, queue)) continue;
-    if (!best || (rank(one) - rank(best) || one.createdAtMs - best.createdAtMs) < 0) best = one;
+    if (!best || (rankOf(one) - rankOf(best) || one.createdAtMs - best.createdAtMs) < 0) best = one;
   }
   return best && optionsIn(best, queue);
+}
+
+function rankOf({ isLive, namespaces }: Standing): number {
+  return (isLive ? 0 : 2) + (namespaces ? 0 : 1);
 }
 
 /** Workers of different queues may use one name for different jobs, so a queue gets the options of those that serve it. */

@@ -25,6 +25,7 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import { pushed } from "../../runtime/memory/short_lists.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
 import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
 import { briefError, type ErrorReport } from "./attempt/error.ts";
@@ -624,8 +625,7 @@ function recorded(
   const wasSuspended = last?.outcome === "interrupted" &&
     (last.error?.name === WAITING.name || last.error?.code === AWAITS_UPGRADE);
   const earlier = wasSuspended ? job.attempts.slice(0, -1) : job.attempts;
-  const attempts = earlier.slice(1 - ATTEMPTS_KEPT_MAX);
-  attempts.push(record);
+  const attempts = pushed(earlier.slice(1 - ATTEMPTS_KEPT_MAX), record);
   // Most jobs succeed at once, and their only record tells their start.
   if (outcome === "ok" && last === undefined && job.waits === undefined) return { attempts };
   const firstStartedAtMs = firstStartOf(job);

@@ -10,6 +10,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
+import { filtered } from "../../runtime/memory/short_lists.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { JobState } from "./state.ts";
 import { type JobStep, withInserts } from "./step.ts";
@@ -81,19 +82,25 @@ export class JobEvents {
   /** `events` are committed. If a subscriber throws all the same, the others hear of them before this does. */
   publish(events: readonly JobEvent[]): void {
     const errors: unknown[] = [];
-    const tell = <News>(subscriber: (news: News) => void, news: News) => {
-      try {
-        subscriber(news);
-      } catch (error) {
-        errors.push(error);
-      }
-    };
-    for (const changed of this.#changed) tell(changed, events);
-    const ends = events.filter(({ before, after }) =>
-      before.finishedAtMs === null && after.finishedAtMs !== null
-    );
-    for (const ended of this.#ended) for (const end of ends) tell(ended, end);
+    for (const changed of this.#changed) tell(changed, events, errors);
+    const ends = filtered(events, isEnd);
+    if (ends.length > 0) {
+      for (const ended of this.#ended) for (const end of ends) tell(ended, end, errors);
+    }
     if (errors.length > 0) throw errors[0];
+  }
+}
+
+function isEnd({ before, after }: JobEvent): boolean {
+  return before.finishedAtMs === null && after.finishedAtMs !== null;
+}
+
+/** Adds to `errors` what the subscriber throws. */
+function tell<News>(subscriber: (news: News) => void, news: News, errors: unknown[]): void {
+  try {
+    subscriber(news);
+  } catch (error) {
+    errors.push(error);
   }
 }
 

@@ -42,7 +42,7 @@ export function transitionTo(
   return {
     state: next,
     reply: options.reply ?? DONE,
-    effects: options.effects === undefined ? [changed] : [...options.effects, changed],
+    effects: options.effects === undefined ? [changed] : options.effects.concat(changed),
   };
 }
 

@@ -72,19 +72,23 @@ export class OrderDriver implements JobSubscriber {
 
   /** Tells keys at once that their jobs have left. Their outbox entries then have nothing to do, unless that fails. */
   changed(events: readonly JobEvent[]): void {
-    for (const { id, atMs, before, before: { turn, spec }, after } of events) {
-      if (turn === undefined || isBlockedBy(before, "turn") || after.turn?.ticket === turn.ticket) {
-        continue;
-      }
-      const key = keyIdOf(spec);
-      this.#dropSecondCall(key);
-      this.#tellKey(key, { kind: "news", news: [{ leave: [id, turn.ticket] }] }, (got) => {
-        // It has no entry, or one that also has it join another key.
-        if (isWatched(before, atMs) || after.turn !== undefined) return;
-        const entry = { kind: ORDER_OUTBOX.kind, id: entryId(id, leavingTicket(id, turn.ticket)) };
-        if (isAnswer(got)) this.#send(entry, { kind: "told" } satisfies OutboxMessage);
-      });
+    for (const event of events) {
+      const { before, before: { turn }, after } = event;
+      if (turn === undefined || isBlockedBy(before, "turn")) continue;
+      if (after.turn?.ticket !== turn.ticket) this.#left(event, turn.ticket);
     }
+  }
+
+  /** The job has given up the turn that it had with `ticket`. */
+  #left({ id, atMs, before, after }: JobEvent, ticket: string): void {
+    const key = keyIdOf(before.spec);
+    this.#dropSecondCall(key);
+    this.#tellKey(key, { kind: "news", news: [{ leave: [id, ticket] }] }, (got) => {
+      // It has no entry, or one that also has it join another key.
+      if (isWatched(before, atMs) || after.turn !== undefined) return;
+      const entry = { kind: ORDER_OUTBOX.kind, id: entryId(id, leavingTicket(id, ticket)) };
+      if (isAnswer(got)) this.#send(entry, { kind: "told" } satisfies OutboxMessage);
+    });
   }
 
   #call(call: Call, key: ActorId): void {

@@ -31,7 +31,7 @@ export const QUEUE_ID_PREFIX = "queue~";
 /** The label of every queue's settings, by which nodes find them among millions of jobs. */
 export const LABEL_SETTINGS = "settings=queue";
 
-const PLAIN = /^[A-Za-z0-9._:-]$/;
+const NOT_PLAIN = /[^A-Za-z0-9._:-]/gu;
 
 /**
  * The id of the queue `name`'s settings; no two names share one. A character that is invalid in ids, or separates the
@@ -39,11 +39,8 @@ const PLAIN = /^[A-Za-z0-9._:-]$/;
  * is too long for an id, which never happens with up to 190 plain characters.
  */
 export function queueId(name: string): ActorId {
-  let id = QUEUE_ID_PREFIX;
-  for (const character of name) {
-    id += PLAIN.test(character) ? character : `=${character.codePointAt(0)?.toString(16)}=`;
-  }
-  return actorId(id);
+  const escaped = name.replace(NOT_PLAIN, (one) => `=${one.codePointAt(0)?.toString(16)}=`);
+  return actorId(QUEUE_ID_PREFIX + escaped);
 }
 
 /** The behaviour of queues' settings. */

@@ -56,8 +56,10 @@ export class TimedPausesInForce {
 
   /** Of the target's pauses that hold in `queue`, the one that ends last. Cost: O(1) if it has none. */
   over({ kind, name }: Pick<TimedTarget, "kind" | "name">, queue: string): TimedPause | undefined {
+    const pauses = this.#pauses[kind].get(name);
+    if (pauses === undefined) return undefined;
     let last: TimedPause | undefined;
-    for (const pause of this.#pauses[kind].get(name)?.values() ?? []) {
+    for (const pause of pauses.values()) {
       const { place } = pause;
       const holds = isQueuePattern(place) ? patternOver([place], queue) : place === queue;
       if (holds) last = later(last, pause);

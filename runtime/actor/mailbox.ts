@@ -10,6 +10,7 @@
  * @module
  */
 import { MAILBOX_SYSTEM_MAX, MAILBOX_USER_MAX } from "../limits.ts";
+import { pushed } from "../memory/short_lists.ts";
 
 /** Which queue of the mailbox a message waits in. */
 export type MessagePriority = "system" | "user";
@@ -29,7 +30,8 @@ export class Mailbox<Item> {
     const items = lane === "system" ? this.#system : this.#user;
     const bound = lane === "system" ? MAILBOX_SYSTEM_MAX : MAILBOX_USER_MAX;
     if (items.length >= bound) return false;
-    items.push(item);
+    if (lane === "system") this.#system = pushed(items, item);
+    else this.#user = pushed(items, item);
     return true;
   }
 

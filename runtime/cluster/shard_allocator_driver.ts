@@ -134,7 +134,7 @@ function works({ meta }: MemberView): boolean {
 
 function shardsOf(places: readonly (NodeName | null)[], own: NodeName): ShardId[] {
   const found: ShardId[] = [];
-  for (const [shard, place] of places.entries()) if (place === own) found.push(shard as ShardId);
+  places.forEach((place, shard) => place === own && found.push(shard as ShardId));
   return found;
 }
 

@@ -2,6 +2,7 @@
  * IndexedHeap: a binary heap whose items know their place in it, so that any of them can move or leave in O(log n).
  * @module
  */
+import { pushed } from "./short_lists.ts";
 
 /** An item is in at most one heap at a time. */
 export interface Indexed {
@@ -26,9 +27,11 @@ export class IndexedHeap<Item extends Indexed> {
 
   /** Adds the item, or moves it after what it is ordered by has changed. */
   put(item: Item): void {
-    // Most heaps have one item, and an array that grows gets room for 17.
-    if (this.#items.length === 0) [this.#items, item.place] = [[item], 0];
-    else this.#settle(item, this.#items[item.place] === item ? item.place : this.#items.length);
+    if (this.#items[item.place] !== item) {
+      item.place = this.#items.length;
+      this.#items = pushed(this.#items, item);
+    }
+    this.#settle(item, item.place);
   }
 
   /** Does nothing if the item is not here. */

@@ -81,8 +81,12 @@ export function checkLimit(limit: number, max: number): void {
 /** Tells whether two indexings differ in their times at most, as those of most neighbours in a batch do. */
 export function haveSameShape(one: Indexing, other: Indexing): boolean {
   if (one.tally !== other.tally || one.lane !== other.lane || one.rank !== other.rank) return false;
-  return one.labels === other.labels || (one.labels.length === other.labels.length &&
-    one.labels.every((label, at) => label === other.labels[at]));
+  if (one.labels === other.labels) return true;
+  if (one.labels.length !== other.labels.length) return false;
+  for (let at = 0; at < one.labels.length; at++) {
+    if (one.labels[at] !== other.labels[at]) return false;
+  }
+  return true;
 }
 
 /** The shard and the epoch that `write` must own (store.S1); undefined: none. */
@@ -115,7 +119,7 @@ export function writesOf(write: Write): number {
 export function bytesOf(write: Write): number {
   switch (write.kind) {
     case "insert":
-      return bytesOfDraft(insertedBy(write).draft);
+      return utf8Bytes((write.transition ?? write.draft).head) + utf8Bytes(write.draft.body);
     case "transition":
       return Math.max(utf8Bytes(write.head), write.replacedBytes ?? 0) +
         (write.carries === undefined ? 0 : bytesOfAtomicWrites(write.carries));

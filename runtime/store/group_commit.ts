@@ -29,6 +29,7 @@ import {
   PIPELINE_STEP_MS,
   WRITES_PENDING_MAX,
 } from "../limits.ts";
+import { pushed } from "../memory/short_lists.ts";
 import { bytesOf, writesOf } from "./batch.ts";
 import type { Store, Write, WriteOutcome } from "./port.ts";
 
@@ -146,7 +147,8 @@ export class GroupCommit {
     const taken = Math.min(writes.length, WRITES_PENDING_MAX - this.#pending);
     for (let at = 0; at < taken; at++) {
       this.#pending++;
-      this.#queue.push(new Waiting(++this.#submitted, writes[at]!, items[at], done));
+      const waiting = new Waiting(++this.#submitted, writes[at]!, items[at], done);
+      this.#queue = pushed(this.#queue, waiting);
       // The store can begin with a full batch while this turn makes the rest.
       if (this.#queue.length - this.#first === this.#writesMax) this.#send();
     }
@@ -204,7 +206,7 @@ export class GroupCommit {
   }
 
   #apply(batch: Waiting[]): Promise<void> {
-    this.#underWay.push(batch);
+    this.#underWay = pushed(this.#underWay, batch);
     return this.#store.apply(batch.map(({ write }) => write)).then(
       (outcomes) => {
         if (outcomes.some(isApplied)) this.options.committed();
@@ -233,7 +235,8 @@ export class GroupCommit {
   /** The next batch (store.G1, store.G3). */
   #take(): Waiting[] {
     let end = this.#first;
-    let [bytes, writes] = [0, 0];
+    let bytes = 0;
+    let writes = 0;
     for (; end < this.#queue.length; end++) {
       const next = this.#queue[end] as Waiting;
       bytes += next.bytes;
@@ -301,7 +304,7 @@ export class GroupCommit {
     answer(batch, outcomeAt);
     batch.length = 0; // The store's client may hold on to its call, and so to every actor in it.
     if (this.#onQuiet.length > 0) this.#tellQuiet();
-    if (this.#pending > 0) return;
+    if (this.#pending > 0 || this.#onIdle.length === 0) return;
     const waiting = this.#onIdle;
     this.#onIdle = [];
     for (const resolve of waiting) resolve();
@@ -323,11 +326,11 @@ const answerEach: WritesDone<WriteDone> = (callbacks, outcomes) =>
 function answer(batch: readonly Waiting[], outcomeAt: (at: number) => WriteOutcome | Fault): void {
   for (let at = 0; at < batch.length;) {
     const { done } = batch[at]!;
-    const items: never[] = [];
-    const outcomes: (WriteOutcome | Fault)[] = [];
+    let items: never[] = [];
+    let outcomes: (WriteOutcome | Fault)[] = [];
     for (; at < batch.length && batch[at]!.done === done; at++) {
-      items.push(batch[at]!.item as never);
-      outcomes.push(outcomeAt(at));
+      items = pushed(items, batch[at]!.item as never);
+      outcomes = pushed(outcomes, outcomeAt(at));
     }
     done(items, outcomes);
   }

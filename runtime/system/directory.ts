@@ -244,6 +244,7 @@ export class Directory {
   #left(cell: HostedCell): void {
     this.#residents.left(cell);
     if (this.#cells.get(cell.id) === cell) this.#cells.delete(cell.id);
+    if (this.#awaited.size === 0) return;
     for (const awaited of this.#awaited) {
       if (!awaited.cells.delete(cell) || awaited.cells.size > 0) continue;
       this.#awaited.delete(awaited);

@@ -36,6 +36,7 @@ import { limitWarning } from "../telemetry/limit_warnings.ts";
 import type { WindowBounds } from "../wakeups/window_events.ts";
 import { Adopter } from "./adoption.ts";
 import type { MemoryBudget } from "../memory/budget.ts";
+import { pushed } from "../memory/short_lists.ts";
 import { charsOf } from "./activation/snapshot_cache.ts";
 import { Directory, type Perform } from "./directory.ts";
 import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
@@ -547,14 +548,14 @@ export class NodeSystem implements ActorSystem {
   }
 
   #moved(moves: readonly Move[]): void {
-    const scheduled: DueEntry[] = [];
-    const unscheduled: ActorId[] = [];
+    let scheduled: DueEntry[] = [];
+    let unscheduled: ActorId[] = [];
     // One that existed before keeps its wake-up.
     const inserted: DueEntry[] = [];
     for (const { before, after: { id, index }, inserted: drafts } of moves) {
       const { wakeAtMs, lane, rank } = index;
-      if (wakeAtMs !== null) scheduled.push({ id, wakeAtMs, lane, rank });
-      else if (before.index.wakeAtMs !== null) unscheduled.push(id);
+      if (wakeAtMs !== null) scheduled = pushed(scheduled, { id, wakeAtMs, lane, rank });
+      else if (before.index.wakeAtMs !== null) unscheduled = pushed(unscheduled, id);
       if (drafts === undefined) continue;
       this.#onInserted?.(drafts);
       for (const draft of drafts) {
@@ -562,9 +563,9 @@ export class NodeSystem implements ActorSystem {
         if (wakeAtMs !== null) inserted.push(insertedEntry(draft, wakeAtMs));
       }
     }
-    this.#wakeups.unscheduled(unscheduled);
-    this.#wakeups.scheduled(scheduled);
-    this.#wakeups.inserted(inserted);
+    if (unscheduled.length > 0) this.#wakeups.unscheduled(unscheduled);
+    if (scheduled.length > 0) this.#wakeups.scheduled(scheduled);
+    if (inserted.length > 0) this.#wakeups.inserted(inserted);
   }
 
   #gained(shards: readonly ShardId[]): void {

@@ -14,6 +14,7 @@
 import type { Clock } from "../clock.ts";
 import type { Fault } from "../fault.ts";
 import type { ActorId } from "../ids.ts";
+import { filtered, pushed } from "../memory/short_lists.ts";
 import type { Draft, Snapshot } from "../snapshot.ts";
 import { type GroupCommit, isApplied } from "../store/group_commit.ts";
 import type { Transition, WriteOutcome } from "../store/port.ts";
@@ -66,33 +67,26 @@ export class Rounds {
 
   /** Lets an actor join the next round. */
   add(member: RoundMember): void {
-    if (this.#next.push(member) > 1) return;
+    this.#next = pushed(this.#next, member);
+    if (this.#next.length > 1) return;
     // Wake-ups go first, so that the jobs which take freed slots share a commit with those that have freed them.
-    queueMicrotask(() => queueMicrotask(() => this.run()));
+    queueMicrotask(this.#runSoon);
   }
 
+  readonly #runSoon = (): void => queueMicrotask(this.run);
+
   /** Begins the next round now. */
-  run(): void {
+  readonly run = (): void => {
     const members = this.#next;
+    if (members.length === 0) return;
     this.#next = [];
     for (const member of members) member.decode();
     const nowMs = this.options.clock.wallMs();
-    const decided = members.filter((member) => member.decide(nowMs));
-    const unchanged: RoundMember[] = [];
-    const changed: RoundMember[] = [];
-    const writes: Transition[] = [];
-    for (const member of decided) {
-      const write = member.encode();
-      if (write === undefined) continue;
-      if (write === "unchanged") unchanged.push(member);
-      else {
-        changed.push(member);
-        writes.push(write);
-      }
-    }
-    this.commit(changed, writes);
-    this.#conclude(unchanged);
-  }
+    const decided = filtered(members, (member) => member.decide(nowMs));
+    const writes = decided.map((member) => member.encode());
+    this.commit(filtered(decided, (_, at) => isWrite(writes[at])), filtered(writes, isWrite));
+    this.#conclude(filtered(decided, (_, at) => writes[at] === "unchanged"));
+  };
 
   /** Sends each member's write to the store. */
   commit(members: readonly RoundMember[], writes: readonly Transition[]): void {
@@ -101,13 +95,9 @@ export class Rounds {
 
   /** The store has the writes of these members. */
   applied(members: readonly RoundMember[]): void {
-    const moves: Move[] = [];
-    const moved = members.filter((member) => {
-      const move = member.applied();
-      return move !== undefined && moves.push(move) > 0;
-    });
-    this.options.moved(moves);
-    this.#conclude(moved);
+    const moves = members.map((member) => member.applied());
+    this.options.moved(filtered(moves, (move) => move !== undefined));
+    this.#conclude(filtered(members, (_, at) => moves[at] !== undefined));
   }
 
   /** (system.R2) */
@@ -115,7 +105,9 @@ export class Rounds {
     members: readonly RoundMember[],
     outcomes: readonly (WriteOutcome | Fault)[],
   ): void => {
-    this.applied(members.filter((_, at) => isApplied(outcomes[at]!)));
+    const applied = filtered(members, (_, at) => isApplied(outcomes[at]!));
+    this.applied(applied);
+    if (applied.length === members.length) return;
     outcomes.forEach((outcome, at) => isApplied(outcome) || members[at]!.refused(outcome));
   };
 
@@ -125,4 +117,8 @@ export class Rounds {
     this.options.performed(members[0]!.id);
     for (const member of members) member.reply();
   }
+}
+
+function isWrite(encoded: ReturnType<RoundMember["encode"]>): encoded is Transition {
+  return typeof encoded === "object";
 }

@@ -48,11 +48,7 @@ export class AdmissionByKind implements WakeAdmission {
   }
 
   match(due: DueActors): void {
-    for (const kind of due.pools()) {
-      if (kind.includes("/")) continue;
-      const reserve = (run: Run) => this.#limits.get(kind)?.reserve(run) ?? run.length;
-      due.take({ pools: [kind], count: WAKES_AT_ONCE_MAX, reserve });
-    }
+    for (const pool of due.pools()) if (!pool.includes("/")) this.#matchKind(pool, due);
     for (const gate of this.#withPools.values()) gate.match(due);
   }
 
@@ -66,6 +62,12 @@ export class AdmissionByKind implements WakeAdmission {
 
   wakeEnded(entry: DueEntry): void {
     this.#gateOf(entry)?.wakeEnded(entry);
+  }
+
+  /** For a kind without pools of its own. */
+  #matchKind(kind: string, due: DueActors): void {
+    const reserve = (run: Run) => this.#limits.get(kind)?.reserve(run) ?? run.length;
+    due.take({ pools: [kind], count: WAKES_AT_ONCE_MAX, reserve });
   }
 
   #gateOf({ lane }: DueEntry): KindAdmission | undefined {

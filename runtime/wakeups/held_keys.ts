@@ -153,6 +153,7 @@ export class HeldKeys {
   /** The listings that must begin now (wakeups.HK2); each is to be {@link answered}. */
   reads(): GroupRead[] {
     const reads: GroupRead[] = [];
+    if (this.#toList.size === 0) return reads;
     for (const queue of this.#toList) {
       const count = LANE_READS_MAX - this.#listings - reads.length;
       if (count === 0) break;

@@ -25,6 +25,8 @@
  * @module
  */
 import { invariant } from "../fault.ts";
+import { ChurnMap, ChurnSet } from "../memory/churn_map.ts";
+import { filtered } from "../memory/short_lists.ts";
 import { baseLane, laneWithoutKey } from "../snapshot.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import {
@@ -47,6 +49,8 @@ const PASSES_MAX = 16;
 /** Of so many unused turns, a queue loses one: the others don't wait while it tries thousands of keys. */
 const RETURNS_MAX = 8;
 
+const NONE: readonly never[] = [];
+
 /** What the matcher knows of a lane. */
 export interface LaneState {
   readonly front: OrderedEntry;
@@ -56,12 +60,19 @@ export interface LaneState {
   readonly isUnread: boolean;
 }
 
+/** Up to `most` actors of a lane in this pool, for this demand. */
+export interface Turn {
+  readonly demand: Demand;
+  readonly most: number;
+  readonly pool: string;
+}
+
 /** The actors themselves. */
 export interface Lanes {
-  /** Offers up to `most` actors of the lane to the demand, and tells the matcher what is left. */
-  readonly offer: (lane: string, turn: { demand: Demand; most: number; pool: string }) => Reserved;
+  /** Offers actors of the lane to the demand, and tells the matcher what is left. */
+  readonly offer: (lane: string, turn: Turn) => Reserved;
   /** Actors that were lately taken in a second (wakeups.L7). */
-  readonly perSecond: number;
+  readonly perSecond: () => number;
 }
 
 /** The lane that is next for a consumer (`own`), and the one that is next under its limit among these pools. */
@@ -74,13 +85,13 @@ interface Choice {
 
 /** One per node. */
 export class Matcher {
-  readonly #pools = new Map<string, PoolNode>();
+  readonly #pools = new ChurnMap<string, PoolNode>();
   /** By name: a node for each pool in which the queue has lanes. */
-  readonly #queues = new Map<string, QueueNode[]>();
-  readonly #lanes = new Map<string, LaneNode>();
+  readonly #queues = new ChurnMap<string, QueueNode[]>();
+  readonly #lanes = new ChurnMap<string, LaneNode>();
   /** Those that limits have blocked, the longest blocked first. */
-  readonly #blockedKeys = new Set<KeyNode>();
-  readonly #blockedQueues = new Set<QueueNode>();
+  readonly #blockedKeys = new ChurnSet<KeyNode>();
+  readonly #blockedQueues = new ChurnSet<QueueNode>();
   /** Those that are set aside until the end of this match, because a consumer is expected (wakeups.L8). */
   readonly #deferred: (KeyNode | QueueNode)[] = [];
   #turns = 0;
@@ -88,10 +99,9 @@ export class Matcher {
   constructor(private readonly poolOf: (lane: string) => string) {}
 
   /** The pools that have actors which are not blocked. */
-  pools(): string[] {
-    const names: string[] = [];
-    for (const { name, size } of this.#pools.values()) if (size > 0) names.push(name);
-    return names;
+  pools(): readonly string[] {
+    if (this.#pools.size === 0) return NONE;
+    return filtered(this.#pools.values(), ({ size }) => size > 0).map(({ name }) => name);
   }
 
   sizeOf(pool: string): number {
@@ -123,7 +133,7 @@ export class Matcher {
 
   /** `poolOf` has other answers now. Queues and keys keep their places. */
   regroup(): void {
-    for (const lane of [...this.#lanes.values()]) {
+    for (const lane of this.#lanes.values()) {
       const pool = this.poolOf(lane.name);
       if (pool !== lane.key.queue.pool.name) this.#restore(this.#remove(lane), pool);
     }
@@ -131,7 +141,8 @@ export class Matcher {
 
   /** The limits of the key of this base lane, and of its queue, may have room (wakeups.L2). */
   unblock(name: string): void {
-    for (const queue of this.#queues.get(laneWithoutKey(name)) ?? []) {
+    if (this.#queues.size === 0) return;
+    for (const queue of this.#queues.get(laneWithoutKey(name)) ?? NONE) {
       const key = queue.keys.get(name);
       if (key !== undefined) this.#unblock(key);
       this.#unblock(queue);
@@ -160,6 +171,7 @@ export class Matcher {
   /** Serves the consumers of each pool in their order, as long as it has actors. */
   match(consumers: Consumers, lanes: Lanes): void {
     invariant(this.#deferred.length === 0, "matches don't overlap");
+    if (this.#pools.size === 0) return;
     const waiting = new WaitingDemands(consumers);
     for (const pool of this.pools()) {
       while (this.sizeOf(pool) > 0) {
@@ -168,6 +180,7 @@ export class Matcher {
         open.left = 0;
       }
     }
+    if (this.#deferred.length === 0) return;
     for (const node of this.#deferred.splice(0)) {
       if (node instanceof KeyNode || !this.#blockedQueues.has(node)) this.#unblock(node);
     }
@@ -212,20 +225,21 @@ export class Matcher {
     const next = nextQueue(pools);
     if (next === undefined) return undefined;
     const own = bestLane(pools, nextKey(pools, next));
-    const count = pools.length;
-    const scope = this.#pools.size > count ? waiting?.consumers.limitOf(own.name) : undefined;
+    const hasOthers = this.#pools.size > pools.length;
+    const scope = hasOthers ? waiting?.consumers.limitOf(own.name) : undefined;
     if (scope === undefined) return { lane: own, own, scope, pools };
+    const all = [...pools];
     for (const pool of this.#pools.values()) {
-      if (pool.size > 0 && !pools.includes(pool) && waiting?.firstFor(pool.name)) pools.push(pool);
+      if (pool.size > 0 && !pools.includes(pool) && waiting?.firstFor(pool.name)) all.push(pool);
     }
-    const lane = pools.length > count ? winnerOf(pools, own, scope) : own; // (wakeups.L8)
-    return { lane, own, scope, pools };
+    const lane = all.length > pools.length ? winnerOf(all, own, scope) : own; // (wakeups.L8)
+    return { lane, own, scope, pools: all };
   }
 
   /** Gives the chosen lane its turn (wakeups.L7). */
   #offer({ lane, pools }: Choice, { demand, left }: OpenDemand, lanes: Lanes): Reserved {
     const { key, key: { queue } } = lane;
-    const turn = this.#leftInTurn(queue, lanes.perSecond);
+    const turn = this.#leftInTurn(queue, lanes.perSecond());
     const isAlone = pools.reduce((sum, { size }) => sum + size, 0) === lane.size;
     const isOnlyLaneOfQueue = pools.length === 1 && queue.size === lane.size;
     const most = isAlone ? left : isOnlyLaneOfQueue ? Math.min(left, turn) : 1;
@@ -256,7 +270,10 @@ export class Matcher {
       const queue = pool.queues.get(taken.queue.name);
       if (queue === undefined) continue;
       size += queue.size;
-      if (ofQueue) [queue.turn, queue.taken] = [turn, 0];
+      if (ofQueue) {
+        queue.turn = turn;
+        queue.taken = 0;
+      }
       const key = queue.keys.get(taken.name);
       if (key !== undefined) key.turn = turn;
       (key ?? queue).settle();
@@ -281,8 +298,8 @@ export class Matcher {
     node.settle();
   }
 
-  #poolsNamed(names: readonly string[]): PoolNode[] {
-    return names.map((name) => this.#pools.get(name)).filter((pool) => pool !== undefined);
+  #poolsNamed(names: readonly string[]): readonly PoolNode[] {
+    return filtered(names.map((name) => this.#pools.get(name)), (pool) => pool !== undefined);
   }
 
   /** A new queue or key goes to the back, or takes the place that `like` had. */
@@ -298,7 +315,7 @@ export class Matcher {
     if (queue === undefined) {
       queue = new QueueNode(queueName, pool, like?.queue.turn ?? ++this.#turns);
       pool.queues.set(queueName, queue);
-      this.#queues.set(queueName, [...this.#queues.get(queueName) ?? [], queue]);
+      this.#queues.set(queueName, this.#queues.get(queueName)?.concat(queue) ?? [queue]);
     }
     let key = queue.keys.get(keyName);
     if (key === undefined) {
@@ -346,8 +363,8 @@ function nextQueue(pools: readonly PoolNode[]): QueueNode | undefined {
     long = earlier(long, pool.long.first);
   }
   if (!short?.pool.owesExtraTurn) return earlier(short, long);
-  const { name } = short;
-  const size = pools.reduce((sum, { queues }) => sum + (queues.get(name)?.size ?? 0), 0);
+  let size = 0;
+  for (const { queues } of pools) size += queues.get(short.name)?.size ?? 0;
   return size <= SHORT_QUEUE_MAX ? short : earlier(short, long);
 }
 

@@ -45,7 +45,7 @@ function setup() {
     }));
     matcher.match(
       { waitingFor: () => demands, limitOf: () => scope, sharesLimits: () => true },
-      { offer, perSecond: 0 },
+      { offer, perSecond: () => 0 },
     );
     return taken;
   };

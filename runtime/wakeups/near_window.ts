@@ -21,6 +21,7 @@
  * @module
  */
 import { ChurnMap } from "../memory/churn_map.ts";
+import { pushed } from "../memory/short_lists.ts";
 import {
   ARM_AHEAD_MS,
   OVERDUE_EVERY_MS,
@@ -75,7 +76,7 @@ const NO_READS: readonly WindowRead[] = [];
 
 /** One per node. */
 export class NearWindow {
-  readonly #held = new Map<ActorId, Held>();
+  readonly #held = new ChurnMap<ActorId, Held>();
   readonly #future = new Heap<Held>((left, right) =>
     (left.wakeAtMs - right.wakeAtMs || left.arrival - right.arrival) < 0
   );
@@ -97,6 +98,8 @@ export class NearWindow {
   readonly #underWay = new ReadsUnderWay();
   #recent: "none" | "wanted" | "under-way" = "none";
   #arrivals = 0;
+  /** By the match under way. */
+  #taken: Held[] = [];
   /** Entries that wake before this may have become due while no window held them. */
   #unwatchedUntilMs: number;
 
@@ -176,7 +179,7 @@ export class NearWindow {
         this.#cutHorizon(nowMs);
         break;
       case "lost":
-        for (const id of [...this.#held.keys()]) if (event.isLost(id)) this.#drop(id);
+        for (const id of this.#held.keys()) if (event.isLost(id)) this.#drop(id);
         break;
       case "tick":
         break;
@@ -247,13 +250,14 @@ export class NearWindow {
    */
   take(nowMs: number, match: (due: DueActors) => void): DueEntry[] {
     this.#advance(nowMs);
-    const taken: Held[] = [];
+    this.#taken = [];
     match(this.#queues.due({
       untilMs: nowMs + ARM_AHEAD_MS,
-      early: (entry) => this.#future.push(entry),
-      taken: (entry) => taken.push(entry),
+      early: this.#early,
+      taken: this.#took,
       perSecond: this.#pace.total * 1_000 / OVERDUE_EVERY_MS,
     }));
+    const taken = this.#taken;
     for (const held of taken) {
       const { id, lane } = held;
       held.live = false;
@@ -263,6 +267,12 @@ export class NearWindow {
     }
     return taken;
   }
+
+  readonly #early = (entry: Held): void => this.#future.push(entry);
+
+  readonly #took = (entry: Held): void => {
+    this.#taken = pushed(this.#taken, entry);
+  };
 
   /** When the next future entry can be taken (ms), or undefined when none is held. */
   nextTakeAtMs(): number | undefined {

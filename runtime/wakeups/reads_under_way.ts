@@ -8,6 +8,7 @@
  * @module
  */
 import type { ActorId } from "../ids.ts";
+import { ChurnMap } from "../memory/churn_map.ts";
 
 /** The reads of one window, each with a name of its own. */
 export class ReadsUnderWay {
@@ -16,7 +17,7 @@ export class ReadsUnderWay {
   /** Their number when each read was sent, the oldest read first. */
   readonly #sentAt = new Map<string, number>();
   /** The number of each actor's last announcement, the oldest first. */
-  readonly #announcedAt = new Map<ActorId, number>();
+  readonly #announcedAt = new ChurnMap<ActorId, number>();
 
   /** Notes that `read` is sent. */
   begin(read: string): void {

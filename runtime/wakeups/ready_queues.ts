@@ -22,11 +22,13 @@ import {
   RESCAN_KEYS_MAX,
   WINDOW_READ_MAX,
 } from "../limits.ts";
+import { ChurnMap } from "../memory/churn_map.ts";
+import { pushed } from "../memory/short_lists.ts";
 import { baseLane, type DueEntry, hasKey, isLargeLane, laneWithoutKey } from "../snapshot.ts";
 import { HeldKeys, type HeldKeysOptions } from "./held_keys.ts";
-import { type Lanes, Matcher } from "./matcher.ts";
+import { type Lanes, Matcher, type Turn } from "./matcher.ts";
 import { ReadyLane } from "./ready_lane.ts";
-import type { DueActors, Reserved, Run } from "./wake_admission.ts";
+import type { DueActors, Reserved } from "./wake_admission.ts";
 import { WantedReads } from "./wanted_reads.ts";
 import type { LanePart, WindowBounds, WindowRead } from "./window_events.ts";
 
@@ -107,9 +109,12 @@ function largeBoundsIn(queue: ReadyQueue): Pick<ReadyQueue, "readyMax"> {
 export class ReadyQueues<Entry extends DueEntry> {
   readonly keys: HeldKeys;
   readonly #options: ReadyQueuesOptions<Entry>;
-  readonly #queues = new Map<string, ReadyQueue>();
-  readonly #lanes = new Map<string, QueueLane<Entry>>();
+  readonly #queues = new ChurnMap<string, ReadyQueue>();
+  readonly #lanes = new ChurnMap<string, QueueLane<Entry>>();
   readonly #matcher: Matcher;
+  readonly #due: DueActors;
+  /** Of the latest call of `due`. */
+  #taking: TakeOptions<Entry> | undefined;
   /** Changed lanes, which may need a read, or be dropped. */
   #changed: QueueLane<Entry>[] = [];
   readonly #wanting = {
@@ -128,7 +133,18 @@ export class ReadyQueues<Entry extends DueEntry> {
 
   constructor(options: ReadyQueuesOptions<Entry>) {
     this.#options = options;
-    this.#matcher = new Matcher(options.poolOf);
+    const matcher = this.#matcher = new Matcher(options.poolOf);
+    const lanes: Lanes = {
+      perSecond: () => this.#taking!.perSecond,
+      offer: (name, turn) => this.#take(this.#lanes.get(name)!, turn),
+    };
+    this.#due = {
+      pools: () => matcher.pools(),
+      sizeOf: (pool) => matcher.sizeOf(pool),
+      frontOf: (pool) => matcher.frontOf(pool),
+      match: (consumers) => matcher.match(consumers, lanes),
+      take: (demand) => matcher.take(demand, lanes),
+    };
     this.keys = new HeldKeys({
       ...options,
       isPaused: (name) => this.#staysInStore(name),
@@ -252,11 +268,7 @@ export class ReadyQueues<Entry extends DueEntry> {
 
   /** The entries, for those who take some now. */
   due(options: TakeOptions<Entry>): DueActors {
-    const lanes: Lanes = {
-      perSecond: options.perSecond,
-      offer: (name, { demand, most, pool }) =>
-        this.#take(this.#lanes.get(name)!, { most, options }, (run) => demand.reserve(run, pool)),
-    };
+    this.#taking = options;
     const matcher = this.#matcher;
     this.#lookAtChanged();
     if (this.#mustRegroup) {
@@ -265,13 +277,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       if (this.keys.regroup()) matcher.unblockOldest(Infinity);
     }
     this.#mustRegroup = false;
-    return {
-      pools: () => matcher.pools(),
-      sizeOf: (pool) => matcher.sizeOf(pool),
-      frontOf: (pool) => matcher.frontOf(pool),
-      match: (consumers) => matcher.match(consumers, lanes),
-      take: (demand) => matcher.take(demand, lanes),
-    };
+    return this.#due;
   }
 
   /** The reads that must begin now (wakeups.L4). Each lane is to be answered by `scanDone` or `scanFailed`. */
@@ -280,6 +286,7 @@ export class ReadyQueues<Entry extends DueEntry> {
     this.keys.fill(nowMs);
     this.#lookAtChanged();
     const { plain, keyed } = this.#wanting;
+    if (plain.size + keyed.size === 0) return this.keys.reads();
     const { pageMax } = this.#options.bounds;
     const reads = this.#beginScans(plain, {
       lanes: LANE_READS_MAX - this.#calls.plain,
@@ -332,11 +339,8 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   /** 0: the lane's first entry is no longer the one that the matcher knew. */
-  #take(
-    lane: QueueLane<Entry>,
-    { most, options }: { readonly most: number; readonly options: TakeOptions<Entry> },
-    reserve: (run: Run) => Reserved,
-  ): Reserved {
+  #take(lane: QueueLane<Entry>, { demand, most, pool }: Turn): Reserved {
+    const options = this.#taking!;
     const first = lane.peek();
     if (first === undefined || first.wakeAtMs > options.untilMs) {
       if (first !== undefined) {
@@ -347,7 +351,7 @@ export class ReadyQueues<Entry extends DueEntry> {
       return 0;
     }
     const run = lane.run(most, options.untilMs);
-    const count = reserve(run);
+    const count = demand.reserve(run, pool);
     if (count === "no-key" && lane.hasKey) this.keys.refused(lane.name);
     if (typeof count === "string") return count;
     lane.pop(count);
@@ -358,13 +362,15 @@ export class ReadyQueues<Entry extends DueEntry> {
   }
 
   #touch(lane: QueueLane<Entry>): void {
-    if (!lane.isChanged) this.#changed.push(lane);
+    if (!lane.isChanged) this.#changed = pushed(this.#changed, lane);
     lane.isChanged = true;
   }
 
   #lookAtChanged(): void {
-    if (this.#changed.length === 0) return;
-    for (const lane of this.#changed.splice(0)) if (lane.isChanged) this.#lookAt(lane);
+    const changed = this.#changed;
+    if (changed.length === 0) return;
+    this.#changed = [];
+    for (const lane of changed) if (lane.isChanged) this.#lookAt(lane);
   }
 
   /** Drops the lane, or tells the matcher what it has, and notes whether it must be read. */

@@ -4,6 +4,7 @@
  * Cost: O(1) for such items; any other is put in its place by a binary search and a move of those behind it.
  * @module
  */
+import { pushed } from "../memory/short_lists.ts";
 import type { Before } from "./heap.ts";
 
 export class SortedList<Item> {
@@ -24,8 +25,12 @@ export class SortedList<Item> {
 
   add(item: Item): void {
     const items = this.#items;
-    let [low, high] = [this.#first, items.length - 1];
-    if (high < low || !this.before(item, items[high]!)) return void items.push(item);
+    let low = this.#first;
+    let high = items.length - 1;
+    if (high < low || !this.before(item, items[high]!)) {
+      this.#items = pushed(items, item);
+      return;
+    }
     while (low < high) {
       const middle = (low + high) >> 1;
       if (this.before(item, items[middle]!)) high = middle;

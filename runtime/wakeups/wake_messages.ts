@@ -38,7 +38,8 @@ export class WakeMessages {
 
   /** Wakes actors; `ended` is called once for each, when its message was handled or could not be delivered. */
   wake(entries: readonly DueEntry[], ended: (entry: DueEntry, end: WakeEnd) => void): void {
-    let [lane, kind] = ["", ""];
+    let lane = "";
+    let kind = "";
     for (const entry of entries) {
       if (entry.lane !== lane) kind = kindOfLane(lane = entry.lane);
       const { id } = entry;

@@ -18,6 +18,7 @@
 import { reportIfBug } from "../caught_bug.ts";
 import { invariant } from "../fault.ts";
 import { ChurnMap } from "../memory/churn_map.ts";
+import { filtered } from "../memory/short_lists.ts";
 import type { Clock, Timer } from "../clock.ts";
 import type { ActorId } from "../ids.ts";
 import {
@@ -30,7 +31,12 @@ import {
 } from "../limits.ts";
 import { type DueEntry, hasKey } from "../snapshot.ts";
 import { IndexReader, type IndexReaderOptions } from "./index_reader_driver.ts";
-import { type WakeAdmission, type WakeDecision, WAKES_AT_ONCE_MAX } from "./wake_admission.ts";
+import {
+  type DueActors,
+  type WakeAdmission,
+  type WakeDecision,
+  WAKES_AT_ONCE_MAX,
+} from "./wake_admission.ts";
 import { NearWindow } from "./near_window.ts";
 import { PassedOver } from "./passed_over_driver.ts";
 import {
@@ -46,6 +52,7 @@ const IDLE_AFTER_RESCANS = 3;
 const IDLE_RESCANS_PER_READ = 10;
 /** Entries that `dueSoon` returns. */
 const DUE_SOON_MAX = 1_024;
+const TICK: WindowEvent = { kind: "tick" };
 
 export interface WakeupsOptions
   extends Pick<IndexReaderOptions, "store" | "owned" | "isActive" | "activeCount"> {
@@ -143,7 +150,7 @@ export class WakeupsDriver {
   start(): void {
     this.#every("rescan", WINDOW_RESCAN_MS, () => this.#rescanInTurn());
     this.#every("overdue", OVERDUE_EVERY_MS, () => this.#tellOverdue());
-    this.#feed({ kind: "tick" });
+    this.#feed(TICK);
   }
 
   /** These entries were committed or moved. */
@@ -163,8 +170,8 @@ export class WakeupsDriver {
   }
 
   /** Matches now, which must not be during a match or a round. Returns the proposed actors that get capacity, in turn. */
-  admit(): ActorId[] {
-    return this.#pumpNow().map(({ id }) => id).filter((id) => this.#admitted.has(id));
+  admit(): readonly ActorId[] {
+    return filtered(this.#pumpNow().map(({ id }) => id), (id) => this.#admitted.has(id));
   }
 
   /** Wakes such an actor now. It must be in memory. */
@@ -212,19 +219,16 @@ export class WakeupsDriver {
   pump(): void {
     if (this.#pumping || this.#closed) return;
     this.#pumping = true;
-    queueMicrotask(() => {
-      this.#pumping = false;
-      this.#pumpNow();
-    });
+    queueMicrotask(this.#pumpAsPlanned);
   }
 
   /** Reads the index again: it may hold entries that were not announced, or that could not be woken. */
   rescan(): void {
-    for (const id of this.#unreached) this.#feed({ kind: "woken", id }, { pump: false });
+    for (const id of this.#unreached) this.#step({ kind: "woken", id });
     this.#unreached.clear();
     this.#keyedPause = Math.max(0, this.#keyedPause - 1);
     this.#window.markStale({ withKeys: this.#keyedPause === 0 });
-    this.#feed({ kind: "tick" });
+    this.#feed(TICK);
   }
 
   /** This node has gained shards, and wakes their actors, too. */
@@ -253,30 +257,36 @@ export class WakeupsDriver {
     this.#writes = writes;
     if (!this.isIdle || this.#quietRescans % IDLE_RESCANS_PER_READ === 0) return this.rescan();
     this.#window.retryRefused(); // (wakeups.K3)
-    this.#feed({ kind: "tick" });
+    this.#feed(TICK);
   }
 
   /** Returns the entries that need not wait for a decision. */
   #pumpNow(): readonly DueEntry[] {
-    const { clock, admission: gate, mayWake } = this.#options;
+    const { clock, mayWake } = this.#options;
     if (this.#closed || !mayWake()) return [];
-    const nowMs = clock.wallMs();
-    const taken = this.#window.take(nowMs, (due) => gate.match(due));
+    const taken = this.#window.take(clock.wallMs(), this.#match);
     if (taken.length >= WAKES_AT_ONCE_MAX) this.#pumpInNextTurn();
-    const now = taken.filter((entry) => !this.#isPutOff(entry, gate.beforeWake?.(entry)));
-    this.#wake(now);
-    this.#feed({ kind: "tick" }, { pump: false });
+    const now = filtered(taken, this.#wakesNow);
+    if (now.length > 0) this.#wake(now);
+    this.#step(TICK);
     this.#setNextTimer();
     return now;
   }
 
   #pumpInNextTurn(): void {
     this.#pumping = true;
-    this.#options.clock.after(0, () => {
-      this.#pumping = false;
-      this.#pumpNow();
-    });
+    this.#options.clock.after(0, this.#pumpAsPlanned);
   }
+
+  readonly #pumpAsPlanned = (): void => {
+    this.#pumping = false;
+    this.#pumpNow();
+  };
+
+  readonly #match = (due: DueActors): void => this.#options.admission.match(due);
+
+  readonly #wakesNow = (entry: DueEntry): boolean =>
+    !this.#isPutOff(entry, this.#options.admission.beforeWake?.(entry));
 
   readonly #ended = (entry: DueEntry, end: WakeEnd): void => {
     const next = end === "handled" ? this.#options.admission.afterWake?.(entry) : undefined;
@@ -302,12 +312,12 @@ export class WakeupsDriver {
 
   /** (wakeups.K5) */
   #wake(entries: readonly DueEntry[]): void {
-    const stored: DueEntry[] = [];
-    for (const entry of entries) {
-      if (this.#window.isProvisional(entry.id)) this.#admitted.set(entry.id, entry);
-      else stored.push(entry);
-    }
-    this.#options.wake(stored, this.#ended);
+    const stored = filtered(entries, (entry) => {
+      if (!this.#window.isProvisional(entry.id)) return true;
+      this.#admitted.set(entry.id, entry);
+      return false;
+    });
+    if (stored.length > 0) this.#options.wake(stored, this.#ended);
   }
 
   #woken(entry: DueEntry, end: WakeEnd): void {
@@ -327,12 +337,16 @@ export class WakeupsDriver {
     this.pump();
   }
 
-  #feed(event: WindowEvent, options: { pump: boolean } = { pump: true }): void {
+  #feed(event: WindowEvent): void {
+    this.#step(event);
+    this.pump();
+  }
+
+  /** Passes an event to the window, and begins the reads that it requires. */
+  #step(event: WindowEvent): void {
     if (this.#closed) return;
-    for (const read of this.#window.step(event, this.#options.clock.wallMs())) {
-      void this.#read(read);
-    }
-    if (options.pump) this.pump();
+    const reads = this.#window.step(event, this.#options.clock.wallMs());
+    for (const read of reads) void this.#read(read);
   }
 
   async #read(read: WindowRead): Promise<void> {

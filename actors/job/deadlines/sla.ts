@@ -36,7 +36,10 @@ export function hasSla({ sla }: Pick<JobSpec, "sla">): boolean {
 
 /** `job` with every miss up to `nowMs` in `breached`; the same object when there is no new one. */
 export function withBreaches(job: JobState, nowMs: number): JobState {
-  if (!hasSla(job.spec) || isUnreleased(job)) return job;
+  return hasSla(job.spec) && !isUnreleased(job) ? judged(job, nowMs) : job;
+}
+
+function judged(job: JobState, nowMs: number): JobState {
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(job.spec);
   const late: ServiceLevel[] = [];
   const judge = (level: ServiceLevel, reachedMs: number, byMs: number | null): void => {

@@ -13,6 +13,8 @@ export function corrupt(what: string, why: string): Fault {
   return new Fault("job.decode", "corrupt", { message: `${what}: ${why}` });
 }
 
+const NONE: readonly never[] = [];
+
 /** One stored JSON object. Every reader throws a `corrupt` fault that names the field. */
 export class Fields {
   readonly #what: string;
@@ -57,7 +59,7 @@ export class Fields {
   /** A list, empty when it is missing; the caller checks its items. */
   list(key: string): readonly unknown[] {
     const value = this.raw(key);
-    if (value === undefined) return [];
+    if (value === undefined) return NONE;
     if (!Array.isArray(value)) throw this.wrong(key, "list");
     return value;
   }
@@ -65,14 +67,18 @@ export class Fields {
   /** A list of texts, empty when it is missing. */
   texts(key: string): readonly string[] {
     const list = this.list(key);
-    for (const item of list) if (typeof item !== "string") throw this.wrong(key, "list of texts");
-    return list as readonly string[];
+    if (!list.every(isText)) throw this.wrong(key, "list of texts");
+    return list;
   }
 
   /** The fault for a field that is not `expected`. */
   wrong(key: string, expected: string): Fault {
     return corrupt(this.#what, `field ${JSON.stringify(key)} is not a ${expected}`);
   }
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === "string";
 }
 
 function bitOf(key: string): number {

@@ -89,34 +89,45 @@ export function encodeHead(job: JobState): string {
   if (job.upfront !== undefined) head.F = job.upfront;
   if (job.tail !== undefined) head.T = [job.tail.lines, job.tail.storedChars];
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
-  const details = job.attempts.map(({ error }) => encodeDetails(error));
-  const workers = job.attempts.map(({ worker }) => worker);
-  const { firstStartedAtMs } = job;
-  const watchedToMs = job.turn?.watchedToMs;
-  return annotate(JSON.stringify(head), {
-    e: encodeDetails(job.error),
-    a: details.some(Boolean) ? details : undefined,
-    w: workers.some(Boolean) ? workers : undefined,
-    j: job.lastJoin,
-    P: job.afterParentsMs,
-    F: job.followers,
-    k: job.checkpointNote,
-    l: job.suspicion?.level,
-    t: job.suspicion?.trialMs,
-    i: job.changedBy,
-    d: job.cancelledBy,
-    s: job.status,
-    f: job.statusBeforeError,
-    b: job.begun,
-    c: job.keyWarning,
-    r: job.returns,
-    p: job.postponements,
-    q: job.cooldowns,
-    S: job.stream,
-    g: typeof firstStartedAtMs === "number" ? firstStartedAtMs - birthMs : firstStartedAtMs,
-    u: job.submitted?.length ? job.submittedTraits : undefined,
-    o: watchedToMs === undefined ? undefined : watchedToMs - birthMs,
-  });
+  return annotate(JSON.stringify(head), annotationsOf(job));
+}
+
+function annotationsOf(job: JobState): Record<string, unknown> {
+  const { createdAtMs: birthMs, attempts, firstStartedAtMs, suspicion } = job;
+  const notes: Record<string, unknown> = {};
+  if (job.error !== null) notes.e = encodeDetails(job.error);
+  if (attempts.some(detailsOf)) notes.a = attempts.map(detailsOf);
+  if (attempts.some(workerOf)) notes.w = attempts.map(workerOf);
+  if (job.lastJoin !== undefined) notes.j = job.lastJoin;
+  if (job.afterParentsMs !== undefined) notes.P = job.afterParentsMs;
+  if (job.followers !== undefined) notes.F = job.followers;
+  if (job.checkpointNote !== undefined) notes.k = job.checkpointNote;
+  if (suspicion) notes.l = suspicion.level;
+  if (suspicion) notes.t = suspicion.trialMs;
+  if (job.changedBy !== undefined) notes.i = job.changedBy;
+  if (job.cancelledBy !== undefined) notes.d = job.cancelledBy;
+  if (job.status !== undefined) notes.s = job.status;
+  if (job.statusBeforeError !== undefined) notes.f = job.statusBeforeError;
+  if (job.begun !== undefined) notes.b = job.begun;
+  if (job.keyWarning !== undefined) notes.c = job.keyWarning;
+  if (job.returns !== undefined) notes.r = job.returns;
+  if (job.postponements !== undefined) notes.p = job.postponements;
+  if (job.cooldowns !== undefined) notes.q = job.cooldowns;
+  if (job.stream !== undefined) notes.S = job.stream;
+  if (firstStartedAtMs !== undefined) {
+    notes.g = firstStartedAtMs === null ? null : firstStartedAtMs - birthMs;
+  }
+  if (job.submitted?.length) notes.u = job.submittedTraits;
+  if (job.turn?.watchedToMs !== undefined) notes.o = job.turn.watchedToMs - birthMs;
+  return notes;
+}
+
+function detailsOf({ error }: AttemptRecord): unknown {
+  return encodeDetails(error);
+}
+
+function workerOf({ worker }: AttemptRecord): string | undefined {
+  return worker;
 }
 
 /** Reads a head, given the job's immutable part; throws a `corrupt` fault. */
@@ -227,12 +238,13 @@ function decodeBegun(value: unknown): BegunStep {
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {
   const { number, token, node, boot, startedAtMs, cancelling, worker } = running;
-  const known: unknown[] = [number, token, node, boot, startedAtMs - birthMs];
+  const startedMs = startedAtMs - birthMs;
   if (worker !== undefined) {
-    const { id, leaseMs, poll, isLimited } = worker;
-    known.push(cancelling ? 1 : 0, [id, leaseMs, poll, isLimited ? 1 : 0]);
-  } else if (cancelling) known.push(1);
-  return known;
+    const assigned = [worker.id, worker.leaseMs, worker.poll, worker.isLimited ? 1 : 0];
+    return [number, token, node, boot, startedMs, cancelling ? 1 : 0, assigned];
+  }
+  const known = [number, token, node, boot, startedMs];
+  return cancelling ? [...known, 1] : known;
 }
 
 function decodeRunning(list: readonly unknown[], birthMs: number): RunningAttempt {

@@ -43,7 +43,9 @@ export function withInheritedKeys(jobs: JobBehaviour, rules: KeyRules): JobBehav
     ...jobs,
     receive: (job, message, context) => {
       const step = jobs.receive(job, message, context);
-      return step.state === job ? step : withWarningLogged(withKeys(step, { job, rules, context }));
+      if (step.state === job) return step;
+      const creates = step.carries?.inserts !== undefined;
+      return withWarningLogged(creates ? withKeys(step, { job, rules, context }) : step);
     },
   };
 }
@@ -62,6 +64,7 @@ interface Keyed {
   readonly warning?: string | undefined;
 }
 
+/** For a step with inserts. */
 function withKeys(
   step: JobStep,
   { job, rules, context: { id, nowMs } }: {
@@ -72,13 +75,12 @@ function withKeys(
 ): JobStep {
   const { spec: parent, keyWarning, finishedAtMs, waits } = step.state;
   const { concurrencyKey, callersTurns = [] } = parent;
-  if (step.carries?.inserts === undefined) return step;
   if (concurrencyKey === null && callersTurns.length === 0) return step;
   const keepsTurn = job.turn !== undefined && finishedAtMs === null;
   const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
-  const inserts = step.carries.inserts.map((draft) =>
+  const inserts = step.carries!.inserts!.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
       const isAwaited = isChildId(draft.id);

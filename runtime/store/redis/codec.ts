@@ -6,6 +6,7 @@ import { Packr, Unpackr } from "../../deps.ts";
 import { invariant, unreachable } from "../../fault.ts";
 import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
+import { pushed } from "../../memory/short_lists.ts";
 import type { Draft, Indexing, Snapshot } from "../../snapshot.ts";
 import { claimOf, haveSameShape, insertedBy } from "../batch.ts";
 import type {
@@ -54,42 +55,62 @@ export function packWrites(batch: readonly NumberedWrite[]): Uint8Array {
   const writes = new WriteList(shapes);
   for (const { write, serial } of batch) writes.add(write, serial);
   const hasInserts = batch.some(({ write }) => write.kind === "insert");
-  const fenced = Array.from(writes.fenced, String);
+  const fenced = writes.fenced.map(String);
   return pack([shapes.list, writes.ids, writes.fields, hasInserts, fenced]);
 }
 
+/** So many shapes of a batch are found by comparing them, which is cheaper than making a key. */
+const COMPARED_SHAPES_MAX = 8;
+
 /** The distinct shapes of one batch. */
 class Shapes {
-  readonly list: [...ShapeParts, uses: number][] = [];
-  readonly #places = new Map<string, number>();
+  list: [...ShapeParts, uses: number][] = [];
+  /** An indexing for each of the first shapes, and the places of the others. */
+  #first: Indexing[] = [];
+  #others: Map<string, number> | undefined;
   #last: Indexing | undefined;
   #lastPlace = 0;
 
   /** The index of an indexing's shape, from 1 as in Lua. */
   placeOf(index: Indexing): number {
     if (this.#last === undefined || !haveSameShape(index, this.#last)) {
-      const { lane, rank, tally, labels } = this.#last = index;
-      const key = JSON.stringify([lane, rank, tally, labels]);
-      this.#lastPlace = this.#places.get(key) ?? this.list.push([lane, rank, tally, labels, 0]);
-      this.#places.set(key, this.#lastPlace);
+      this.#lastPlace = this.#findOrAdd(this.#last = index);
     }
     (this.list[this.#lastPlace - 1] as [...ShapeParts, number])[4]++;
     return this.#lastPlace;
+  }
+
+  #findOrAdd(index: Indexing): number {
+    for (let at = 0; at < this.#first.length; at++) {
+      if (haveSameShape(index, this.#first[at]!)) return at + 1;
+    }
+    const { lane, rank, tally, labels } = index;
+    if (this.#first.length < COMPARED_SHAPES_MAX) this.#first = pushed(this.#first, index);
+    else {
+      const key = JSON.stringify([lane, rank, tally, labels]);
+      const place = (this.#others ??= new Map<string, number>()).get(key);
+      if (place !== undefined) return place;
+      this.#others.set(key, this.list.length + 1);
+    }
+    this.list = pushed(this.list, [lane, rank, tally, labels, 0]);
+    return this.list.length;
   }
 }
 
 /** Writes as an id and ten fields each: the number of a function of `apply.lua`, and its arguments. */
 class WriteList {
-  readonly ids: ActorId[] = [];
+  ids: ActorId[] = [];
   readonly fields: unknown[] = [];
   /** The shards whose epochs are checked. */
-  readonly fenced = new Set<ShardId>();
+  fenced: ShardId[] = [];
 
   constructor(private readonly shapes: Shapes) {}
 
   add(write: Write, serial: number): void {
     const claim = claimOf(write);
-    if (claim !== undefined) this.fenced.add(claim.shard);
+    if (claim !== undefined && !this.fenced.includes(claim.shard)) {
+      this.fenced = pushed(this.fenced, claim.shard);
+    }
     switch (write.kind) {
       case "insert":
         return this.#insert(insertedBy(write), serial, claim?.epoch);
@@ -105,7 +126,7 @@ class WriteList {
       }
       case "append": {
         const { id, shard, epoch, stream, lines } = write;
-        this.ids.push(id);
+        this.ids = pushed(this.ids, id);
         return void this.fields.push(
           3,
           shard,
@@ -137,7 +158,7 @@ class WriteList {
   #begin(kind: number, { id, shard, head, index }: Draft | Transition): void {
     const { wakeAtMs, expireAtMs } = index;
     const shape = this.shapes.placeOf(index);
-    this.ids.push(id);
+    this.ids = pushed(this.ids, id);
     this.fields.push(kind, shard, head, wakeAtMs ?? NEVER, expireAtMs ?? NEVER, shape);
   }
 

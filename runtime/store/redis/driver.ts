@@ -183,10 +183,14 @@ export class RedisStore implements Store {
     if (this.#groups.length === 1 && batch.length > 0) {
       return (await this.#group(0).apply(batch.map((write) => ({ write, serial: 0 })))).outcomes;
     }
+    return await this.#applyInGroups(batch);
+  }
+
+  #applyInGroups(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     const parts = this.#spread.parts(this.#numbered(batch), ({ write }) => {
       return this.#spread.ofShard(write.kind === "insert" ? write.draft.shard : write.shard);
     });
-    return await this.#byGroup("apply", parts, async (group, writes) => {
+    return this.#byGroup("apply", parts, async (group, writes) => {
       const { outcomes, newest } = await group.apply(writes);
       this.#newest = Math.max(this.#newest, newest);
       return outcomes;

@@ -63,6 +63,9 @@ export class GroupMapping {
 
   /** `items` by group, each group's in their order; groups without any are left out. Cost: O(items). */
   parts<Item>(items: readonly Item[], groupOf: (item: Item) => number): GroupPart<Item>[] {
+    if (this.groups === 1 && items.length > 0) {
+      return [{ group: 0, items, places: items.map((_, place) => place) }];
+    }
     const parts = new Map<number, { group: number; items: Item[]; places: number[] }>();
     items.forEach((item, place) => {
       const group = groupOf(item);

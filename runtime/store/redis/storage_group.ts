@@ -109,11 +109,11 @@ export class StorageGroup implements LaneSource {
   ) {}
 
   /** Applies a batch; `newest`: the group's highest serial then. */
-  async apply(
+  apply(
     batch: readonly NumberedWrite[],
   ): Promise<{ readonly outcomes: readonly WriteOutcome[]; readonly newest: number }> {
-    const answer = await this.#apply("apply", batch);
-    return outcomesOf(answer as number[], batch.length);
+    const writes = batch.length;
+    return this.#apply("apply", batch).then((answer) => outcomesOf(answer as number[], writes));
   }
 
   /** Resolves when the replicas have all earlier writes of the server (redis.RC3). */

@@ -12,6 +12,7 @@ import type { Clock } from "../../clock.ts";
 import { Fault } from "../../fault.ts";
 import { shardOf } from "../../ids.ts";
 import { WINDOW_RESCAN_MS } from "../../limits.ts";
+import { filtered, pushed } from "../../memory/short_lists.ts";
 import type { Mutable } from "../../mutable.ts";
 import type { ShardOwnership } from "../../shards/shard_ownership_driver.ts";
 import { type DueEntry, insertedEntry, type Snapshot } from "../../snapshot.ts";
@@ -90,7 +91,8 @@ export class Inserter {
       }
       const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
       const pending = { snapshot, receipt, at, done, proposed: undefined, firstWrite: undefined };
-      if (this.#unsent.push(pending) === 1) queueMicrotask(() => this.#flush({ mayWake: true }));
+      this.#unsent = pushed(this.#unsent, pending);
+      if (this.#unsent.length === 1) queueMicrotask(() => this.#flush({ mayWake: true }));
     });
     if (this.#unsent.length >= BULK_INSERTS_MIN) this.#flush({ mayWake: false });
   }
@@ -99,7 +101,7 @@ export class Inserter {
     const batch = this.#unsent;
     this.#unsent = [];
     const nowMs = this.options.clock.wallMs();
-    const proposed = batch.filter((pending) => this.#propose(pending, nowMs));
+    const proposed = filtered(batch, (pending) => this.#propose(pending, nowMs));
     if (mayWake && proposed.length > 0 && !repeatsId(batch)) this.#wake(proposed);
     this.#send(batch);
   }
@@ -123,7 +125,8 @@ export class Inserter {
     for (const id of admitted) {
       const pending = byId.get(id);
       if (pending === undefined) continue; // Its insert is under way.
-      const onWrite = (write: FirstWrite) => pending.firstWrite = { ...write, turn: ++this.#turns };
+      const onWrite = ({ transition, member, notApplied }: FirstWrite) =>
+        pending.firstWrite = { transition, member, notApplied, turn: ++this.#turns };
       if (directory.activateUnstored(pending.snapshot, onWrite)) wakeups.wakeUnstored(id);
     }
     directory.rounds.run();
@@ -144,7 +147,7 @@ export class Inserter {
     outcomes: readonly (WriteOutcome | Fault)[],
   ): void => {
     const { loader, wakeups } = this.options;
-    const created = batch.filter((_, place) => isApplied(outcomes[place]!));
+    const created = filtered(batch, (_, place) => isApplied(outcomes[place]!));
     this.#inserted(created);
     for (const { at, done, snapshot } of created) done(at, { kind: "created", snapshot });
     this.#concludeWakeUps(created);
@@ -158,11 +161,11 @@ export class Inserter {
   };
 
   #concludeWakeUps(created: readonly Pending[]): void {
-    const woken = created.filter(({ firstWrite }) => firstWrite !== undefined)
-      .sort((one, other) => one.firstWrite!.turn - other.firstWrite!.turn);
-    const moved: RoundMember[] = [];
+    const woken = filtered(created, ({ firstWrite }) => firstWrite !== undefined)
+      .toSorted((one, other) => one.firstWrite!.turn - other.firstWrite!.turn);
+    let moved: RoundMember[] = [];
     for (const pending of woken) {
-      if (transitionIn(pending)) moved.push(pending.firstWrite!.member);
+      if (transitionIn(pending)) moved = pushed(moved, pending.firstWrite!.member);
       else pending.firstWrite!.notApplied("left-out");
     }
     if (moved.length > 0) this.options.directory.rounds.applied(moved);

@@ -4,11 +4,12 @@
  * @module
  */
 import type { ActorId } from "../../ids.ts";
+import { ChurnMap } from "../../memory/churn_map.ts";
 import type { Snapshot } from "../../snapshot.ts";
 
 export class SnapshotCache {
-  #young = new Map<ActorId, Snapshot>();
-  #old = new Map<ActorId, Snapshot>();
+  #young = new ChurnMap<ActorId, Snapshot>();
+  #old = new ChurnMap<ActorId, Snapshot>();
   /** Of all that were put into the young generation. */
   #youngChars = 0;
   /** Of those that each generation still has. */
@@ -33,7 +34,7 @@ export class SnapshotCache {
     this.#held.young += charsOf(snapshot);
     if (this.#youngChars < this.charsMax / 2) return;
     this.#old = this.#young;
-    this.#young = new Map();
+    this.#young = new ChurnMap();
     this.#youngChars = 0;
     this.#held = { young: 0, old: this.#held.young };
   }
@@ -57,7 +58,7 @@ export function charsOf({ head, body }: Snapshot): number {
   return head.length + body.length;
 }
 
-function takeFrom(generation: Map<ActorId, Snapshot>, id: ActorId): Snapshot | undefined {
+function takeFrom(generation: ChurnMap<ActorId, Snapshot>, id: ActorId): Snapshot | undefined {
   const snapshot = generation.get(id);
   if (snapshot !== undefined) generation.delete(id);
   return snapshot;
