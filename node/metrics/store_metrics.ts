@@ -81,14 +81,16 @@ export class StoreMetrics {
     ];
   }
 
-  async #apply(store: Store, batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
+  #apply(store: Store, batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     this.#batch.observe(batch.length);
-    const outcomes = await this.#timed(this.#commit, () => store.apply(batch));
-    outcomes.forEach(({ kind }, at) => {
-      this.#writes[kind]++;
-      if (kind === "applied") this.#cameWith(batch[at] as Write);
+    return this.#timed(this.#commit, () => store.apply(batch)).then((outcomes) => {
+      for (let at = 0; at < outcomes.length; at++) {
+        const { kind } = outcomes[at]!;
+        this.#writes[kind]++;
+        if (kind === "applied") this.#cameWith(batch[at]!);
+      }
+      return outcomes;
     });
-    return outcomes;
   }
 
   #cameWith(write: Write): void {

@@ -121,6 +121,22 @@ export function lagMsOf(job: JobState): number | null {
   return job.running === null ? null : Math.max(0, job.running.startedAtMs - lateFromMs(job));
 }
 
+/** An entry of the ring has its usual fields from the start: V8 keeps later ones in a second, growing object. */
+function blankEvent(): Mutable<StreamedEvent> {
+  return {
+    jobId: "",
+    version: 0,
+    state: "pending",
+    name: "",
+    queue: "",
+    attempt: 0,
+    progress: null,
+    lagMs: null,
+    atMs: 0,
+    sequence: 0,
+  };
+}
+
 /** The feed of one node. `boot` names this process start; `heldMax` is for tests. */
 export class BufferedFeed implements WritableJobFeed {
   readonly boot: string;
@@ -157,7 +173,7 @@ export class BufferedFeed implements WritableJobFeed {
   /** Numbers, holds and hands on one change (events.F1). Cost: O(its own listeners). */
   publish(change: JobChange): void {
     const sequence = ++this.#published;
-    const held = this.#ring[(sequence - 1) % this.#heldMax] ??= {} as Mutable<StreamedEvent>;
+    const held = this.#ring[(sequence - 1) % this.#heldMax] ??= blankEvent();
     held.jobId = change.jobId;
     held.version = change.version;
     held.state = change.state;

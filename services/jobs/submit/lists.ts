@@ -24,22 +24,26 @@ export function layer<Item, Passed>(
 ): SubmitAll<Item> {
   return (items, answer) => {
     const passed: Passed[] = [];
-    const places: number[] = [];
+    // Where those that are passed on stand in `items`; undefined while each stands where it stood.
+    let places: number[] | undefined;
     for (let at = 0; at < items.length; at++) {
       try {
         const result = step(items[at]!);
         if (result instanceof Promise) answerWith(result, at, answer);
         else {
+          if (passed.length < at) (places ??= [...passed.keys()]).push(at);
           passed.push(result);
-          places.push(at);
         }
       } catch (error) {
         answer(at, errorOf(error));
       }
     }
-    if (passed.length === items.length) next(passed, answer);
-    else next(passed, (at, result) => answer(places[at]!, result));
+    next(passed, places === undefined ? answer : answeringAt(places, answer));
   };
+}
+
+function answeringAt(places: readonly number[], answer: SubmitAnswer): SubmitAnswer {
+  return (at, result) => answer(places[at]!, result);
 }
 
 /** Answers the submission at `at` when `outcome` settles. */
