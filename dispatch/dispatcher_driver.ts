@@ -14,6 +14,7 @@
 import { unreachable } from "../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
+import { pushed } from "../runtime/memory/short_lists.ts";
 import { baseLane, type DueEntry, laneWithoutKey, type Snapshot } from "../runtime/snapshot.ts";
 import type {
   DueActors,
@@ -184,7 +185,7 @@ export class Dispatcher implements WakeAdmission {
         if (this.#changes.length === 0) this.#changedAtMs = this.#options.clock.wallMs();
         const { before, after, runMs, skippedVersions, hasPassed } = effect;
         const atMs = this.#changedAtMs;
-        return void this.#changes.push({
+        this.#changes = pushed(this.#changes, {
           id,
           version,
           skippedVersions,
@@ -194,6 +195,7 @@ export class Dispatcher implements WakeAdmission {
           runMs,
           hasPassed,
         });
+        return;
       }
       case "run":
         return this.#run(id, effect);

@@ -7,6 +7,7 @@
  * Invariant: dispatch.HL2. Loading or removing a handler rewrites no waiting job.
  * @module
  */
+import { pushed } from "../runtime/memory/short_lists.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../runtime/snapshot.ts";
 import {
   type Demand,
@@ -102,11 +103,11 @@ export class NodeRunner implements Runner {
   /** Its pools that have due jobs which don't wait for a sandbox, with free slots or without. */
   poolsIn(due: Pick<Matching, "pools">, { withSlots }: { withSlots: boolean }): NodePool[] {
     const { slots } = this.#options;
-    const pools: NodePool[] = [];
+    let pools: NodePool[] = [];
     for (const name of due.pools()) {
       const pool = this.#pools.get(name);
       if (pool === undefined || slots.freeFor(pool.line) > 0 !== withSlots) continue;
-      if (!(pool.need && this.sandboxes.shortageOf(pool.need))) pools.push(pool);
+      if (!(pool.need && this.sandboxes.shortageOf(pool.need))) pools = pushed(pools, pool);
     }
     return pools;
   }

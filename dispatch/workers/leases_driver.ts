@@ -17,6 +17,7 @@ import type { Timer } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { STORE_RETRY_MIN_MS } from "../../runtime/limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
+import { filtered } from "../../runtime/memory/short_lists.ts";
 import { TimeoutQueue } from "../../runtime/timeout_queue.ts";
 import type { Attempts } from "../attempts_driver.ts";
 import type { AttemptKey, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -191,10 +192,10 @@ export class Leases {
   }
 
   /** The attempts of a take that are still held. Their leases begin now: the first may have waited for the last. */
-  handOut(attempts: readonly HandedAttempt[], handout: Handout): HandedAttempt[] {
+  handOut(attempts: readonly HandedAttempt[], handout: Handout): readonly HandedAttempt[] {
     const leases = this.#byWorker.get(handout.workerId);
     const nowMs = this.#options.clock.monotonicMs();
-    return attempts.filter(({ token }) => {
+    return filtered(attempts, ({ token }) => {
       const lease = leases?.get(token);
       if (lease?.state !== "held") return false;
       lease.hold(nowMs, handout);

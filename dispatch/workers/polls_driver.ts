@@ -44,7 +44,7 @@ export interface PollsOptions {
   readonly clock: Clock;
   readonly self: InstanceId;
   /** From another node. */
-  readonly take: (from: InstanceId, request: TakeRequest) => Promise<HandedAttempt[]>;
+  readonly take: (from: InstanceId, request: TakeRequest) => Promise<readonly HandedAttempt[]>;
   readonly abandon: (from: InstanceId, request: TakeRequest) => void;
   /** For when `abandon` doesn't arrive, or its node has just lost the job's shard. */
   readonly lost: (take: LostTake) => void;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { POLLS_MAX } from "./limits.ts";
 import { Polls } from "./polls_driver.ts";
 import type { HandedAttempt, Offer, WorkerInfo } from "./protocol.ts";
 
@@ -81,4 +82,16 @@ Deno.test("a contested offer doesn't wait for a slow take once another poll is f
   const follows = polls.offered({ ...offer, isContested: true }, "c" as InstanceId);
   answer.resolve([]);
   assert.equal(await follows, true);
+});
+
+Deno.test("a poll that is answered and then abandoned makes room for only one other", () => {
+  const { polls, open } = setup();
+  const another = () => polls.open({ worker, number: 6, free: 1, waits: true });
+  for (let count = 1; count < POLLS_MAX; count++) another();
+  assert.equal(polls.hasRoom(worker), false);
+  open.stopWaiting();
+  open.abandon();
+  assert.equal(polls.hasRoom(worker), true);
+  another();
+  assert.equal(polls.hasRoom(worker), false);
 });

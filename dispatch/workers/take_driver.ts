@@ -7,6 +7,7 @@
  */
 import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
+import { pushed } from "../../runtime/memory/short_lists.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
 import { NOT_READY, SURPLUS } from "./lease_driver.ts";
 import type { Leases } from "./leases_driver.ts";
@@ -143,7 +144,7 @@ export class Take {
       return leases.giveBack(worker.id, { token: attempt.token }, why);
     }
     this.#chars = plus(this.#chars, chars);
-    this.#attempts.push(attempt);
+    this.#attempts = pushed(this.#attempts, attempt);
     if (this.#chars !== ANSWER_CHARS_MAX) return;
     // It has just become full, and doesn't wait for further histories to be read.
     clock.after(0, () => {

@@ -134,7 +134,7 @@ export class WorkerDispatcher {
   }
 
   /** Starts due jobs for a poll at the node `from`, and resolves with their attempts. */
-  take(request: TakeRequest, from: InstanceId): Promise<HandedAttempt[]> {
+  take(request: TakeRequest, from: InstanceId): Promise<readonly HandedAttempt[]> {
     const { clock, registry, leases, matchAgain, mayWork } = this.#options;
     const worker = registry.get(request.workerId)?.worker;
     if (worker === undefined || !this.#pools.fleetOf(worker.id) || !mayWork()) {
@@ -297,12 +297,12 @@ export class WorkerDispatcher {
     return { ...offer, except: { pool: fnv1a(name), workerIds } };
   }
 
-  #attemptsOf(take: Take): Promise<HandedAttempt[]> {
+  #attemptsOf(take: Take): Promise<readonly HandedAttempt[]> {
     this.#takes.set(take.request.id, take);
     return take.attempts().then((attempts) => this.#handOut(take, attempts));
   }
 
-  #handOut({ request }: Take, attempts: HandedAttempt[]): HandedAttempt[] {
+  #handOut({ request }: Take, attempts: HandedAttempt[]): readonly HandedAttempt[] {
     const { leases, peers } = this.#options;
     const { id, workerId, isOld = false } = request;
     this.#takes.delete(id);

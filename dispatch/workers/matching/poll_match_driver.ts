@@ -10,6 +10,7 @@
  * @module
  */
 import { invariant } from "../../../runtime/fault.ts";
+import { pushed } from "../../../runtime/memory/short_lists.ts";
 import { baseLane } from "../../../runtime/snapshot.ts";
 import type { Demand, NoRoom, Run } from "../../../runtime/wakeups/wake_admission.ts";
 import type { Matching, Reservation } from "../../runner.ts";
@@ -75,13 +76,13 @@ export class PollMatch {
     const known = this.#demands.get(take);
     if (known !== undefined) return known;
     const { due, host: { pools, trials } } = this;
-    const names: string[] = [];
+    let names: string[] = [];
     let part = 0;
     for (const name of due.pools()) {
       const pool = pools.named(name);
       if (pool === undefined) continue;
       if (pools.partOf(take.worker.id, pool) === 0 || !trials.allows(take, pool.jobs)) continue; // (worker.T4)
-      names.push(pool.name);
+      names = pushed(names, name);
       part += this.#partOf(take, pool) * due.sizeOf(pool.name);
     }
     const demand = due.demand(
