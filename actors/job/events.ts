@@ -82,10 +82,10 @@ export class JobEvents {
   /** `events` are committed. If a subscriber throws all the same, the others hear of them before this does. */
   publish(events: readonly JobEvent[]): void {
     const errors: unknown[] = [];
-    for (const changed of this.#changed) tell(changed, events, errors);
+    this.#changed.forEach((changed) => tell(changed, events, errors));
     const ends = filtered(events, isEnd);
     if (ends.length > 0) {
-      for (const ended of this.#ended) for (const end of ends) tell(ended, end, errors);
+      this.#ended.forEach((ended) => ends.forEach((end) => tell(ended, end, errors)));
     }
     if (errors.length > 0) throw errors[0];
   }

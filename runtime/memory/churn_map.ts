@@ -54,6 +54,11 @@ export class ChurnMap<Key, Value> {
     return [...this.#entries.values()];
   }
 
+  /** The values without a copy, for a loop as over the map itself. */
+  eachValue(): Iterable<Value> {
+    return this.#entries.values();
+  }
+
   [Symbol.iterator](): Iterator<[Key, Value]> {
     return this.#entries.entries();
   }

@@ -56,7 +56,9 @@ export class OwnedShards {
   /** How many shards are wanted and not owned. */
   get missing(): number {
     let count = 0;
-    for (const shard of this.#wanted) if (!this.#epochs.has(shard)) count++;
+    this.#wanted.forEach((shard) => {
+      if (!this.#epochs.has(shard)) count++;
+    });
     return count;
   }
 

@@ -26,7 +26,7 @@
  */
 import { invariant } from "../fault.ts";
 import { ChurnMap, ChurnSet } from "../memory/churn_map.ts";
-import { filtered } from "../memory/short_lists.ts";
+import { filtered, pushed } from "../memory/short_lists.ts";
 import { baseLane, laneWithoutKey } from "../snapshot.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import {
@@ -101,7 +101,9 @@ export class Matcher {
   /** The pools that have actors which are not blocked. */
   pools(): readonly string[] {
     if (this.#pools.size === 0) return NONE;
-    return filtered(this.#pools.values(), ({ size }) => size > 0).map(({ name }) => name);
+    let names: string[] = [];
+    for (const { name, size } of this.#pools.eachValue()) if (size > 0) names = pushed(names, name);
+    return names;
   }
 
   sizeOf(pool: string): number {
@@ -229,7 +231,7 @@ export class Matcher {
     const scope = hasOthers ? waiting?.consumers.limitOf(own.name) : undefined;
     if (scope === undefined) return { lane: own, own, scope, pools };
     const all = [...pools];
-    for (const pool of this.#pools.values()) {
+    for (const pool of this.#pools.eachValue()) {
       if (pool.size > 0 && !pools.includes(pool) && waiting?.firstFor(pool.name)) all.push(pool);
     }
     const lane = all.length > pools.length ? winnerOf(all, own, scope) : own; // (wakeups.L8)

@@ -288,7 +288,7 @@ export class NearWindow {
   overdue(options: { dueBeforeMs: number; limit: number }): DueEntry[] {
     const found: DueEntry[] = [];
     let large = 0;
-    for (const held of this.#held.values()) {
+    for (const held of this.#held.eachValue()) {
       if (found.length === options.limit) break;
       if (held.waitsSinceMs >= options.dueBeforeMs) continue;
       if (this.#pace.of(held.lane) > options.limit) continue;
@@ -508,7 +508,7 @@ export class NearWindow {
     this.#rounds.wantAll();
   }
 
-  #reads(nowMs: number): WindowRead[] {
+  #reads(nowMs: number): readonly WindowRead[] {
     const reads: WindowRead[] = [];
     const lanes = this.#queues.reads(nowMs);
     // Lanes are listed no faster than they can be read.
@@ -526,6 +526,7 @@ export class NearWindow {
       reads.push({ kind: "read-ahead", fromMs, untilMs });
     }
     reads.push(...lanes);
+    if (reads.length === 0) return NO_READS;
     for (const read of reads) for (const name of namesOf(read)) this.#underWay.begin(name);
     return reads;
   }

@@ -346,6 +346,7 @@ export class WakeupsDriver {
   #step(event: WindowEvent): void {
     if (this.#closed) return;
     const reads = this.#window.step(event, this.#options.clock.wallMs());
+    if (reads.length === 0) return;
     for (const read of reads) void this.#read(read);
   }
 
