@@ -28,6 +28,7 @@ import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Mutable } from "../runtime/mutable.ts";
+import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, type PauseScope, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
@@ -90,6 +91,9 @@ const PAST_MAX = 16_384;
 
 /** The room for reading the large results of a fan-out: one for the handler, and one that has come too early. */
 const OUTCOMES_ROOM_CHARS = 2 * VALUE_BYTES_MAX;
+
+/** A journal up to this size goes with its attempt to the node of the worker, which needn't read it again, characters. */
+const SHORT_JOURNAL_CHARS = 4 * 1024;
 
 const END_NOT_KEPT: AttemptOutcome = {
   kind: "lost",
@@ -573,6 +577,9 @@ export class Attempts implements AttemptReports {
     const isWanted = () => attempt.state === "reading";
     const lines: NumberedLine[] = [];
     let historyChars = 0;
+    // A node before 0.9.0 would pass it on to the worker as it is.
+    let journal: JournalLine[] | undefined =
+      supervisor !== undefined && this.#options.hasStreamRevision() ? [] : undefined;
     attempt.largeChars = 0;
     try {
       await this.#reader.read(order, {
@@ -580,6 +587,7 @@ export class Attempts implements AttemptReports {
         add: (piece, chars) => {
           if (histories?.grown(reading, chars) === false) return this.ended(key, NO_ROOM);
           historyChars = chars;
+          journal = chars <= SHORT_JOURNAL_CHARS ? journal?.concat(piece) : undefined;
           try {
             for (const { n, line } of decodeLines(piece)) {
               attempt.largeChars += largeChars(
@@ -609,7 +617,7 @@ export class Attempts implements AttemptReports {
     }
     attempt.state = "running";
     histories?.loaded(reading, roomChars);
-    this.#resume(attempt, { ...order, historyChars }, lines);
+    this.#resume(attempt, { ...order, historyChars, journal }, lines);
   }
 
   #unreadable(key: AttemptKey, error: unknown): void {

@@ -215,6 +215,7 @@ export class Lease implements Execution {
       ...order,
       steps: [],
       waits: undefined,
+      journal: undefined,
       notBeforeMs: isTakeover ? nowMs : order.notBeforeMs,
     };
     this.order = hooks?.began(kept) ?? kept;
@@ -225,7 +226,9 @@ export class Lease implements Execution {
     this.startedAtMs = nowMs;
     this.state = "held";
     const [firstStep] = order.steps;
-    this.#tellReady(this.#handedAttempt({ hasSteps: firstStep !== undefined }));
+    this.#tellReady(
+      this.#handedAttempt({ hasSteps: firstStep !== undefined, journal: order.journal }),
+    );
     this.order = withoutInput(this.order);
   }
 
@@ -429,9 +432,17 @@ export class Lease implements Execution {
     this.terms.ready(attempt);
   }
 
-  #handedAttempt({ hasSteps }: { hasSteps: boolean }): HandedAttempt {
+  #handedAttempt(
+    { hasSteps, journal }: { hasSteps: boolean; journal: AttemptOrder["journal"] },
+  ): HandedAttempt {
     const { order, token, terms: { queue } } = this;
-    const handed = handedAttemptOf(order, { token, queue, handler: this.#handler, hasSteps });
+    const handed = handedAttemptOf(order, {
+      token,
+      queue,
+      handler: this.#handler,
+      hasSteps,
+      journal,
+    });
     return this.#mayRestartTimeout ? { ...handed, mayRestartTimeout: true } : handed;
   }
 

@@ -90,17 +90,21 @@ export interface HandedAttempt {
   readonly initialStatus?: string | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
   readonly hasSteps: true | undefined;
+  /** Their journal, if it is short: then that node reads nothing. */
+  readonly journal?: AttemptOrder["journal"];
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
   readonly historyChars?: number | undefined;
   readonly waitSummary: WaitSummary | undefined;
 }
 
-export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, hasSteps }: {
+export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, hasSteps, journal }: {
   readonly token: string;
   readonly queue: string;
   readonly handler?: WorkerHandler | undefined;
   readonly hasSteps?: boolean;
+  readonly journal?: AttemptOrder["journal"];
 }): HandedAttempt {
+  const hasHistory = hasSteps || order.waitSummary !== undefined;
   return {
     token,
     jobId: order.key.jobId,
@@ -131,7 +135,8 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     stepKeys: order.stepKeys,
     restoresStatus: order.restoresStatus,
     initialStatus: order.initialStatus,
-    hasSteps: hasSteps || order.waitSummary !== undefined || undefined,
+    hasSteps: hasHistory || undefined,
+    journal: hasHistory ? journal : undefined,
     historyChars: order.historyChars || undefined,
     waitSummary: order.waitSummary,
   };

@@ -396,7 +396,7 @@ export class WorkerService {
 
   async #withOwnSteps(attempt: HandedAttempt): Promise<Attempts[number]> {
     if (!attempt.hasSteps) return attempt;
-    const lines = await this.#deps.system.journal({
+    const lines = attempt.journal ?? await this.#deps.system.journal({
       id: actorId(attempt.jobId),
       stream: stepStream(attempt.run),
       after: 0,
@@ -406,6 +406,7 @@ export class WorkerService {
     return {
       ...attempt,
       hasSteps: undefined,
+      journal: undefined,
       historyChars: undefined,
       waitSummary: undefined,
       ...history,

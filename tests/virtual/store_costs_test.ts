@@ -1,6 +1,7 @@
-/** What ordered keys and flows ask of the store. */
+/** What ordered keys, flows and workflows ask of the store. */
 import assert from "node:assert/strict";
 import { commandNode } from "../support/command_node.ts";
+import { only, protocolNode } from "../support/protocol_node.ts";
 import { type StoreCalls, storeCallsOf } from "../support/store_calls.ts";
 
 type Client = ReturnType<typeof commandNode>["client"];
@@ -62,3 +63,41 @@ Deno.test("a chain doesn't read the ends of its jobs, and concurrent flows share
   await assertCost(flows(1), { completed: 2, loads: 3, reads: 5, commits: 8, writes: 10 });
   await assertCost(flows(50), { completed: 100, loads: 10, reads: 250, commits: 20, writes: 500 });
 });
+
+Deno.test("three steps on a worker that waits take five commits, no read and no time", async () => {
+  const { world, workerOf, submit, send, pass, until } = await protocolNode();
+  const { worker, nextPoll, report } = workerOf("one");
+  const polling = send("POST /work", { worker, poll: nextPoll() });
+  await pass(100);
+  const beganMs = world.clock.monotonicMs();
+  const calls = await storeCallsOf(world.store, async () => {
+    await submit();
+    const attempt = only((await until(polling)).body.attempts);
+    for (const name of ["a", "b", "c"]) {
+      await report(attempt, { kind: "step", name, turn: 1, result: "1" });
+    }
+    const end = only(await report(attempt, { kind: "completed", result: "1" }));
+    assert.equal(end.state, "completed");
+  });
+  assert.deepEqual(calls, { loads: 0, reads: 0, commits: 5, writes: 5 });
+  assert.equal(world.clock.monotonicMs(), beganMs);
+});
+
+for (const [size, chars, reads] of [["short", 100, 1], ["long", 10_000, 2]] as const) {
+  Deno.test(`a worker gets a ${size} history after ${reads} read(s) of its journal`, async () => {
+    const { world: { store }, workerOf, submit, pass } = await protocolNode();
+    const { poll, report } = workerOf("one");
+    await submit();
+    const result = JSON.stringify("x".repeat(chars));
+    const step = { kind: "step", name: "load", turn: 1, result };
+    await report(only(await poll()), step, { kind: "postponed", delayMs: 500 });
+    await pass(500);
+    const read = store.journal.bind(store);
+    let count = 0;
+    store.journal = (query) => (count++, read(query));
+    const attempt = only(await poll());
+    assert.equal(only(attempt.steps).result, result);
+    assert.ok(!("journal" in attempt));
+    assert.equal(count, reads);
+  });
+}

@@ -3,6 +3,7 @@
  * the code around handlers share these types.
  * @module
  */
+import type { JournalLine } from "../../../runtime/store/port.ts";
 import { type NamedTexts, QUEUE_DEFAULT } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
 import type { JobRequestCall } from "../submitting/submit_call.ts";
@@ -148,6 +149,8 @@ export interface AttemptOrder {
   readonly waits?: StoredWaits | undefined;
   /** From the dispatcher: the size of that journal, characters; absent: it was not read. */
   readonly historyChars?: number;
+  /** From the dispatcher, for a worker: that journal, if it is short. */
+  readonly journal?: readonly JournalLine[] | undefined;
   /** The job's input is large, and is left out because its worker has it. */
   readonly hadLargeInput?: boolean;
   /** True: an at-most-once attempt shares its sandbox with no other, and its process with no other kind of attempt. */
