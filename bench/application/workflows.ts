@@ -131,21 +131,17 @@ export async function measureWorkflows(options: BenchOptions): Promise<string[]>
   );
 }
 
-/** Each of {@link CALLINGS} for `seconds`. In every round, Restate runs first. */
+/** Each of {@link CALLINGS} for `seconds`, after half as long to warm up. In every round, Restate runs first. */
 export async function measureBesideRestate(options: BenchOptions): Promise<string[]> {
   const sides: Side[] = [["restate", "restate"], ...syncedSidesOf(options)];
   const cases = Object.entries(CALLINGS)
     .map(([title, calling]) => ({ title, calling, runs: sides.map((): Run[] => []) }));
-  const warmUp = Math.min(options.jobs, WARM_UP);
   for (let pair = 0; pair < options.pairs; pair++) {
     for (const [at, side] of sides.entries()) {
       await using running = await start(...side);
-      await running.ask("workflows", warmUp);
-      await running.ask("workflows", Math.ceil(warmUp / 4), {
-        name: "three-children",
-        callers: 50,
-      });
+      await running.ask("workflows", Math.min(options.jobs, WARM_UP));
       for (const { calling, runs } of cases) {
+        await running.ask("workflowsFor", options.seconds / 2, calling);
         runs[at]!.push(await running.measure("workflowsFor", options.seconds, calling));
       }
     }
