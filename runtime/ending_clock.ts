@@ -16,6 +16,15 @@ import { ChurnSet } from "./memory/churn_map.ts";
 /** Nothing to cancel. */
 const NO_TIMER: Timer = { cancel() {} };
 
+class HeldTimer implements Timer {
+  constructor(private readonly among: ChurnSet<Timer>, private readonly inner: Timer) {}
+
+  cancel(): void {
+    this.among.delete(this);
+    this.inner.cancel();
+  }
+}
+
 /** See the module's header. */
 export class EndingClock implements Clock {
   readonly #clock: Clock;
@@ -36,16 +45,13 @@ export class EndingClock implements Clock {
 
   after(delayMs: number, fire: () => void): Timer {
     if (this.#ended) return NO_TIMER; // (runtime.EC1)
-    const inner = this.#clock.after(delayMs, () => {
-      this.#timers.delete(timer);
-      fire();
-    });
-    const timer: Timer = {
-      cancel: () => {
+    const timer: Timer = new HeldTimer(
+      this.#timers,
+      this.#clock.after(delayMs, () => {
         this.#timers.delete(timer);
-        inner.cancel();
-      },
-    };
+        fire();
+      }),
+    );
     this.#timers.add(timer);
     return timer;
   }

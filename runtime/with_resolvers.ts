@@ -5,6 +5,7 @@
 
 /** A promise, and the functions that settle it. */
 export function withResolvers<Value>(): PromiseWithResolvers<Value> {
+  if (Promise.withResolvers !== undefined) return Promise.withResolvers();
   let settlers: Omit<PromiseWithResolvers<Value>, "promise"> | undefined;
   const promise = new Promise<Value>((resolve, reject) => void (settlers = { resolve, reject }));
   return { promise, ...settlers! };

@@ -80,9 +80,11 @@ class LateBody implements UnderlyingDefaultSource<Uint8Array> {
     const { answer, firstLine } = this.#expected!;
     if (answer === undefined || firstLine === undefined) return;
     controller.enqueue(ENCODER.encode(firstLine));
-    answer.pulse = () => {
+    // V8 creates a function in the old generation if it is assigned to a property at once.
+    const pulse = () => {
       if (this.#expected !== undefined) controller.enqueue(ENCODER.encode(" "));
     };
+    answer.pulse = pulse;
   }
 
   async pull(controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> {

@@ -29,7 +29,7 @@ import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { Collector } from "./collector.ts";
 import { LateJoins } from "./late_joins.ts";
-import { layer, submitOne } from "./lists.ts";
+import { layer, type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { namedId, UnorderedSubmissions } from "./submission.ts";
 
@@ -71,7 +71,9 @@ export class OrderedSubmissions {
       const isOrdered = takesPlace(spec) && deps.queues.isOrdered(spec.queue);
       return isOrdered ? this.#enqueue(deps, submission) : submission;
     };
-    layer(step, new UnorderedSubmissions(deps).submitAll)(submissions, answer);
+    const unordered: SubmitAll = (others, answer) =>
+      new UnorderedSubmissions(deps).submitAll(others, answer);
+    layer(step, unordered)(submissions, answer);
   }
 
   #enqueue(deps: SubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {

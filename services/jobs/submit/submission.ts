@@ -30,7 +30,7 @@ import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { freeId } from "./free_id.ts";
 import type { OwnId } from "./named_admission.ts";
 import { whyReserved } from "./job_ids.ts";
-import { answerWith, layer, type SubmitAll, submitOne } from "./lists.ts";
+import { answerWith, layer, submitOne } from "./lists.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -67,19 +67,21 @@ export class UnorderedSubmissions {
   constructor(private readonly deps: SubmissionDeps, private readonly holding?: Holding) {}
 
   /** As `JobService.submitAll`, for jobs that need no place in an ordered key. */
-  readonly submitAll: SubmitAll = (submissions, answer) => {
+  submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void {
     const confirm = this.deps.system.beginReads?.();
     if (confirm === undefined) return this.#submitAll(submissions, answer);
     this.#submitAll(submissions, (at, outcome) => {
       if (outcome instanceof Error || outcome.kind === "accepted") answer(at, outcome);
       else answerWith(confirm().then(() => outcome), at, answer); // (submit.U6)
     });
-  };
+  }
 
-  readonly #submitAll: SubmitAll = layer(
-    (submission: Submission) => this.#admit(submission),
-    (inserts: readonly Insert[], answer) => this.#insertAll(inserts, answer),
-  );
+  #submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void {
+    layer(
+      (submission: Submission) => this.#admit(submission),
+      (inserts: readonly Insert[], answer) => this.#insertAll(inserts, answer),
+    )(submissions, answer);
+  }
 
   #admit(submission: Submission): Insert | Promise<SubmitOutcome> {
     const { deps } = this;
