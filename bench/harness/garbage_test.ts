@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { collectionIn, GARBAGE_ENV, garbageOf } from "./garbage.ts";
 
 Deno.test("the garbage of a job is counted between the first collection and the last", () => {
-  const young = { isYoung: true, allocated: 1_024_000, promoted: 10_240 };
+  const young = { thread: "main", isYoung: true, allocated: 1_024_000, promoted: 10_240 };
   const collections = [
     { ...young, atMs: 500, pauseMs: 30, allocated: 99_000_000 },
+    { ...young, atMs: 700, pauseMs: 50, thread: "store" },
     { ...young, atMs: 1_000, pauseMs: 2 },
     { ...young, atMs: 1_500, pauseMs: 9, isYoung: false },
   ];

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Build, CHECKOUT, installedCommand } from "../application/project.ts";
-import { type Collection, collectionIn } from "../harness/garbage.ts";
+import { type Collection, collectionIn, GARBAGE_ENV, LINE_BY_LINE } from "../harness/garbage.ts";
 import { lines } from "../harness/lines.ts";
 
 /** A ready node. */
@@ -27,7 +27,8 @@ export async function startNodeProcess(
     readonly env?: Readonly<Record<string, string>>;
   } = {},
 ): Promise<NodeProcess> {
-  const [program, ...args] = await installedCommand(build);
+  const command = await installedCommand(build);
+  const [program, ...args] = env === GARBAGE_ENV ? [...LINE_BY_LINE, ...command] : command;
   const startedMs = performance.now();
   const flags = ["--http", "127.0.0.1:0", "--store", url, ...more];
   const child = new Deno.Command(program, {
