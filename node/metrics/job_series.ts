@@ -12,7 +12,7 @@
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { JOB_STATES, type JobStateName, type ServiceLevel } from "../../actors/job/state.ts";
 import type { Histogram } from "../../runtime/telemetry/meters.ts";
-import { OTHER, PAIRS_SHOWN_MAX, QUEUES_SHOWN_MAX } from "./limits.ts";
+import { handlerLabel, OTHER, PAIRS_SHOWN_MAX, QUEUES_SHOWN_MAX } from "./limits.ts";
 
 /** Why an attempt failed: how it ended; `other`: no attempt was the cause. */
 export const CAUSES = ["error", "timeout", "lost", "interrupted", "other"] as const;
@@ -56,7 +56,7 @@ export class JobSeriesRegistry {
 
   /** The series of a queue's jobs of that name. Cost: two look-ups. */
   of(queue: string, name: string): JobSeries {
-    return this.#queues.get(queue)?.get(name) ?? this.#open(queue, name);
+    return this.#queues.get(queue)?.get(name) ?? this.#open(queue, handlerLabel(name));
   }
 
   /** The label of a queue. */

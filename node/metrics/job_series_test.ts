@@ -21,6 +21,19 @@ Deno.test("of() counts excess names as other, queue by queue, and keeps existing
   assert.equal(registry.of("sms", "send").name, OTHER, "a new queue is shown, its names are not");
 });
 
+Deno.test("the names that Celery's workers invent for remote control share one series", () => {
+  const registry = new JobSeriesRegistry();
+  for (let at = 0; at < 2 * PAIRS_SHOWN_MAX; at++) {
+    registry.of("celery.pidbox", `celery-control:${at.toString(16).padStart(12, "0")}`);
+  }
+  registry.of("celery", "celery:shop.export");
+  registry.of("celery", "celery-control:mine");
+  assert.deepEqual(
+    registry.all().map(({ name }) => name),
+    ["celery-control:*", "celery:shop.export", "celery-control:mine"],
+  );
+});
+
 Deno.test("the number of series is bounded for any input, and no count is lost (node.JS1)", () => {
   const registry = new JobSeriesRegistry();
   const events = 20_000;

@@ -10,6 +10,13 @@ export const PAIRS_SHOWN_MAX = 100;
 /** The label for everything beyond the bounds. */
 export const OTHER = "other";
 
+const CELERY_CONTROL = /^celery-control:[0-9a-f]{12}$/;
+
+/** The label of a handler. Each start of a Celery worker invents a name for remote control; these share one label. */
+export function handlerLabel(name: string): string {
+  return CELERY_CONTROL.test(name) ? "celery-control:*" : name;
+}
+
 /** The store is read at most this often, ms, however many scrapers there are. */
 export const READING_EVERY_MS = 1_000;
 /** A scrape waits at most this long for the store, ms: metrics that could not be read are left out. */

@@ -5,7 +5,7 @@
 import type { Clock } from "../../runtime/clock.ts";
 import type { Metric, Sample } from "../../runtime/telemetry/meters.ts";
 import type { WorkerList, WorkerRecord } from "../../services/workers/worker_service.ts";
-import { OTHER, PAIRS_SHOWN_MAX } from "./limits.ts";
+import { handlerLabel, OTHER, PAIRS_SHOWN_MAX } from "./limits.ts";
 import { sharedReading } from "./shared_reading.ts";
 
 export function workerMetrics(list: () => Promise<WorkerList>, clock: Clock): Metric[] {
@@ -37,7 +37,7 @@ export function workerMetrics(list: () => Promise<WorkerList>, clock: Clock): Me
       help: "Connected workers that have this handler.",
       read: async () => {
         const handlers = (await read()).workers.flatMap(({ worker }) => worker.handlers);
-        return sums("name", handlers.map(({ name }) => [name, 1]));
+        return byHandler(handlers.map(({ name }) => [name, 1]));
       },
     },
     {
@@ -46,7 +46,7 @@ export function workerMetrics(list: () => Promise<WorkerList>, clock: Clock): Me
       help: "Connected workers that are on probation with this handler.",
       read: async () => {
         const names = (await read()).workers.flatMap(({ probation }) => probation);
-        return sums("name", names.map((name) => [name, 1]));
+        return byHandler(names.map((name) => [name, 1]));
       },
     },
     {
@@ -54,9 +54,13 @@ export function workerMetrics(list: () => Promise<WorkerList>, clock: Clock): Me
       name: "orrery_handler_unserved_jobs",
       help: "Due jobs that wait because no worker or node has their handler.",
       read: async () =>
-        sums("name", (await read()).unserved.map(({ name, waiting }) => [name, waiting])),
+        byHandler((await read()).unserved.map(({ name, waiting }) => [name, waiting])),
     },
   ];
+}
+
+function byHandler(values: readonly (readonly [string, number])[]): Sample[] {
+  return sums("name", values.map(([name, value]) => [handlerLabel(name), value]));
 }
 
 /** Adds up the values of each text. Users choose these texts, so only the first ones get series of their own. */
