@@ -1,6 +1,7 @@
 /**
  * Deadline: the outbox entry of a job with a service level or an expiry: it tells the job that a moment has passed by
- * which that was to be somewhere. The job notes what it has missed (actors/job/deadlines/sla.ts), or ends.
+ * which that was to be somewhere. The job notes what it has missed (actors/job/deadlines/sla.ts), or ends. A delayed job
+ * that keeps its place learns in the same way that it is due (actors/job/kept_place.ts).
  *
  * Intuition: the job itself wakes when it may run, and waits for a slot then: it cannot be woken to find
  * that none came. Its deadline can: it is woken without any. It decides nothing; that the job has ended
@@ -52,14 +53,15 @@ export function isDeadlineId(id: string): boolean {
  * another spec; undefined for one without: it costs nothing more.
  */
 export function draftOfDeadline(
-  spec: Pick<JobSpec, "sla" | "runAtMs" | "expiry" | "payload" | "parents">,
+  spec: Pick<JobSpec, "sla" | "runAtMs" | "keepsPlace" | "expiry" | "payload" | "parents">,
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
-  if (!hasSla(spec) && spec.expiry === undefined) return undefined;
+  if (!hasSla(spec) && spec.expiry === undefined && !spec.keepsPlace) return undefined;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
-  const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec)].filter((ms) =>
-    ms !== null
-  );
+  const dueMs = spec.keepsPlace && spec.runAtMs > nowMs ? spec.runAtMs : null;
+  const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec), dueMs]
+    .filter((ms) => ms !== null);
+  if (moments.length === 0) return undefined;
   const hash = (fnv1a(`${nowMs} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
   return draftOfEntry(DEADLINES, {
     id: actorId(`${id}${DEADLINE_MARK}-${hash}`),

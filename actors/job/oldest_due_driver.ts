@@ -11,6 +11,7 @@ import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limi
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
+import { LABEL_KEPT_PLACE } from "./kept_place.ts";
 import type { JobStateName } from "./state.ts";
 
 /** Entries that are read of the front of the due index. */
@@ -86,7 +87,8 @@ export async function oldestDue(
   const belated: string[] = [];
   const jobs = await loadIndexes(store, [...firsts.values()]);
   [...firsts].forEach(([queue, { wakeAtMs }], at) => {
-    const sinceMs = waitingSince(jobs[at], wakeAtMs);
+    // One in its kept place is among the pending jobs that were submitted first.
+    const sinceMs = hasKeptPlace(jobs[at]) ? Infinity : waitingSince(jobs[at], wakeAtMs);
     note(queue, sinceMs);
     // Jobs that have waited longer may stand behind it.
     if (sinceMs > wakeAtMs && planned.includes(queue)) belated.push(queue);
@@ -106,6 +108,10 @@ async function loadIndexes(
     jobs.push(...await store.load(ids, { indexOnly: true }));
   }
   return jobs;
+}
+
+function hasKeptPlace(job: Snapshot | undefined): boolean {
+  return job?.index.labels.includes(LABEL_KEPT_PLACE) === true;
 }
 
 function waitingSince(job: Snapshot | undefined, dueMs: number): number {
@@ -141,7 +147,8 @@ async function firstOfEachRank(
 /** Infinity for a job that can't be read: it must not hide the others. */
 function dueTimeOf(snapshot: Snapshot): number {
   try {
-    return waitingSince(snapshot, snapshot.index.wakeAtMs ?? decodeJob(snapshot).runAtMs);
+    const indexedMs = hasKeptPlace(snapshot) ? null : snapshot.index.wakeAtMs;
+    return waitingSince(snapshot, indexedMs ?? decodeJob(snapshot).runAtMs);
   } catch {
     return Infinity;
   }

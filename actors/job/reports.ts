@@ -5,7 +5,9 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
+import { waitsForOthers } from "./blockers.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
+import { keepsPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
@@ -77,7 +79,7 @@ export function checkpoint(
   return { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };
 }
 
-/** `deadline`: records missed service levels at once, whatever the job's state; an expired job ends. */
+/** `deadline`: records missed service levels at once, whatever the job's state; an expired job ends, and a due one takes its kept place. */
 export function deadline(
   job: JobState,
   { atMs }: Report<"deadline">,
@@ -86,5 +88,7 @@ export function deadline(
   // The clock may have been set back since the deadline passed.
   const nowMs = Math.max(context.nowMs, atMs + 1);
   if (isExpired(job, nowMs)) return expire(job, nowMs);
+  const isDue = job.state === "scheduled" && job.runAtMs < nowMs && !waitsForOthers(job);
+  if (isDue && keepsPlace(job)) return transitionTo(job, { state: "pending" }, { nowMs });
   return withBreaches(job, nowMs) === job ? unchanged(job) : transitionTo(job, {}, { nowMs });
 }

@@ -93,6 +93,8 @@ export interface JobSpec {
   readonly priority: number;
   /** When it should first run (ms, wall clock). */
   readonly runAtMs: number;
+  /** Once it is due, it goes before the jobs that became due after its creation (kept_place.ts). */
+  readonly keepsPlace?: true;
   readonly retry: RetryPolicy;
   /** Per attempt, ms; null: the handler's own, if any. */
   readonly timeoutMs: number | null;
@@ -234,6 +236,7 @@ export const TAGS_MAX = 20;
 export type JobTemplate = Omit<
   JobSpec,
   | "runAtMs"
+  | "keepsPlace"
   | "nominalAtMs"
   | "traceId"
   | "parentSpanId"

@@ -37,6 +37,7 @@ const REQUEST_FIELDS = {
   id: "left out",
   runAt: "left out",
   delay: "left out",
+  keepPlace: "left out",
   schedule: "left out",
   unique: "left out",
   debounce: "left out",

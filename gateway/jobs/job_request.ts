@@ -102,6 +102,9 @@ export const jobRequestSchema = z.strictObject({
     description: "Start at this time, such as 2027-01-01T00:00:00Z.",
   }),
   delay: duration({ about: "Start after this delay" }).optional(),
+  keepPlace: z.boolean().optional().meta({
+    description: "Once it is due, the job goes before those that were submitted after it.",
+  }),
   ...dedupShape,
   schedule: scheduleTimingSchema.optional()
     .meta({
@@ -116,6 +119,9 @@ export const jobRequestSchema = z.strictObject({
     if (delay !== undefined) refuse("delay", DELAY_RULE);
   } else if (runAt !== undefined && delay !== undefined) {
     refuse("delay", EITHER_TIME_RULE);
+  }
+  if (request.keepPlace && (runAt ?? delay) === undefined) {
+    refuse("keepPlace", "needs runAt or delay");
   }
   checkExpires(request, refuse);
   checkDedup(request, refuse);
@@ -280,7 +286,7 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
     runAtMs: request.runAt ?? context.nowMs + (request.delay ?? 0),
     traceId: context.traceId,
     fingerprint: context.fingerprint,
-  });
+  }, request.keepPlace ? { keepsPlace: true } as const : undefined);
   return { ok: true, spec };
 }
 

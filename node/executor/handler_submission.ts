@@ -60,6 +60,7 @@ const submissionSchema = z.strictObject({
   unique: dedupShape.unique.unwrap().pick({ key: true, window: true }).optional(),
   debounce: notByHandlers,
   throttle: notByHandlers,
+  keepPlace: notByHandlers,
   schedule: notByHandlers,
 }).superRefine((request, context) => {
   const { runAt, delay, id, key, unique } = request;

@@ -55,6 +55,7 @@ const REQUEST_FIELDS: {
   expires: "converted",
   sla: "converted",
   delay: "not shown",
+  keepPlace: "not shown",
   // A job shows its unique key, but not the window and the rules that belong to it.
   unique: "not shown",
   debounce: "not shown",

@@ -36,6 +36,7 @@ export const JOB_FIELDS = {
   "id": "text",
   "runAt": "time",
   "delay": "text",
+  "keepPlace": "json",
   "unique": "json",
   "unique.key": "text",
   "unique.window": "text",

@@ -20,6 +20,7 @@ import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import { isOpen } from "../../actors/job/collect/list.ts";
+import { isInKeptPlace } from "../../actors/job/kept_place.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { relayTaskOf } from "../../actors/job/submitting/relay.ts";
@@ -368,6 +369,13 @@ const TABLE = {
     title: "a job's stream (ctx.emit)",
     // Earlier versions would forget it when they next write the job.
     stored: { [JOB_KIND]: (snapshot) => decodeJob(snapshot).stream !== undefined },
+  },
+  "keep-place": {
+    since: "0.9.0",
+    title: "keepPlace",
+    job: ({ keepsPlace }) => keepsPlace === true,
+    // Older nodes would count its delay as the age of its queue's backlog.
+    passing: { job: isInKeptPlace, advice: "let these jobs start" },
   },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "metadata": {

@@ -27,7 +27,8 @@ const WHAT = "job body";
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
- * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation.
+ * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
+ * q it keeps its place.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLO_");
 /**
@@ -84,6 +85,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     p: spec.maxPostponements,
     n: spec.callOrder,
     k: spec.incarnation,
+    q: spec.keepsPlace && 1,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -151,6 +153,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (maxPostponements !== undefined) spec.maxPostponements = maxPostponements;
   if (annotations.raw("C") !== undefined) spec.collect = decodeList(annotations, fields);
   if (annotations.number("o", 0) === 1) spec.hasOwnDelivery = true;
+  if (annotations.number("q", 0) === 1) spec.keepsPlace = true;
   return spec;
 }
 

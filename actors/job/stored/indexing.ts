@@ -16,6 +16,7 @@ import {
 } from "../../../runtime/snapshot.ts";
 import { isOpen } from "../collect/list.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
+import { isInKeptPlace, LABEL_KEPT_PLACE } from "../kept_place.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
@@ -310,7 +311,8 @@ function isJobState(text: string): text is JobStateName {
 function wakeAtMs(job: JobState): number | null {
   if (job.runAtMs === NEVER_MS) return null;
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
-  return waits && !waitsForOthers(job) ? job.runAtMs : null;
+  if (!waits || waitsForOthers(job)) return null;
+  return isInKeptPlace(job) ? job.createdAtMs : job.runAtMs;
 }
 
 function expireAtMs(job: JobState): number | null {
@@ -336,6 +338,7 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
   if (largeInputChars(spec) + largeChars(job.result) > 0) labels.push(LARGE_LABEL);
   if (job.tail !== undefined) labels.push(LABEL_TAIL);
+  if (isInKeptPlace(job)) labels.push(LABEL_KEPT_PLACE);
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {

@@ -2586,6 +2586,8 @@ export interface components {
             readonly runAt?: components["schemas"]["Instant"];
             /** @description Start after this delay. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly delay?: number | string;
+            /** @description Once it is due, the job goes before those that were submitted after it. */
+            readonly keepPlace?: boolean;
             /** @description Allows only one unfinished job with this key. */
             readonly unique?: {
                 /** @example invoice-7 */

@@ -8,7 +8,9 @@ language plpgsql set search_path from current as $$
 declare
   part record;
 begin
-  if path <> 'collect' then
+  if path = 'keepPlace' then
+    perform submit_refuse(path, 'is only supported by POST /job');
+  elsif path <> 'collect' then
     perform submit_check_uncollected(path, value);
   elsif jsonb_typeof(value) = 'object' then
     for part in select * from jsonb_each(value) loop

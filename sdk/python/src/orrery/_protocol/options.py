@@ -135,6 +135,7 @@ class SubmitOptions(JobOptions, total=False):
 
     debounce: Debounce
     throttle: Throttle
+    keep_place: bool
 
 
 class JobDefaults(TypedDict, total=False):

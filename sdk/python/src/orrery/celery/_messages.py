@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from datetime import datetime, timezone
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from celery import signals
@@ -13,6 +14,7 @@ from kombu.utils import json
 from .._client.calls import key_for_id
 from .._protocol.ids import new_id
 from .._protocol.options import SubmitOptions
+from ._delays import submit_delayed
 from ._names import job_name, valid_tag
 from ._nodes import Nodes
 
@@ -43,9 +45,11 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     }
     if headers.get(_TENANT) is not None:
         options["concurrency_key"] = valid_tag(headers[_TENANT])
-    if headers.get("eta"):
-        options["run_at"] = max(due_time(headers["eta"]), datetime.now(timezone.utc))
-    submit(nodes, job_name(headers["task"]), message, **options)
+    send = partial(submit, nodes, job_name(headers["task"]), message, **options)
+    if headers.get("eta") and (due := due_time(headers["eta"])) > datetime.now(timezone.utc):
+        submit_delayed(nodes, partial(send, run_at=due))
+    else:
+        send()
 
 
 def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitOptions]") -> None:
