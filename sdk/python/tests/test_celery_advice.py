@@ -132,8 +132,9 @@ def test_django_reports_what_is_left_of_celery(files: dict[str, str], tmp_path: 
         {"shop/celery.py": APPLICATION},
         {"orders/tasks.py": APPLICATION},
         {"shop/settings.py": SETTINGS + "CELERY_BROKER_TRANSPORT = 'orrery.celery:Transport'"},
+        {"shop/settings.py": SETTINGS + "import orrery.celery"},
     ],
-    ids=["loaded", "beside the settings", "in an app", "on Orrery"],
+    ids=["loaded", "beside the settings", "in an app", "on Orrery", "imports Orrery's broker"],
 )
 def test_django_is_silent_while_celery_is_in_use(files: dict[str, str], tmp_path: Path) -> None:
     assert "no issues" in check(tmp_path, files)

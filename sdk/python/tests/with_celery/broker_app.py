@@ -1,6 +1,7 @@
 """An ordinary Celery application. Its tasks and signals write to a ledger."""
 
 import contextlib
+import importlib
 import json
 import os
 import signal
@@ -21,6 +22,8 @@ SIGNALS = [
 
 
 def make_app(settings: dict[str, Any]) -> Any:
+    if "http://" in str(settings["broker_url"]):  # Redis is compared without any code of Orrery's.
+        importlib.import_module("orrery.celery")
     made = Celery("shop", set_as_current=False)
     made.conf.update(
         task_queues=[

@@ -59,8 +59,6 @@ class Site(contextlib.ExitStack):
             "result_backend": REDIS,
             **settings,
         }
-        if self.settings["broker_url"] != REDIS:
-            self.settings["broker_transport"] = "orrery.celery:Transport"
         self.app = self.enter_context(make_app(self.settings))
         (folder / "ledger").touch()
 

@@ -1,6 +1,7 @@
 """Orrery as the broker of Celery 5.3 or later. Tasks, worker, beat and results stay Celery's own.
 
-Set `broker_transport = "orrery.celery:Transport"` and `broker_url = "http://127.0.0.1:8080"`.
+Import it in your settings, and set `broker_url = "http://127.0.0.1:8080"`. Celery then takes every
+URL with http or https for a node's, and other URLs as before.
 """
 
 from ._transport import Transport

@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import logging
+import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypeVar
@@ -20,6 +21,7 @@ logger = logging.getLogger("orrery")
 
 T = TypeVar("T")
 
+_OTHER_SCHEME = re.compile(r"(?!https?:)\w+://", re.IGNORECASE)
 _TASK_PATIENCE_SECONDS = 300
 """How long a running task waits for a node. Giving up loses its retry or the rest of its chain."""
 
@@ -39,6 +41,12 @@ class Nodes:
         self.urls = tuple(dict.fromkeys((url or "").strip() for url in urls))
         # kombu's own failover would forget broker_transport.
         connection.cycle = None
+        if other := _OTHER_SCHEME.match(self.urls[0]):
+            raise ImproperlyConfigured(
+                f"broker_url begins with {other[0]}, but broker_transport still names Orrery."
+                " Remove broker_transport, and add `import orrery.celery` to your settings."
+                " The URL alone then chooses the broker."
+            )
         if connection.ssl:
             raise ImproperlyConfigured(
                 "Orrery doesn't read broker_use_ssl. Remove it, write https in broker_url, and"

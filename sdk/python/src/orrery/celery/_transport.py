@@ -26,7 +26,6 @@ if celery.VERSION[:2] < (5, 3):
         f"Orrery as the broker_url needs Celery 5.3 or later, but this is {celery.__version__}."
     )
 
-# To print its settings, Celery reads broker_url without broker_transport.
 for _scheme in ("http", "https"):
     TRANSPORT_ALIASES.setdefault(_scheme, "orrery.celery:Transport")
 

@@ -64,7 +64,8 @@ def _uses_celery() -> bool:
 
 def _has_orrery_as_broker() -> bool:
     names = [name for name in dir(settings) if name.endswith(("BROKER_URL", "BROKER_TRANSPORT"))]
-    return any("orrery" in str(getattr(settings, name, "")) for name in names)
+    is_named = any("orrery" in str(getattr(settings, name, "")) for name in names)
+    return is_named or "orrery.celery" in sys.modules
 
 
 def _has_loaded_application() -> bool:
