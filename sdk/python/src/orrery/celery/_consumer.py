@@ -27,6 +27,9 @@ from ._settings import warn_of_ignored_settings
 
 _FIRST_FENCE_MAX = 2
 """A job with a higher one has been delivered or changed before."""
+_QUEUES_MAX = 100
+"""Of one intake: a node refuses more."""
+_OWN_STRATEGY = "celery.worker.strategy:default"
 
 
 class TaskConsumer:
@@ -44,10 +47,12 @@ class TaskConsumer:
         self._queues: dict[str, str] = {}
         """By kombu's consumer tag."""
         self._receive: Callable[[Any], object]
-        self._intake: Intake | None = None
+        self._intakes: list[Intake] = []
         self._retired: list[threading.Thread] = []
         self._task_count = 0
         self._deliveries: dict[str, Delivery] = {}
+        self._inherited: set[str] = set()
+        """The tokens of the deliveries that retired intakes still hold."""
         # A running worker can load further tasks, and no signal tells of that.
         self._timer = worker.timer.call_repeatedly(1, inbox.put, [self._declare])
         self._closed = threading.Event()
@@ -69,12 +74,14 @@ class TaskConsumer:
         self._retire()
 
     def remove_queue(self, tag: str) -> None:
+        """Celery also removes each queue when the worker stops."""
         if self._queues.pop(tag, None) is not None:
             self._retire()
+            self._give_back_reserved()
 
     def resize(self) -> None:
-        if self._intake is not None:
-            self._intake.set_concurrency(self._slots())
+        for intake in self._intakes:
+            self._fit(intake)
 
     def settle(self, tag: str, *, is_rejected: bool = False, requeue: bool = False) -> None:
         """Celery is done with a message. If its task has started, the task's end ends the job."""
@@ -101,6 +108,8 @@ class TaskConsumer:
         self._closed.set()
         self._queues.clear()
         self._retire()
+        self._worker.perform_pending_operations()  # Celery 5.3 would drop these acknowledgements.
+        self._give_back_reserved()
         for delivery in list(self._deliveries.values()):
             delivery.give_back()
         deadline = time.monotonic() + LAST_REPORTS_SECONDS
@@ -109,39 +118,73 @@ class TaskConsumer:
             if stopping.is_alive():
                 logger.warning("No node has taken the ends of the last tasks, which count as lost")
 
-    def _slots(self) -> int:
-        return min(self._channel.qos.prefetch_count or HELD_MAX, HELD_MAX)
+    def _fit(self, intake: Intake) -> None:
+        limit = self._channel.qos.prefetch_count
+        slots = min(limit - len(self._inherited), HELD_MAX) if limit else HELD_MAX
+        if slots > 0:
+            intake.set_concurrency(slots)
+            intake.resume()
+        else:
+            intake.pause()
 
     def _declare(self) -> None:
         """The node gives a worker only the tasks that it names, so unknown ones wait."""
         tasks = list(self._worker.strategies)
-        if self._intake is not None and len(tasks) != self._task_count:
+        if self._intakes and len(tasks) != self._task_count:
             self._retire()
-        if self._intake is None and self._queues:
-            self._task_count = len(tasks)
-            self._intake = Intake(
+        if self._intakes:
+            return
+        self._task_count = len(tasks)
+        queues = list(dict.fromkeys(self._queues.values()))
+        for at in range(0, len(queues), _QUEUES_MAX):
+            intake = Intake(
                 self._nodes,
                 self._take,
                 name=self._worker.hostname,
                 job_names=map(job_name, tasks),
-                queues=self._queues.values(),
-                slots=self._slots(),
+                queues=queues[at : at + _QUEUES_MAX],
+                slots=1,
             )
-            self._intake.start()
+            self._fit(intake)
+            intake.start()
+            self._intakes.append(intake)
 
     def _retire(self) -> None:
-        """An intake can't change its tasks or queues. It keeps only the jobs that are running."""
-        if self._intake is not None:
-            self._retired = [*filter(threading.Thread.is_alive, self._retired)]
-            self._retired.append(self._intake.retire())
-            self._intake = None
+        """An intake can't change its tasks or queues. It keeps its jobs to their end."""
+        self._retired = [*filter(threading.Thread.is_alive, self._retired)]
+        self._retired += [intake.retire() for intake in self._intakes]
+        self._intakes = []
+        self._inherited.update(list(self._deliveries))
+        self._inherited.intersection_update(list(self._deliveries))  # Some may have just ended.
+        self._inbox.put(self._declare, is_urgent=True)
+
+    def _give_back_reserved(self) -> None:
+        """Of the removed queues. Other strategies would run their tasks all the same."""
+        kept = set(map(self._nodes.queue, self._queues.values()))
         for delivery in list(self._deliveries.values()):
-            request = delivery.request
+            message, request = delivery.message, delivery.request
+            task = message and self._worker.app.tasks.get(message.headers.get("task"))
+            is_held = delivery.is_in_pool or (task is not None and task.Strategy != _OWN_STRATEGY)
+            if is_held or delivery.attempt.data.get("queue") in kept:
+                continue
+            self._leave_rate_limit(request)
             # The next worker may not know that a task was revoked.
             with delivery.catching_errors():
-                if not delivery.is_in_pool and not (request and request.revoked()):
+                if not (request and request.revoked()):
                     delivery.give_back()
-        self._inbox.put(self._declare, is_urgent=True)
+
+    def _leave_rate_limit(self, request: Any) -> None:
+        """A task that won't run must not use up a start."""
+        if request is not None and (bucket := self._worker.task_buckets.get(request.name)):
+            with contextlib.suppress(ValueError):
+                bucket.contents.remove((request, 1))
+
+    def _forget(self, token: str) -> None:
+        """Called in any thread, with the lock of the delivery's intake."""
+        self._deliveries.pop(token, None)
+        if token in self._inherited:
+            self._inherited.discard(token)
+            self._inbox.put(self.resize, is_urgent=True)
 
     def _take(self, attempts: list[Attempt]) -> None:
         """Called in a thread of the intake."""
@@ -149,7 +192,7 @@ class TaskConsumer:
         for delivery in deliveries:
             attempt, stop = delivery.attempt, partial(self._stop, delivery)
             attempt.on_stop = partial(self._call_soon, stop)
-            attempt.on_end = partial(self._deliveries.pop, attempt.token, None)
+            attempt.on_end = partial(self._forget, attempt.token)
             self._deliveries[attempt.token] = delivery
             if not self._queues:
                 delivery.give_back()
@@ -189,6 +232,7 @@ class TaskConsumer:
     def _stop(self, delivery: Delivery) -> None:
         """An operator has cancelled the job, its timeout has passed, or its lease is lost."""
         request, report = delivery.request, delivery.attempt.stop_report or {}
+        self._leave_rate_limit(request)
         if request is not None and report.get("kind") != "stale":
             with delivery.catching_errors(), contextlib.suppress(NotImplementedError):
                 if delivery.is_in_pool:

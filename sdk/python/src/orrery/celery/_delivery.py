@@ -27,7 +27,7 @@ from .._handler.attempt import Attempt
 from .._protocol.failure import TEXT_MAX, name_and_message
 from .._values.json_text import to_text
 from ._chords import counts_once, free_claim, tell_of_success
-from ._leases import Leases
+from ._leases import Leases, warn_of_lost_lease
 from ._nodes import logger
 
 STARTED = '"started"'
@@ -116,6 +116,8 @@ class Delivery:
                 "The task %s goes on, although its job was cancelled, timed out or lost its lease",
                 self.request.id,
             )
+            if self.attempt.stop_report == {"kind": "stale"}:
+                warn_of_lost_lease(self.attempt)
         self._end(self.attempt.stop_report or {})
 
     def _run_time(self) -> dict[str, int]:
@@ -261,6 +263,7 @@ def _watched(base: Any) -> type:
                     )
                 raise WorkerLostError(
                     "The worker died while it ran this task. Set acks_late to repeat such tasks."
+                    " If it was only frozen or cut off, raise lease in broker_transport_options."
                 )
             except (TaskError, WorkerLostError):
                 self.on_failure(ExceptionInfo())

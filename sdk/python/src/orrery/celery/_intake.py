@@ -11,6 +11,7 @@ from .._handler.runners import Runners
 from .._protocol.outbox import Verdict
 from .._version import SDK_NAME
 from .._worker.worker import Worker
+from ._leases import warn_of_lost_lease
 from ._nodes import Nodes
 
 LAST_REPORTS_SECONDS = 25
@@ -25,6 +26,9 @@ class _HandOver:
         self._take(attempts)
 
     def conclude(self, attempt: Attempt, verdict: Verdict) -> None:
+        has_run = "runMs" in (attempt.end_report or ())
+        if has_run and verdict["verdict"] == "stale":
+            warn_of_lost_lease(attempt)
         attempt.release()
 
     def resize(self, slots: int) -> None:

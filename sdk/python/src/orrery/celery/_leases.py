@@ -6,6 +6,7 @@ from concurrent import futures
 
 from .._handler.attempt import Attempt
 from .._values.durations import Duration, milliseconds
+from ._nodes import logger
 
 _ANSWER_SECONDS = 2
 
@@ -28,3 +29,14 @@ class Leases:
         # A heartbeat renews all leases together, so one answer speaks for the others for a moment.
         self._confirmed_until = now + self._seconds / 10
         return True
+
+
+def warn_of_lost_lease(attempt: Attempt) -> None:
+    """For a task that has started."""
+    logger.warning(
+        "The worker has lost the lease of the job %s while it ran the task %s, probably because it"
+        " was frozen or cut off. Another worker may have repeated the task, or failed it and called"
+        " its error callbacks. To allow longer outages, raise lease in broker_transport_options.",
+        attempt.data["jobId"],
+        next(iter(attempt.data.get("tags", ())), attempt.data["name"]),
+    )

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from celery import signals
 from celery._state import _get_active_apps
 from celery.utils.time import maybe_iso8601
-from kombu.exceptions import OperationalError
+from kombu.exceptions import EncodeError, OperationalError
 from kombu.utils import json
 
 from .._client.calls import key_for_id
@@ -31,6 +31,10 @@ _TENANT = "orrery_tenant"
 _JOB_IDS = "orrery_job_ids"
 _MESSAGE_CHARS_MAX = 3 * 1024 * 1024
 """A node refuses less by itself, but may close the connection at a much larger request."""
+
+
+class MessageTooLargeError(OperationalError, EncodeError):  # type: ignore[misc]
+    """Celery fails a task with an `EncodeError` if it can't pass the task's result on."""
 
 
 def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
@@ -60,12 +64,25 @@ def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitO
     del properties[_JOB_IDS]
     text = json.dumps({**message, "properties": properties})
     if len(text) > _MESSAGE_CHARS_MAX:
-        raise OperationalError(
-            f"The message for {name} has {len(text)} bytes, which is more than Orrery's"
-            " limits.valueKiB allows. Pass a reference to large data, or set task_compression."
-        )
+        raise _too_large(message, text)
     payload = {**_summary(message["headers"]), "message": text}
-    nodes.call(lambda client: client.submit(name, payload, idempotency_key=key, **options))
+    try:
+        nodes.call(lambda client: client.submit(name, payload, idempotency_key=key, **options))
+    except OperationalError as error:
+        if "limits.valueKiB" in str(error) or getattr(error.__cause__, "status", 0) == 413:
+            raise _too_large(message, text) from error
+        raise
+
+
+def _too_large(message: Message, text: str) -> MessageTooLargeError:
+    limit = f"has {len(text)} bytes, which is more than Orrery's limits.valueKiB allows."
+    if "task" not in message["headers"]:
+        return MessageTooLargeError(f"The message {limit}")
+    return MessageTooLargeError(
+        f"The message for the task {message['headers']['task']} {limit} The message of a chord's"
+        " callback holds the results of all its members, and that of a chain's task the previous"
+        " result. Pass a reference to large data, or set task_compression."
+    )
 
 
 def message_of(payload: Any, delivery_tag: str) -> Message:

@@ -4,13 +4,17 @@ A reply is a delayed job with its reader's id as a tag. The reader takes it by c
 nobody does, the built-in handler `noop` ends it when its time is over.
 """
 
+import base64
 import contextlib
 import re
 import time
 from queue import Empty
 
+from kombu import serialization
+from kombu.utils.encoding import str_to_bytes
+
 from .._client.sync_client import Client
-from ._messages import Message, message_of, submit
+from ._messages import Message, MessageTooLargeError, message_of, submit
 from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
 
 _READER = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})(\.reply\..+\.pidbox)?")
@@ -27,21 +31,43 @@ def reader_of(queue: str) -> str | None:
 
 def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
     is_result = "ticket" not in message["headers"]
-    try:
+
+    def put(reply: Message) -> None:
         submit(
             nodes,
             "noop",
-            message,
+            reply,
             queue=nodes.queue("celery.replies"),
             tags=[reader],
             delay=f"{_RESULT_SECONDS}s" if is_result else "1m",
             retention={"completed": "1m", "failed": "1m"},
         )
+
+    try:
+        try:
+            put(message)
+        except MessageTooLargeError as error:
+            if is_result:
+                raise
+            text = f"The reply can't be sent. {error} List the tasks in Orrery's dashboard instead."
+            logger.warning("A remote control command is answered with an error: %s", text)
+            put(_as_error(message, text))
     except NodeAwayError as error:
         if is_result:
             raise
         # kombu would repeat it without end, and the worker would start no task meanwhile.
         logger.warning("The reply to a remote control command is dropped: %s", error)
+
+
+def _as_error(reply: Message, text: str) -> Message:
+    """In the form in which a worker answers when a command raises."""
+    kind = reply["content-type"]
+    by_worker = serialization.loads(
+        base64.b64decode(reply["body"]), kind, reply["content-encoding"], accept={kind}
+    )
+    errors = {hostname: {"error": text} for hostname in by_worker}
+    *_, body = serialization.dumps(errors, serialization.registry.type_to_name[kind])
+    return {**reply, "body": base64.b64encode(str_to_bytes(body)).decode()}
 
 
 def put_back(reader: str, message: Message) -> None:
