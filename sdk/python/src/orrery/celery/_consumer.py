@@ -14,7 +14,6 @@ from celery.worker import state
 from .._handler.attempt import Attempt
 from .._values.parsing import parse
 from .._worker.session import HELD_MAX
-from ._control import REVOKED_TAG
 from ._delivery import Delivery
 from ._inbox import Inbox, Work
 from ._intake import LAST_REPORTS_SECONDS, Intake
@@ -23,6 +22,7 @@ from ._lost_tasks import watch_lost_tasks
 from ._messages import due_time, message_of
 from ._names import job_name
 from ._nodes import Nodes, logger
+from ._revocations import REVOKED_TAG, load_revocations
 from ._settings import warn_of_ignored_settings
 
 _FIRST_FENCE_MAX = 2
@@ -39,6 +39,7 @@ class TaskConsumer:
         if type(worker.pool).__module__ == "celery.concurrency.eventlet":
             raise ImproperlyConfigured("Orrery doesn't support eventlet. Use --pool gevent.")
         warn_of_ignored_settings(worker.app.conf)
+        load_revocations(nodes, worker.app.control.mailbox.exchange.name)
         self._channel = channel
         self._nodes = nodes
         self._leases = Leases(nodes.lease)

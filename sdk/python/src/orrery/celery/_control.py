@@ -12,18 +12,15 @@ from typing import Any
 from celery.worker import control
 from celery.worker.request import Request
 from kombu.serialization import prepare_accept_content
-from kombu.utils.functional import maybe_list
 
-from .._client.sync_client import Client
 from .._handler.attempt import Attempt
 from .._values.parsing import parse
 from ._inbox import Inbox
 from ._intake import Intake
 from ._messages import ONLY_TASKS, Message, message_of, submit
-from ._names import valid_tag
-from ._nodes import Nodes, unless_too_late
+from ._nodes import Nodes
+from ._revocations import EXPIRY_NOTE, REVOKING_METHODS, store_revocation
 
-REVOKED_TAG = "celery-revoked"
 _SCHEDULED_MAX = 2_000
 _NAME_END = " (remote control)"
 
@@ -49,16 +46,18 @@ def listen(
 
     names = [f"celery-control:{secrets.token_hex(6)}"]
     name = hostname + _NAME_END
-    intake = Intake(nodes, take, name=name, job_names=names, queues=[exchange], slots=1)
+    intake = Intake(
+        nodes, take, name=name, job_names=names, queues=[exchange], slots=1, note=EXPIRY_NOTE
+    )
     intake.start()
     return intake
 
 
 def broadcast(nodes: Nodes, exchange: str, message: Message, command: Mapping[str, Any]) -> None:
-    if command.get("method") == "revoke":
-        for task_id in maybe_list(command["arguments"]["task_id"]) or ():
-            nodes.call(partial(_revoke_waiting, nodes.prefix, str(task_id)))
     queue, hostnames = nodes.queue(exchange), command.get("destination")
+    if command.get("method") in REVOKING_METHODS:
+        # First, so that a worker which is starting either reads it or is among those below.
+        store_revocation(nodes, exchange, command["arguments"], _workers_of(nodes, queue))
     for worker in _workers_of(nodes, queue):
         if not hostnames or worker["name"].removesuffix(_NAME_END) in hostnames:
             submit(
@@ -75,18 +74,6 @@ def _workers_of(nodes: Nodes, queue: str) -> Iterator[Any]:
     for worker in nodes.request("GET", "/workers")["workers"]:
         if worker["state"] == "working" and queue in (worker.get("queues") or ()):
             yield worker
-
-
-def _revoke_waiting(prefix: str, task_id: str, client: Client) -> None:
-    """Marks the task's job and makes it due, so that a worker announces it as revoked.
-
-    Workers forget revoked ids, and cancelling the job would tell neither the backend nor a chord.
-    """
-    for job in client.jobs(tag=valid_tag(task_id)):
-        is_ours = job.name.startswith("celery:") and job.queue.startswith(prefix)
-        if is_ours and job.state in ("scheduled", "pending") and REVOKED_TAG not in job.raw["tags"]:
-            with unless_too_late():
-                client.job(job.id).update(tags=[*job.raw["tags"], REVOKED_TAG], delay="0s")
 
 
 def _scheduled(panel: Any, **arguments: Any) -> list[Any]:

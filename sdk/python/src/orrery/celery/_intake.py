@@ -50,6 +50,7 @@ class Intake(Worker):
         job_names: Iterable[str],
         queues: Iterable[str],
         slots: int,
+        note: str = "",
     ) -> None:
         super().__init__(
             [Handler(lambda ctx, payload: None, one, {}) for one in job_names],
@@ -63,7 +64,7 @@ class Intake(Worker):
         # Without the mark of the process, so that pings are answered while a job must run alone.
         self._description["id"] = secrets.token_hex(8)
         # Celery has its own rules, so a node with `defaults` mustn't warn that this lacks them.
-        self._description["sdk"] = f"{SDK_NAME} orrery.celery"
+        self._description["sdk"] = f"{SDK_NAME} orrery.celery {note}".rstrip()
         self._stop_seconds = math.inf
         self._hand_over = _HandOver(take)
 

@@ -1,7 +1,7 @@
 """How a message of Celery becomes a job, and comes back out of it."""
 
 from collections.abc import Mapping
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -17,6 +17,7 @@ from .._protocol.options import SubmitOptions
 from ._delays import submit_delayed
 from ._names import job_name, valid_tag
 from ._nodes import Nodes
+from ._revocations import REVOKED_TAG, is_revoked
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -29,6 +30,8 @@ ONLY_TASKS = "format=celery"
 
 _TENANT = "orrery_tenant"
 _JOB_IDS = "orrery_job_ids"
+_SHORT_DELAY = timedelta(minutes=1)
+"""A task with a longer one may outlast its revocation, so its sender looks for one."""
 _MESSAGE_CHARS_MAX = 3 * 1024 * 1024
 """A node refuses less by itself, but may close the connection at a much larger request."""
 
@@ -50,10 +53,14 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     if headers.get(_TENANT) is not None:
         options["concurrency_key"] = valid_tag(headers[_TENANT])
     send = partial(submit, nodes, job_name(headers["task"]), message, **options)
-    if headers.get("eta") and (due := due_time(headers["eta"])) > datetime.now(timezone.utc):
-        submit_delayed(nodes, partial(send, run_at=due))
-    else:
+    now = datetime.now(timezone.utc)
+    due = due_time(headers["eta"]) if headers.get("eta") else now
+    if due <= now:
         send()
+    elif due - now > _SHORT_DELAY and is_revoked(nodes, headers["id"]):
+        send(tags=[*options["tags"], REVOKED_TAG])
+    else:
+        submit_delayed(nodes, partial(send, run_at=due))
 
 
 def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitOptions]") -> None:
