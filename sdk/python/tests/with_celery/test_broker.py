@@ -450,8 +450,3 @@ def test_a_refusal_names_the_setting(
 ) -> None:
     with Site(tmp_path, **settings) as site, pytest.raises(ImproperlyConfigured, match=named):
         site.send("add", 1, **options)
-
-
-def test_a_monitor_of_events_fails_at_its_start(site: Site) -> None:
-    with site.app.connection() as connection, pytest.raises(ImproperlyConfigured, match="Flower"):
-        site.app.events.Receiver(connection).capture(limit=1, timeout=1)

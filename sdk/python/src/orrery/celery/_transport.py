@@ -15,6 +15,9 @@ from kombu.transport import TRANSPORT_ALIASES, virtual
 from .._version import SDK_NAME
 from ._consumer import TaskConsumer
 from ._control import broadcast, listen
+from ._event_log import EventLog
+from ._event_receiver import EventReceiver
+from ._event_sender import send_event
 from ._inbox import Inbox
 from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._messages import ONLY_TASKS, Message, submit_task
@@ -40,8 +43,15 @@ def _no_broadcast(exchange: str) -> Exception:
 def _only_tasks(queue: str) -> Exception:
     return ImproperlyConfigured(  # type: ignore[no-any-return]
         f"The queue {queue!r} can't be used in this way: with Orrery as the broker_url, queues"
-        " carry only tasks of task_protocol 2 to Celery's worker. Use Orrery's dashboard instead"
-        " of Flower or celery events, and another broker for plain kombu messages."
+        " carry only tasks of task_protocol 2 to Celery's worker. Use another broker for plain"
+        " kombu messages."
+    )
+
+
+def _no_receiver_in_worker() -> Exception:
+    return ImproperlyConfigured(  # type: ignore[no-any-return]
+        "With Orrery as the broker_url, a receiver of events can't share the connection on which a"
+        " worker gets its tasks. Give the receiver its own thread and app.connection()."
     )
 
 
@@ -56,9 +66,12 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         self._commands: Intake | None = None
 
     def basic_publish(self, message: Message, exchange: str, routing_key: str, **_: Any) -> None:
-        self._inplace_augment_message(message, exchange, routing_key)
         headers = message["headers"]
-        if "task" in headers and "id" in headers:
+        is_task = "task" in headers and "id" in headers
+        if exchange and "hostname" in headers and not is_task:
+            return send_event(self.nodes, exchange, routing_key, message)
+        self._inplace_augment_message(message, exchange, routing_key)
+        if is_task:
             for queue in self._routed(exchange, routing_key) if exchange else [routing_key]:
                 submit_task(self.nodes, queue, message)
         elif reader := reader_of(routing_key):
@@ -67,7 +80,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             command = self.message_to_python(message)
             command.accept = {command.content_type}  # This process has just encoded it.
             broadcast(self.nodes, exchange, message, command.decode())
-        elif not (exchange and "hostname" in headers):  # Events are dropped, since none can listen.
+        else:
             raise _only_tasks(routing_key)
 
     def _routed(self, exchange: str, routing_key: str) -> set[str]:
@@ -109,12 +122,21 @@ class Channel(virtual.Channel):  # type: ignore[misc]
                 hostname=queue.removesuffix(f".{exchange}"),
                 receive=callback,
             )
+        elif exchange_of_events := self._exchange_of_events(queue):
+            self.connection.open_receiver(queue, exchange_of_events)
+            super().basic_consume(queue, no_ack, callback, consumer_tag)
         elif reader_of(queue):
             super().basic_consume(queue, no_ack, callback, consumer_tag)
         else:
             raise _no_broadcast(exchange) if worker else _only_tasks(queue)
 
+    def _exchange_of_events(self, queue: str) -> str | None:
+        names = {app.conf.event_exchange for app in list(_get_active_apps()) if app.configured}
+        bound = (binding.exchange for binding in self.state.queue_bindings(queue))
+        return next((exchange for exchange in bound if exchange in names), None)
+
     def basic_cancel(self, consumer_tag: str) -> None:
+        self.connection.receivers.pop(self._tag_to_queue.get(consumer_tag), None)
         super().basic_cancel(consumer_tag)
         if self._tasks is not None:
             self._tasks.remove_queue(consumer_tag)
@@ -137,13 +159,24 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             self._tasks.settle(delivery_tag, is_rejected=True, requeue=requeue)
 
     def _get(self, queue: str, timeout: float | None = None) -> Message:
+        if queue in self.connection.receivers:
+            return self._get_event(queue)
         if (reader := reader_of(queue)) is None:
             raise _only_tasks(queue)
         return take_reply(self.nodes, reader)
 
+    def _get_event(self, queue: str) -> Message:
+        exchange, receiver = self.connection.receivers[queue]
+        while True:
+            _, routing_key, message = receiver.take()
+            if queue in self._lookup(exchange, routing_key):
+                self._inplace_augment_message(message, exchange, routing_key)
+                return message
+
     def _put(self, queue: str, message: Message) -> None:
-        """kombu calls it for a reply that its reader puts back."""
-        put_back(queue, message)
+        """kombu calls it for a message that its reader puts back. Only replies are kept."""
+        if reader_of(queue):
+            put_back(queue, message)
 
     def queue_declare(self, queue: str = "", passive: bool = False, **options: Any) -> Any:
         """Queues needn't be created. Applications declare one to learn its length."""
@@ -154,8 +187,8 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         return self.nodes.count(self.nodes.queue(queue), "pending")
 
     def _purge(self, queue: str) -> int:
-        if reader_of(queue):
-            return 0  # Late replies expire.
+        if reader_of(queue) or self._exchange_of_events(queue):
+            return 0  # Late replies and events expire.
         tasks = {"queue": self.nodes.queue(queue), "where": ONLY_TASKS}
         with contextlib.suppress(OperationalError):  # The key may not read.
             if any(self.nodes.jobs(**tasks, state="scheduled", limit=1)):
@@ -201,6 +234,8 @@ class Transport(virtual.Transport):  # type: ignore[misc]
         super().__init__(client, **options)
         self.fanouts: dict[str, str] = {}
         """The exchange of each queue that is bound to a fanout exchange."""
+        self.receivers: dict[str, tuple[str, EventReceiver]] = {}
+        """The exchange and the receiver of each queue of events that is being consumed."""
         self._inbox: Inbox | None = None
         self._hub: Any = None
 
@@ -215,8 +250,15 @@ class Transport(virtual.Transport):  # type: ignore[misc]
         self.nodes.request("GET", "/healthz")
         return super().establish_connection()
 
+    def open_receiver(self, queue: str, exchange: str) -> None:
+        if self._inbox is not None:
+            raise _no_receiver_in_worker()
+        self.receivers[queue] = exchange, EventReceiver(EventLog(self.nodes, exchange))
+
     def open_inbox(self) -> Inbox:
         """Only the connections of a worker need one."""
+        if self.receivers:
+            raise _no_receiver_in_worker()
         self._inbox = self._inbox or Inbox()
         return self._inbox
 
