@@ -64,6 +64,7 @@ export const BROWSER_PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "the dashboard of a cluster" },
   { name: "nginx", package: "nginx", tests: "the dashboard behind a proxy" },
   { name: "openssl", package: "openssl", tests: "signing in" },
+  { name: "python3", package: "python3-pip python3-venv", tests: "Flower" },
 ];
 
 /** Those of `deno task test:faults`. */

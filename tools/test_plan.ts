@@ -128,6 +128,7 @@ const NODES_PER_CORE = 3;
 /** Long files, those that wait mixed with those that compute; the others follow by name. */
 const LONG_ONES: readonly string[] = [
   "tests/sdk/celery_broker_test.ts",
+  "tests/browser/flower_test.ts",
   "tests/faults/guarantees_test.ts",
   "tests/faults/sim_hunt_test.ts",
   "tests/faults/sim_traffic_test.ts",

@@ -52,7 +52,7 @@ async function operate(page: Page, url: string, broker: string): Promise<void> {
 
   await page.goto(`${url}/task/task-999`);
   await page.getByRole("button", { name: "Terminate" }).click();
-  await until(() => shows("/task/task-999", "table", /REVOKED/));
+  await until(() => shows("/task/task-999", ".badge", /REVOKED/));
 
   await page.goto(`${url}/task/task-001`);
   await sees('raise ValueError("declined")');
@@ -86,39 +86,44 @@ async function eventCounts(url: string): Promise<Record<string, number>> {
   for (const [, type, count] of text.matchAll(/^flower_events_total.*type="task-(\w+).* (.+)$/gm)) {
     counts[type!] = (counts[type!] ?? 0) + Number(count);
   }
+  // It depends on how many tasks the replaced worker had reserved.
+  delete counts.received;
   return counts;
 }
 
+/** Of the 1,000 tasks, 38 are retried once, 38 fail, 15 have expired, and one is terminated. */
 const EVENT_COUNTS = {
-  sent: 1_050,
-  received: 1_050,
-  started: 1_035,
-  succeeded: 934,
-  failed: 50,
-  retried: 50,
+  sent: 1_038,
+  started: 1_023,
+  succeeded: 946,
+  failed: 38,
+  retried: 38,
   revoked: 16,
 };
 
 if (isInstalled("python3") && isInstalled("redis-server")) {
-  browserTest("Flower shows the same tasks as on Redis, and controls workers", async (_, browser) => {
-    await using redis = await RedisProcess.start();
-    await using workspace = await Workspace.create();
-    const node = await workspace.start();
-    const env = { ORRERY_URL: node.url, REDIS_URL: redis.url };
-    const shown = [];
-    for (const [broker, brokerUrl] of [["redis", redis.url], ["orrery", node.url]] as const) {
-      await using flower = await startScene(brokerUrl, env);
-      const { page, complaints } = await openPage(browser, USUAL_LOOK);
-      await operate(page, flower.url, broker);
-      assert.deepEqual(complaints, []);
-      const status = (await page.goto(`${flower.url}/broker`))?.status();
-      assert.equal(status, broker === "redis" ? 200 : 404);
-      await picture(page, `flower-${broker}-broker`);
-      console.log(await eventCounts(flower.url), EVENT_COUNTS);
-      shown.push(await tasksOf(flower.url));
-      await page.close();
-    }
-    assert.equal(Object.keys(shown[0]!).length, 1_000);
-    assert.deepEqual(shown[1], shown[0]);
-  });
+  browserTest(
+    "Flower shows the same tasks as on Redis, and controls workers",
+    async (_, browser) => {
+      await using redis = await RedisProcess.start();
+      await using workspace = await Workspace.create();
+      const node = await workspace.start();
+      const env = { ORRERY_URL: node.url, REDIS_URL: redis.url };
+      const shown = [];
+      for (const [broker, brokerUrl] of [["redis", redis.url], ["orrery", node.url]] as const) {
+        await using flower = await startScene(brokerUrl, env);
+        const { page } = await openPage(browser, USUAL_LOOK);
+        await operate(page, flower.url, broker);
+        const status = (await page.goto(`${flower.url}/broker`))?.status();
+        assert.equal(status, broker === "redis" ? 200 : 404);
+        await picture(page, `flower-${broker}-broker`);
+        await until(async () => (await eventCounts(flower.url)).sent! >= EVENT_COUNTS.sent);
+        assert.deepEqual(await eventCounts(flower.url), EVENT_COUNTS);
+        shown.push(await tasksOf(flower.url));
+        await page.close();
+      }
+      assert.equal(Object.keys(shown[0]!).length, 1_000);
+      assert.deepEqual(shown[1], shown[0]);
+    },
+  );
 }

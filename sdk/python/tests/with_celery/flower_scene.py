@@ -36,7 +36,8 @@ def send(site: Site, numbers: range) -> None:
 
 
 def play(site: Site) -> str:
-    site.celery("flower --address=127.0.0.1 --port=0", FLOWER_UNAUTHENTICATED_API="true")
+    flags = f"--address=127.0.0.1 --port=0 --inspect_timeout={PATIENCE * 1000}"
+    site.celery(f"flower {flags}", FLOWER_UNAUTHENTICATED_API="true")
     url = until(lambda: re.search(r"Visit me at (http://[\d.]+:\d+)\s", site.log()))[1]
 
     def states() -> list[str]:
@@ -46,17 +47,22 @@ def play(site: Site) -> str:
         return sorted(name for name, is_up in read(f"{url}/api/workers?status=1").items() if is_up)
 
     site.worker("-c 1 -l info")  # Without -E, so Flower has to switch its events on.
-    replaced = site.worker("-c 2 -E -Q celery")
+    replaced = site.worker("-c 2 -E -Q celery,late")
     until(lambda: online() == ["w0@test", "w1@test"] and "enabled by remote" in site.log())
     send(site, range(500))
-    # On any broker, Celery loses the events of tasks that end during a shutdown.
     until(lambda: sum(state in READY for state in states()) == 500)
-    replaced.terminate()
-    replaced.wait(PATIENCE)
-    # The next worker finds these at its start, so its first events count.
-    send(site, range(500, 750))
-    for number in range(750, 999):
+    # The worker stops while two tasks run. The next finds the rest, so its first events count.
+    for number in (750, 751):
+        site.begin("wait", f"deploy-{number}", task_id=f"task-{number}", queue="late")
+    for number in range(752, 999):
         site.send("add", number, 1, task_id=f"task-{number}", queue="late")
+    until(lambda: "RECEIVED" in states())
+    replaced.terminate()
+    until(lambda: "Warm shutdown" in site.log() and online() == ["w0@test"])
+    for number in (750, 751):
+        site.open(f"deploy-{number}")
+    replaced.wait(PATIENCE)
+    send(site, range(500, 750))
     site.worker("-c 2 -E -Q celery,late")
     until(lambda: sum(state in READY for state in states()) == 999)
     site.begin("wait", "never", task_id="task-999", queue="late")

@@ -13,7 +13,7 @@ from broker_site import PATIENCE, Site, client, kill, outcome, until
 from celery.exceptions import ImproperlyConfigured
 
 import orrery
-from orrery.celery import _event_log, _event_receiver
+from orrery.celery import _control, _event_receiver
 
 
 @pytest.fixture
@@ -104,6 +104,7 @@ def test_children_that_exit_at_once_send_their_events(site: Site) -> None:
     for retries in (1, 2):
         listener.hears("task-sent", uuid=result.id, retries=retries)
     listener.hears("shop-child")
+    listener.hears("shop-parent")
     child.join(PATIENCE)
     assert listener.types().count("shop-parent") == 1
 
@@ -177,10 +178,31 @@ def test_a_receiver_keeps_its_job_waiting(site: Site, monkeypatch: pytest.Monkey
     monkeypatch.setattr(_event_receiver, "_PUT_OFF_PAUSE_SECONDS", 0)
     listener = Listener(site)
     (before,) = carriers(site)
-    monkeypatch.setattr(_event_log, "_LIFETIME", "1h")
     tell(site, "shop-any")
     listener.hears("shop-any")
     assert carriers(site)[0].raw["runAt"] > before.raw["runAt"]
+
+
+def test_a_monitor_does_not_keep_telling_a_worker_to_send_events(
+    site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    told: list[str] = []
+    workers = [{"name": name, "handlers": [{"name": site.prefix + name}]} for name in "ab"]
+    monkeypatch.setattr(_control, "submit", lambda _, name, *__, **___: told.append(name[-1]))
+    monkeypatch.setattr(_control, "_REPETITION_SECONDS", 3_600)
+
+    def hearers(command: str, count: int = 2) -> str:
+        told.clear()
+        monkeypatch.setattr(_control, "_workers_of", lambda *_: workers[:count])
+        site.app.control.broadcast(command)
+        return "".join(told)
+
+    assert [hearers("enable_events") for _ in range(2)] == ["ab", "ab"]
+    Listener(site)
+    assert [hearers("enable_events", count) for count in (1, 2, 2)] == ["a", "b", ""]
+    assert [hearers("disable_events"), hearers("enable_events")] == ["ab", "ab"]
+    monkeypatch.setattr(_control, "_REPETITION_SECONDS", 0)
+    assert hearers("enable_events") == "ab"
 
 
 def test_a_receiver_cannot_share_the_connection_of_a_worker(site: Site) -> None:

@@ -5,6 +5,7 @@ one short-lived job for each of these.
 """
 
 import secrets
+import time
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
@@ -15,6 +16,7 @@ from kombu.serialization import prepare_accept_content
 
 from .._handler.attempt import Attempt
 from .._values.parsing import parse
+from ._event_receiver import EventReceiver
 from ._inbox import Inbox
 from ._intake import Intake
 from ._messages import ONLY_TASKS, Message, message_of, submit
@@ -23,6 +25,9 @@ from ._revocations import EXPIRY_NOTE, REVOKING_METHODS, store_revocation
 
 _SCHEDULED_MAX = 2_000
 _NAME_END = " (remote control)"
+_REPETITION_SECONDS = 60
+_events_enabled_at: dict[str, float] = {}
+"""When this process has last told each worker to send events, by the name of its commands."""
 
 
 def listen(
@@ -58,16 +63,38 @@ def broadcast(nodes: Nodes, exchange: str, message: Message, command: Mapping[st
     if command.get("method") in REVOKING_METHODS:
         # First, so that a worker which is starting either reads it or is among those below.
         store_revocation(nodes, exchange, command["arguments"], _workers_of(nodes, queue))
+    if command.get("method") == "disable_events":
+        _events_enabled_at.clear()
+    _forget_old_enablings()
+    is_routine = _is_routine_of_monitor(command)
     for worker in _workers_of(nodes, queue):
-        if not hostnames or worker["name"].removesuffix(_NAME_END) in hostnames:
-            submit(
-                nodes,
-                worker["handlers"][0]["name"],
-                message,
-                queue=queue,
-                expires="30s",
-                retention={"completed": "1m", "failed": "1m"},
-            )
+        name = worker["handlers"][0]["name"]
+        if hostnames and worker["name"].removesuffix(_NAME_END) not in hostnames:
+            continue
+        if is_routine and name in _events_enabled_at:
+            continue
+        submit(
+            nodes,
+            name,
+            message,
+            queue=queue,
+            expires="30s",
+            retention={"completed": "1m", "failed": "1m"},
+        )
+        if is_routine:
+            _events_enabled_at[name] = time.monotonic()
+
+
+def _is_routine_of_monitor(command: Mapping[str, Any]) -> bool:
+    """Flower sends it every 5 s to reach new workers. For all, that would fill the dashboard."""
+    is_enabling = command.get("method") == "enable_events" and not command.get("reply_to")
+    return is_enabling and bool(EventReceiver.open_ones)
+
+
+def _forget_old_enablings() -> None:
+    for name, at in list(_events_enabled_at.items()):
+        if at < time.monotonic() - _REPETITION_SECONDS:
+            _events_enabled_at.pop(name, None)
 
 
 def _workers_of(nodes: Nodes, queue: str) -> Iterator[Any]:

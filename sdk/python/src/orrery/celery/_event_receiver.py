@@ -5,6 +5,8 @@ import itertools
 import time
 from collections import deque
 from queue import Empty
+from typing import ClassVar
+from weakref import WeakSet
 
 from ._event_log import Event, EventLog, Unpacker
 from ._nodes import NodeAwayError, logger
@@ -45,6 +47,8 @@ class Sorter:
 class EventReceiver:
     """It listens from the moment at which it is made."""
 
+    open_ones: ClassVar[WeakSet["EventReceiver"]] = WeakSet()
+
     def __init__(self, log: EventLog) -> None:
         self._log = log
         self._unpacker, self._sorter = Unpacker(), Sorter()
@@ -55,6 +59,7 @@ class EventReceiver:
         earlier = self._created_at and log.read(0)
         self._last_line = earlier[-1][0] if earlier else 0
         self._put_off()
+        self.open_ones.add(self)
 
     def take(self) -> Event:
         """Raises `Empty`. While no node answers, it keeps its place in the log."""
