@@ -30,7 +30,13 @@ const OPTION_NAMES: Readonly<Record<string, string>> = {
 /** Operands, not options. */
 const OPERANDS: readonly string[] = ["name", "payload"];
 /** Columns with these names are about the payload. */
-const NO_COLUMNS: readonly string[] = ["payload", "metadata", "traceContext", "collect"];
+const NO_COLUMNS: readonly string[] = [
+  "payload",
+  "metadata",
+  "traceContext",
+  "collect",
+  "keepPlace",
+];
 /** A table gives it within `retry`, and the command line has a flag for it. */
 const INHERIT = "retry.inherit";
 

@@ -36,7 +36,6 @@ export const JOB_FIELDS = {
   "id": "text",
   "runAt": "time",
   "delay": "text",
-  "keepPlace": "json",
   "unique": "json",
   "unique.key": "text",
   "unique.window": "text",

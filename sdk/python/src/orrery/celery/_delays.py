@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from kombu.exceptions import OperationalError
 
-from ._nodes import Nodes, logger
+from ._nodes import NodeAwayError, Nodes, logger
 
 _RETRY_SECONDS = 300
 _refused_at: dict[tuple[str, ...], float] = {}
@@ -20,9 +20,11 @@ def submit_delayed(nodes: Nodes, send: Callable[..., None]) -> None:
     if refused_at is None or time.monotonic() - refused_at > _RETRY_SECONDS:
         try:
             return send(keep_place=True)
-        except OperationalError as error:
+        except (OperationalError, NodeAwayError) as error:
             if "keepPlace" not in str(error):
                 raise
+            if isinstance(error, NodeAwayError):  # The node doesn't know the others' versions yet.
+                return send()
         _refused_at[nodes.urls] = time.monotonic()
         if refused_at is None:
             logger.warning(

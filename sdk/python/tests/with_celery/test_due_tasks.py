@@ -32,14 +32,27 @@ def test_a_due_task_keeps_its_place(tmp_path: Path, tenant: str | None) -> None:
         assert [label for (label,) in site.noted("mark")] == order
 
 
+@pytest.mark.parametrize(
+    ("status", "detail", "counts"),
+    [
+        (400, "keepPlace: unknown field", (1, 1)),
+        (409, "keepPlace needs version 0.9.0 on every node; upgrade these nodes first", (1, 1)),
+        (503, "keepPlace needs version 0.9.0 on every node, and the version of b is not", (2, 0)),
+    ],
+)
 def test_an_older_node_gets_delayed_tasks_without_a_place(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    caplog: pytest.LogCaptureFixture,
+    status: int,
+    detail: str,
+    counts: tuple[int, int],
 ) -> None:
     submit, refusals = orrery.Client.submit, []
 
     def older(*args: Any, **options: Any) -> None:
         if "keep_place" in options:
-            refusals.append(orrery.RefusedError(400, {"detail": "keepPlace: unknown field"}))
+            refusals.append(orrery.RefusedError(status, {"detail": detail}))
             raise refusals[-1]
         submit(*args, **options)
 
@@ -48,4 +61,4 @@ def test_an_older_node_gets_delayed_tasks_without_a_place(
     with Site(tmp_path) as site:
         results = [site.send("add", 1, countdown=3_600) for _ in range(2)]
     assert [job.state for one in results for job in jobs_of(one)] == ["scheduled"] * 2
-    assert (len(refusals), caplog.text.count("older than Orrery 0.9.0")) == (1, 1)
+    assert (len(refusals), caplog.text.count("older than Orrery 0.9.0")) == counts
