@@ -4,14 +4,16 @@ import math
 import threading
 from collections.abc import Iterable
 from typing import Any, cast
+from unittest import mock
 
 import pytest
 from broker_site import PATIENCE
+from celery.worker.control import Panel
 from kombu.exceptions import OperationalError
 
 from orrery.celery._event_log import BYTES_MAX, Event, Unpacker, pack
 from orrery.celery._event_receiver import Sorter
-from orrery.celery._event_sender import EventSender
+from orrery.celery._event_sender import EventSender, _senders
 from orrery.celery._nodes import NodeAwayError
 
 
@@ -82,6 +84,18 @@ def test_without_a_receiver_it_only_looks_and_an_idle_worker_rarely() -> None:
     assert sender.log.received() == ["beat 29", "task"]
     sender.add(event("next"))
     assert sender.pause() == 0.5
+
+
+def test_the_command_of_a_starting_receiver_wakes_an_idle_worker() -> None:
+    sender = ByHand()
+    sender.log.has_receivers = False
+    sender.send(event("first", "worker.heartbeat"))
+    sender.add(event("second", "worker.heartbeat"))
+    panel = mock.Mock()
+    with mock.patch.dict(_senders(), {"only": sender}, clear=True):
+        Panel.data["heartbeat"](panel)
+    panel.consumer.event_dispatcher.send.assert_called_once()
+    assert sender.pause() < 0
 
 
 def test_it_stops_when_the_receivers_are_gone_but_not_for_a_short_gap() -> None:

@@ -15,7 +15,7 @@ from kombu.transport import TRANSPORT_ALIASES, virtual
 from .._version import SDK_NAME
 from ._consumer import TaskConsumer
 from ._control import broadcast, listen
-from ._event_log import EventLog
+from ._event_log import Event, EventLog
 from ._event_receiver import EventReceiver
 from ._event_sender import send_event
 from ._inbox import Inbox
@@ -168,10 +168,10 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     def _get_event(self, queue: str) -> Message:
         exchange, receiver = self.connection.receivers[queue]
         while True:
-            _, routing_key, message = receiver.take()
-            if queue in self._lookup(exchange, routing_key):
-                self._inplace_augment_message(message, exchange, routing_key)
-                return message
+            event: Event = receiver.take()
+            if queue in self._lookup(exchange, event.routing_key):
+                self._inplace_augment_message(event.message, exchange, event.routing_key)
+                return event.message
 
     def _put(self, queue: str, message: Message) -> None:
         """kombu calls it for a message that its reader puts back. Only replies are kept."""
