@@ -71,6 +71,7 @@ def test_a_worker_is_heard_from_its_first_event_to_its_last(site: Site, pool: st
     worker.terminate()
     for listener in (first, second, only_workers):
         listener.hears("worker-offline", hostname="w0@test")
+    assert worker.wait(PATIENCE) == 0
     story = ["task-sent", "worker-online", "task-received", "task-started", "task-succeeded"]
     assert first.types() == second.types() == [*story, "worker-offline"]
     assert only_workers.types() == ["worker-online", "worker-offline"]
@@ -203,6 +204,14 @@ def test_a_monitor_does_not_keep_telling_a_worker_to_send_events(
     assert [hearers("disable_events"), hearers("enable_events")] == ["ab", "ab"]
     monkeypatch.setattr(_control, "_REPETITION_SECONDS", 0)
     assert hearers("enable_events") == "ab"
+
+
+def test_a_receiver_may_be_cancelled_after_its_connection_has_closed(site: Site) -> None:
+    with site.app.connection() as connection:
+        consumer = connection.Consumer([site.app.events.Receiver(connection).queue])
+        consumer.consume()
+    consumer.cancel()
+    assert not _event_receiver.EventReceiver.open_ones
 
 
 def test_a_receiver_cannot_share_the_connection_of_a_worker(site: Site) -> None:

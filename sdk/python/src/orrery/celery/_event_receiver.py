@@ -80,6 +80,10 @@ class EventReceiver:
             raise Empty
         return self._ready.popleft()
 
+    def close(self) -> None:
+        """The job ends by itself, unless another receiver keeps putting it off."""
+        self.open_ones.discard(self)
+
     def _put_off(self) -> None:
         if (created_at := self._log.put_off()) is None:
             self._log.create()

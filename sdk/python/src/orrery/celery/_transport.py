@@ -136,7 +136,10 @@ class Channel(virtual.Channel):  # type: ignore[misc]
         return next((exchange for exchange in bound if exchange in names), None)
 
     def basic_cancel(self, consumer_tag: str) -> None:
-        self.connection.receivers.pop(self._tag_to_queue.get(consumer_tag), None)
+        # Celery also cancels on a channel that is closed, and so has no connection.
+        if (queue := self._tag_to_queue.get(consumer_tag)) and queue in self.connection.receivers:
+            _, receiver = self.connection.receivers.pop(queue)
+            receiver.close()
         super().basic_cancel(consumer_tag)
         if self._tasks is not None:
             self._tasks.remove_queue(consumer_tag)
