@@ -6,14 +6,21 @@
  * (actors/deadline). Its priority, its key and all limits apply as to any other job.
  * @module
  */
+import type { JobSpec } from "./spec.ts";
 import type { JobState } from "./state.ts";
 
 /** The label of a job whose wake time is its creation, and so says nothing of how long it has been due. */
 export const LABEL_KEPT_PLACE = "place=kept";
 
-/** Tells whether the job keeps its place for the time that it waits for. A retry or a postponement has none. */
-export function keepsPlace({ spec, runAtMs, createdAtMs }: JobState): boolean {
-  return spec.keepsPlace === true && runAtMs === spec.runAtMs && runAtMs > createdAtMs;
+/** Tells whether the job keeps its place for the time that it waits for, also if it is run early. A retry or a postponement has none. */
+export function keepsPlace({ spec, runAtMs, createdAtMs, startedAtMs }: JobState): boolean {
+  if (spec.keepsPlace !== true || runAtMs <= createdAtMs) return false;
+  return runAtMs === spec.runAtMs || runAtMs < spec.runAtMs && startedAtMs === null;
+}
+
+/** `spec` for a retry that gives the job a new time. */
+export function withoutKeptPlace({ keepsPlace: _, ...spec }: JobSpec): JobSpec {
+  return spec;
 }
 
 /** Tells whether the job waits in that place now. */

@@ -7,7 +7,12 @@
  * an import, has waited since its creation.
  * @module
  */
-import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
+import {
+  FIND_LIMIT_MAX,
+  LANE_READS_MAX,
+  LANES_PAGE_MAX,
+  LOAD_IDS_MAX,
+} from "../../runtime/limits.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
@@ -51,14 +56,23 @@ export async function oldestDue(
     firsts.set(queue, entry);
   };
   const noteFirstJobs = async (queue: string, states: readonly JobStateName[]) => {
-    const { snapshots } = await store.find({
+    const query = {
       kind: JOB_KIND,
       labels: [label.queue(queue)],
       anyOf: states.map(label.state),
       order: "oldest",
-      limit: FIRST_JOBS_MAX,
-    });
+    } as const;
+    const { snapshots, cursor } = await store.find({ ...query, limit: FIRST_JOBS_MAX });
     for (const snapshot of snapshots) note(queue, dueTimeOf(snapshot));
+    if (cursor === null || !snapshots.some(hasKeptPlace)) return;
+    // Jobs in their kept places may have only just become due, and hide the backlog behind them.
+    const more = await store.find({ ...query, limit: FIND_LIMIT_MAX, indexOnly: true });
+    for (const snapshot of more.snapshots) {
+      const { wakeAtMs } = snapshot.index;
+      if (wakeAtMs !== null && !hasKeptPlace(snapshot)) {
+        note(queue, waitingSince(snapshot, wakeAtMs));
+      }
+    }
   };
   const pending = queuesWith(tallies, ["pending"]).filter(isWanted);
   const planned = queuesWith(tallies, ["scheduled", "retrying"]).filter(isWanted);

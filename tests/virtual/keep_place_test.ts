@@ -24,7 +24,7 @@ async function nodeWith(queue: Json = {}) {
     }
     return payloads;
   };
-  return { ...node, submit, next };
+  return { ...node, submit, next, worker };
 }
 
 const CASES: Record<string, { queue?: Json; job?: Json; later?: number }> = {
@@ -78,6 +78,48 @@ Deno.test("the delay of a job in its kept place is no part of the backlog's age"
   await pass(320_000);
   const { queues } = await ask<{ queues: Backlog[] }>("GET /backlogs");
   assert.equal(Math.round(only(queues).oldestAgeMs! / 1_000), 20);
+});
+
+Deno.test("jobs in their kept places don't hide the age of the backlog behind them", async () => {
+  const { ask, pass, submit } = await nodeWith();
+  await submit({ ...KEPT, delay: "5m" }, 20);
+  await submit({ payload: "later" });
+  await pass(320_000);
+  const { queues } = await ask<{ queues: Backlog[] }>("GET /backlogs");
+  assert.equal(Math.round(only(queues).oldestAgeMs! / 1_000), 320);
+});
+
+Deno.test("a job that is run early keeps its place", async () => {
+  const { ask, submit, next } = await nodeWith();
+  await submit({ ...KEPT, id: "kept", delay: "1h" });
+  await submit({ payload: "later" }, 2);
+  await ask("POST /job/kept/run");
+  assert.deepEqual(await next(2), ["kept", "later"]);
+});
+
+for (const wish of [{}, { fromStart: true }]) {
+  Deno.test(`a retry with ${JSON.stringify(wish)} goes to the end`, async () => {
+    const { ask, pass, submit, next, worker } = await nodeWith();
+    await submit({ ...KEPT, id: "kept" });
+    await pass(11_000);
+    const error = { name: "Error", message: "no" };
+    await worker.report(only(await worker.poll()), { kind: "failed", error, retryable: false });
+    await submit({ payload: "later" });
+    await ask("POST /job/kept/retry", wish);
+    assert.deepEqual(await next(2), ["later", "kept"]);
+  });
+}
+
+Deno.test("a job in its kept place holds up no other when the clock is set back", async () => {
+  const { world, pass, submit, next } = await nodeWith();
+  await submit({ ...KEPT, delay: "2m" });
+  await submit({ payload: "later" });
+  await pass(121_000);
+  const wallMs = world.clock.wallMs.bind(world.clock);
+  world.clock.wallMs = () => wallMs() - 60_000;
+  assert.deepEqual(await next(1), ["later"]);
+  await pass(60_000);
+  assert.deepEqual(await next(1), ["kept"]);
 });
 
 Deno.test("keepPlace needs a time", async () => {

@@ -14,6 +14,7 @@
 import { isUnreleased } from "../blockers.ts";
 import { undismissed } from "../failure/dismiss.ts";
 import { isHeld } from "../failure/hold.ts";
+import { withoutKeptPlace } from "../kept_place.ts";
 import type { RetryWish } from "../messages.ts";
 import { resetPostponements } from "../postponements.ts";
 import { retryHeld } from "./retry_held.ts";
@@ -43,7 +44,9 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   const runAtMs = isEarly ? job.runAtMs : Math.max(nowMs, atMs);
   // The user wants it now, even if it has expired.
   const lasting = job.startedAtMs === null && !isEarly ? withoutExpiry(asked) : asked;
-  const spec = fromStart && !isUnreleased(job) ? dueAt(lasting, runAtMs) : lasting;
+  const spec = fromStart && !isUnreleased(job)
+    ? dueAt(isEarly ? lasting : withoutKeptPlace(lasting), runAtMs)
+    : lasting;
   const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
     state: isEarly || atMs > nowMs ? "scheduled" : "pending",
     runAtMs,
