@@ -89,6 +89,43 @@ def test_a_long_countdown_does_not_outlast_its_revocation(site: Site) -> None:
     assert (outcome(revoked)[0], jobs_of(other)[0].state) == ("REVOKED", "scheduled")
 
 
+def test_a_long_countdown_does_not_outlast_the_revocation_of_its_stamp(
+    site: Site, tmp_path: Path
+) -> None:
+    with Site(tmp_path) as neighbour:
+        kept = [stamped(site, "other", countdown=MONTH), stamped(neighbour, "a", countdown=MONTH)]
+        revoked = [stamped(site, "a", countdown=MONTH)]
+        site.app.control.revoke_by_stamped_headers({"order": [*range(30), "a", "b"]})
+        revoked.append(stamped(site, "b", countdown=MONTH))
+        kept += [stamped(neighbour, "b", countdown=MONTH), stamped(site, "7", countdown=MONTH)]
+    ids = [client.job(record.id).wait(PATIENCE).id for record in records(site)]
+    assert client.request("POST", "/jobs/purge", {"ids": ids})["done"] == 2
+    site.worker("-P solo")
+    assert [outcome(one)[0] for one in revoked] == ["REVOKED"] * 2
+    assert [jobs_of(one)[0].state for one in kept] == ["scheduled"] * 4
+
+
+@pytest.mark.parametrize("is_refused", [False, True], ids=["while it is sent", "not stored"])
+def test_a_waiting_task_is_marked_in_any_case(
+    site: Site, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, is_refused: bool
+) -> None:
+    task_id, submit = uuid(), orrery.Client.submit
+
+    def disturbed(self: Any, name: str, *args: Any, **options: Any) -> Any:
+        if name == "noop" and is_refused:
+            raise orrery.RefusedError(403, {"detail": "the queue is outside the key's namespaces"})
+        if name != "noop" and not is_refused:
+            site.app.control.revoke(task_id)
+        return submit(self, name, *args, **options)
+
+    monkeypatch.setattr(orrery.Client, "submit", disturbed)
+    result = site.send("mark", "revoked", task_id=task_id, countdown=MONTH)
+    if is_refused:
+        result.revoke()
+    assert _revocations.REVOKED_TAG in jobs_of(result)[0].raw["tags"]
+    assert ("won't know of this revocation" in caplog.text) == is_refused
+
+
 def test_a_revocation_is_kept_for_as_long_as_the_workers_say(site: Site) -> None:
     site.app.control.revoke(uuid())
     site.worker("-P solo", CELERY_WORKER_REVOKE_EXPIRES="86400")

@@ -17,7 +17,7 @@ from .._protocol.options import SubmitOptions
 from ._delays import submit_delayed
 from ._names import job_name, valid_tag
 from ._nodes import Nodes
-from ._revocations import REVOKED_TAG, is_revoked
+from ._revocations import mark_if_revoked, tags_for_stamps
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -57,10 +57,12 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     due = due_time(headers["eta"]) if headers.get("eta") else now
     if due <= now:
         send()
-    elif due - now > _SHORT_DELAY and is_revoked(nodes, headers["id"]):
-        send(tags=[*options["tags"], REVOKED_TAG])
-    else:
+    elif due - now <= _SHORT_DELAY:
         submit_delayed(nodes, partial(send, run_at=due))
+    else:
+        stamp_tags = tags_for_stamps(nodes, headers)
+        submit_delayed(nodes, partial(send, run_at=due, tags=[*options["tags"], *stamp_tags]))
+        mark_if_revoked(nodes, headers["id"], stamp_tags)
 
 
 def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitOptions]") -> None:

@@ -1,10 +1,11 @@
 """Revocations, which outlast the workers that have heard them.
 
-The jobs of a revoked task that wait get a mark. For tasks that are sent later, and for stamped
-headers, the revocation itself is a job of the built-in handler `noop`. Its retention is the time
-for which Celery keeps a revocation, and each worker reads these jobs before it takes a task.
+The jobs of a revoked task that wait get a mark. For the other tasks, the revocation itself is a job
+of the built-in handler `noop`. Its retention is the time for which Celery keeps a revocation, and
+each worker reads these jobs before it takes a task.
 """
 
+import hashlib
 import json
 import math
 import re
@@ -13,6 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from celery._state import _get_active_apps
 from celery.utils.time import maybe_iso8601
 from celery.worker import state
 from kombu.exceptions import OperationalError
@@ -57,27 +59,45 @@ def store_revocation(
             )
         )
 
-    if headers := arguments.get("headers"):
-        is_from_shell = isinstance(headers, list)
-        store([], stamps=dict(one.split("=")[:2] for one in headers) if is_from_shell else headers)
+    stamps = arguments.get("headers") or {}
+    if isinstance(stamps, list):  # From the shell.
+        stamps = dict(one.split("=")[:2] for one in stamps)
     ids = list(maybe_list(arguments.get("task_id")) or ())
-    for at in range(0, len(ids), _TAGS_MAX):
-        some = ids[at : at + _TAGS_MAX]
-        store([_tag_of(one) for one in some], ids=some)
-    for task_id in ids:
-        nodes.call(partial(_mark_waiting, nodes.prefix, str(task_id)))
-
-
-def is_revoked(nodes: Nodes, task_id: object) -> bool:
-    if nodes.urls in _may_not_read:
-        return False
     try:
-        return any(_records(nodes, tag=_tag_of(task_id), limit=1))
+        for header, values in stamps.items():
+            for some in _in_groups(maybe_list(values) or ()):
+                store(_stamp_tags(nodes, exchange, {header: some}), stamps={header: some})
+        for some in _in_groups(ids):
+            store([_tag_of(one) for one in some], ids=some)
+    except OperationalError as error:
+        logger.warning("Workers that start later won't know of this revocation: %s", error)
+    for tag in [*map(valid_tag, ids), *_stamp_tags(nodes, exchange, stamps)]:
+        nodes.call(partial(_mark_waiting, nodes.prefix, tag))
+
+
+def tags_for_stamps(nodes: Nodes, headers: Mapping[str, Any]) -> list[str]:
+    """Lets a revocation find a task that may wait for longer than the revocation is kept."""
+    if not (stamps := headers.get("stamps")):
+        return []
+    names = {app.conf.control_exchange for app in list(_get_active_apps()) if app.configured}
+    if len(names) != 1:  # The same stamp may mean something else to another application.
+        return []
+    stamped = {header: stamps.get(header) for header in headers.get("stamped_headers") or ()}
+    # The task's id and the mark are tags too.
+    return _stamp_tags(nodes, f"{names.pop()}.pidbox", stamped)[: _TAGS_MAX - 2]
+
+
+def mark_if_revoked(nodes: Nodes, task_id: object, stamp_tags: Iterable[str]) -> None:
+    """Call it after sending the task. A revocation at the same moment then finds it or is found."""
+    if nodes.urls in _may_not_read:
+        return
+    try:
+        if any(any(_records(nodes, tag=tag, limit=1)) for tag in (_tag_of(task_id), *stamp_tags)):
+            nodes.call(partial(_mark_waiting, nodes.prefix, valid_tag(task_id)))
     except OperationalError as error:
         if getattr(error.__cause__, "status", 0) != 403:
             raise
         _may_not_read.add(nodes.urls)
-        return False
 
 
 def load_revocations(nodes: Nodes, exchange: str) -> None:
@@ -116,12 +136,28 @@ def _tag_of(task_id: object) -> str:
     return valid_tag(f"revoked:{task_id}")
 
 
-def _mark_waiting(prefix: str, task_id: str, client: Client) -> None:
-    """Marks the task's job and makes it due, so that a worker announces it as revoked.
+def _stamp_tags(nodes: Nodes, exchange: str, stamps: Mapping[str, Any]) -> list[str]:
+    texts = (
+        kombu_json.dumps([nodes.queue(exchange), header, value])
+        for header, values in stamps.items()
+        for value in maybe_list(values) or ()
+    )
+    digests = (hashlib.sha256(text.encode()).hexdigest()[:32] for text in texts)
+    return [f"stamp:{digest}" for digest in dict.fromkeys(digests)]
 
-    Cancelling the job would tell neither the backend nor a chord.
+
+def _in_groups(values: Iterable[Any]) -> list[list[Any]]:
+    """Each value is a tag of its revocation."""
+    items = list(values)
+    return [items[at : at + _TAGS_MAX] for at in range(0, len(items), _TAGS_MAX)]
+
+
+def _mark_waiting(prefix: str, tag: str, client: Client) -> None:
+    """Marks the jobs with this tag and makes them due, so that workers announce them as revoked.
+
+    Cancelling a job would tell neither the backend nor a chord.
     """
-    for job in client.jobs(tag=valid_tag(task_id)):
+    for job in client.jobs(tag=tag):
         is_ours = job.name.startswith("celery:") and job.queue.startswith(prefix)
         if is_ours and job.state in ("scheduled", "pending") and REVOKED_TAG not in job.raw["tags"]:
             with unless_too_late():
