@@ -13,7 +13,7 @@ from broker_site import PATIENCE, Site, client, kill, outcome, until
 from celery.exceptions import ImproperlyConfigured
 
 import orrery
-from orrery.celery import _control, _event_receiver
+from orrery.celery import _control, _event_receiver, _event_sender
 
 
 @pytest.fixture
@@ -130,6 +130,36 @@ def test_applications_with_other_prefixes_or_exchanges_stay_apart(site: Site) ->
     tell(site, "shop-own")
     listener.hears("shop-own")
     assert listener.types() == ["shop-own"]
+
+
+def test_events_stay_out_of_a_job_of_another_queue(
+    site: Site, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    job_id = f"celery-events:{site.prefix}celeryev"
+    client.submit("noop", id=job_id, queue=f"other{site.prefix}jobs", delay="1h")
+    monkeypatch.setattr(_event_receiver, "_MISSES_MAX", 1)
+    Listener(site)
+    assert f"another job has the id {job_id}" in caplog.text
+    tell(site, "private")
+    _event_sender._finish()
+    lines = client.request("GET", f"/job/{job_id}/logs")["lines"]
+    assert not [line for line in lines if " events " in line["text"]]
+
+
+def test_a_key_that_may_only_write_sends_events(
+    site: Site, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    listener, request = Listener(site), orrery.Client.request
+
+    def as_writer(self: Any, method: str, path: str, body: object = None) -> Any:
+        answer = request(self, method, path, body)
+        return {name: answer[name] for name in ("id", "state")} if "/amend" in path else answer
+
+    monkeypatch.setattr(orrery.Client, "request", as_writer)
+    tell(site, "written")
+    _event_sender._finish()
+    listener.hears("written")
+    assert "dropped" not in caplog.text
 
 
 def test_large_events(site: Site, caplog: pytest.LogCaptureFixture) -> None:

@@ -13,6 +13,7 @@ from celery.worker import state
 
 import orrery
 from orrery.celery import _revocations
+from orrery.celery._nodes import NodeAwayError
 
 MONTH = 30 * 86_400
 
@@ -124,6 +125,27 @@ def test_a_waiting_task_is_marked_in_any_case(
         result.revoke()
     assert _revocations.REVOKED_TAG in jobs_of(result)[0].raw["tags"]
     assert ("won't know of this revocation" in caplog.text) == is_refused
+
+
+def test_a_full_quota_does_not_keep_a_waiting_task_from_being_revoked(site: Site) -> None:
+    result = site.send("mark", "revoked", countdown=MONTH)
+    full = orrery.RefusedError(429, {"detail": "the storage quota is full"})
+    nodes = site.enter_context(site.app.connection()).transport.nodes
+    with (
+        mock.patch.object(orrery.Client, "submit", side_effect=full),
+        pytest.raises(NodeAwayError, match="quota"),
+    ):
+        _revocations.store_revocation(nodes, "celery.pidbox", {"task_id": result.id}, [])
+    assert _revocations.REVOKED_TAG in jobs_of(result)[0].raw["tags"]
+
+
+def test_a_failed_search_for_revocations_fails_no_call(
+    site: Site, caplog: pytest.LogCaptureFixture
+) -> None:
+    with mock.patch.object(_revocations, "_records", side_effect=NodeAwayError("429")):
+        result = site.send("add", 1, countdown=MONTH)
+    assert [job.state for job in jobs_of(result)] == ["scheduled"]
+    assert f"{result.id} may outlast an earlier revocation" in caplog.text
 
 
 def test_a_revocation_is_kept_for_as_long_as_the_workers_say(site: Site) -> None:

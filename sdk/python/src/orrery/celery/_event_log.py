@@ -39,27 +39,27 @@ class EventLog:
     def __init__(self, nodes: Nodes, exchange: str) -> None:
         self._nodes = nodes
         self._queue = nodes.queue(exchange)
-        self._id = f"celery-events:{self._queue}"
+        self.id = f"celery-events:{self._queue}"
 
     def may_have_receivers(self) -> bool:
         """A key that may not read learns it only from `append`."""
         try:
-            return _is_put_off(self._request("GET", ""))
+            return self._is_put_off(self._request("GET", ""))
         except OperationalError:
             return True
 
     def append(self, lines: list[str]) -> bool:
         """False: nobody listens."""
-        return _is_put_off(self._request("POST", "/amend", {"log": lines}))
+        return self._is_put_off(self._request("POST", "/amend", {"log": lines}))
 
     def put_off(self) -> str | None:
         """Returns the time at which the job was created, or None if there is no such job."""
         job = self._request("PATCH", "", {"delay": _LIFETIME})
-        return None if job is None else str(job["createdAt"])
+        return str(job["createdAt"]) if self._is_ours(job) else None
 
     def create(self) -> None:
         job = {
-            "id": self._id,
+            "id": self.id,
             "name": "noop",
             "queue": self._queue,
             "payload": _EXPLANATION,
@@ -83,14 +83,20 @@ class EventLog:
 
         def request(client: Client) -> Any:
             with unless_too_late():
-                return client.request(method, job_path(self._id) + path, body)
+                return client.request(method, job_path(self.id) + path, body)
 
         return self._nodes.call(request)
 
+    def _is_ours(self, job: Any) -> bool:
+        """All namespaces share the ids, so the readers of another queue could have this one.
 
-def _is_put_off(job: Any) -> bool:
-    """In a paused queue, the job outlasts its receivers, but as `pending`."""
-    return job is not None and job["state"] == "scheduled"
+        A key that may not read isn't told the queue.
+        """
+        return job is not None and job.get("queue", self._queue) == self._queue
+
+    def _is_put_off(self, job: Any) -> bool:
+        """In a paused queue, the job outlasts its receivers, but as `pending`."""
+        return self._is_ours(job) and job["state"] == "scheduled"
 
 
 def pack(events: list[Event]) -> list[str]:

@@ -13,6 +13,7 @@ from ._nodes import NodeAwayError, logger
 
 _READ_PAUSE_SECONDS = 0.25
 _PUT_OFF_PAUSE_SECONDS = 15
+_MISSES_MAX = 20
 _HOLD_SECONDS = 1
 """Longer than the senders' pause."""
 
@@ -54,6 +55,7 @@ class EventReceiver:
         self._unpacker, self._sorter = Unpacker(), Sorter()
         self._ready: deque[Event] = deque()
         self._is_away = False
+        self._misses = 0
         self._read_at = self._put_off_at = 0.0
         self._created_at = log.put_off()
         earlier = self._created_at and log.read(0)
@@ -68,7 +70,7 @@ class EventReceiver:
             if now >= self._put_off_at:
                 self._put_off_at = now + _READ_PAUSE_SECONDS
                 self._put_off()
-            if now >= self._read_at and not self._ready:
+            if now >= self._read_at and not (self._ready or self._misses):
                 self._read_at = now + _READ_PAUSE_SECONDS
                 self._read()
                 self._ready.extend(self._sorter.release(now))
@@ -88,7 +90,8 @@ class EventReceiver:
         if (created_at := self._log.put_off()) is None:
             self._log.create()
             if (created_at := self._log.put_off()) is None:
-                return  # The earlier job is just ending.
+                return self._note_miss()
+        self._misses = 0
         if self._created_at not in (None, created_at):
             self._last_line = 0
             logger.warning(
@@ -97,6 +100,16 @@ class EventReceiver:
             )
         self._created_at = created_at
         self._put_off_at = time.monotonic() + _PUT_OFF_PAUSE_SECONDS
+
+    def _note_miss(self) -> None:
+        """The first few only mean that the earlier job is just ending."""
+        self._misses += 1
+        if self._misses == _MISSES_MAX:
+            logger.warning(
+                "This receiver gets no Celery events, because another job has the id %s, which it"
+                " needs. Cancel and purge that job, or change event_exchange.",
+                self._log.id,
+            )
 
     def _read(self) -> None:
         lines = self._log.read(self._last_line)

@@ -23,7 +23,7 @@ from kombu.utils.functional import maybe_list
 
 from .._client.sync_client import Client
 from ._names import valid_tag
-from ._nodes import Nodes, logger, unless_too_late
+from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
 
 REVOKED_TAG = "celery-revoked"
 REVOKING_METHODS = ("revoke", "terminate", "revoke_by_stamped_headers")
@@ -71,8 +71,9 @@ def store_revocation(
             store([_tag_of(one) for one in some], ids=some)
     except OperationalError as error:
         logger.warning("Workers that start later won't know of this revocation: %s", error)
-    for tag in [*map(valid_tag, ids), *_stamp_tags(nodes, exchange, stamps)]:
-        nodes.call(partial(_mark_waiting, nodes.prefix, tag))
+    finally:  # A full storage quota refuses new jobs, but no marks.
+        for tag in [*map(valid_tag, ids), *_stamp_tags(nodes, exchange, stamps)]:
+            nodes.call(partial(_mark_waiting, nodes.prefix, tag))
 
 
 def tags_for_stamps(nodes: Nodes, headers: Mapping[str, Any]) -> list[str]:
@@ -94,10 +95,11 @@ def mark_if_revoked(nodes: Nodes, task_id: object, stamp_tags: Iterable[str]) ->
     try:
         if any(any(_records(nodes, tag=tag, limit=1)) for tag in (_tag_of(task_id), *stamp_tags)):
             nodes.call(partial(_mark_waiting, nodes.prefix, valid_tag(task_id)))
-    except OperationalError as error:
-        if getattr(error.__cause__, "status", 0) != 403:
-            raise
-        _may_not_read.add(nodes.urls)
+    except (OperationalError, NodeAwayError) as error:  # The task is sent all the same.
+        if getattr(error.__cause__, "status", 0) == 403:
+            _may_not_read.add(nodes.urls)
+        else:
+            logger.warning("The task %s may outlast an earlier revocation: %s", task_id, error)
 
 
 def load_revocations(nodes: Nodes, exchange: str) -> None:
