@@ -52,7 +52,7 @@ import { measureRecovery, measureSettings, measureStalls } from "./standalone/re
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureTraces } from "./standalone/traces.ts";
-import { measureGo, measurePython } from "./workers/applications.ts";
+import { measureCelery, measureGo, measurePython } from "./workers/applications.ts";
 import { measureWorkers } from "./workers/drains.ts";
 import { measureIdleWorkers } from "./workers/idle.ts";
 
@@ -116,6 +116,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   /** A Python application beside Celery and Dramatiq, and a Go application beside River. */
   "python": measurePython,
   "go": measureGo,
+  /** Celery on Orrery and on Redis: without events, with events that nobody receives, and with a receiver. */
+  "celery": measureCelery,
   /** The workers for Python and Go, beside Celery and asynq. */
   "workers": measureWorkers,
   /** What 500 waiting workers cost. */

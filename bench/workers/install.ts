@@ -47,13 +47,15 @@ export async function installNode(): Promise<
   };
 }
 
-export async function installPython(): Promise<Installed> {
-  const [python, requirements] = [
-    `${FOLDER}/python/bin/python`,
-    `${SOURCES}/python/requirements.txt`,
-  ];
-  await run(["python3", "-m", "venv", `${FOLDER}/python`]);
-  await run([python, "-m", "pip", "install", "-r", requirements, resolve("sdk/python")]);
+/** With a commit, it installs the library of that commit, into an environment of its own. */
+export async function installPython(commit?: string): Promise<Installed> {
+  const hash = commit && await run(["git", "rev-parse", "--verify", commit]);
+  const folder = `${FOLDER}/python${hash ? `-${hash}` : ""}`;
+  const [python, requirements] = [`${folder}/bin/python`, `${SOURCES}/python/requirements.txt`];
+  await run(["python3", "-m", "venv", folder]);
+  const library = hash ? `${folder}/library.tar` : resolve("sdk/python");
+  if (hash) await run(["git", "archive", `--output=${library}`, `${hash}:sdk/python`]);
+  await run([python, "-m", "pip", "install", "-r", requirements, library]);
   return {
     runtime: await run([python, "--version"]),
     orrery: program(python, "-B", `${SOURCES}/python/orrery_main.py`),

@@ -2,9 +2,13 @@
 
 Every side stores results, and acknowledges a task after it has run. The worker imports this module
 too, and its tasks note their times in a file.
+
+After Celery's sides, `+events` makes the worker send events, and `+receiver` also starts a process
+that receives them, as Flower does.
 """
 
 import json
+import multiprocessing
 import os
 import signal
 import statistics
@@ -25,7 +29,8 @@ if __name__ == "__main__":
     folder = tempfile.TemporaryDirectory()
     os.environ.update(zip(("SIDE", "REDIS_URL", "ORRERY_URL"), sys.argv[1:], strict=True))
     os.environ["LEDGER"] = f"{folder.name}/ledger"
-SIDE, REDIS_URL, LEDGER = os.environ["SIDE"], os.environ["REDIS_URL"], Path(os.environ["LEDGER"])
+SIDE, _, EVENTS = os.environ["SIDE"].partition("+")
+REDIS_URL, LEDGER = os.environ["REDIS_URL"], Path(os.environ["LEDGER"])
 ledger = LEDGER.open("ab", buffering=0)
 
 
@@ -65,7 +70,7 @@ else:
         app.conf.broker_transport = "orrery.celery:Transport"
         app.conf.broker_url = os.environ["ORRERY_URL"]
     send = app.task(name="timed", acks_late=True)(timed).delay
-    command = "celery -A application worker -c 8"
+    command = "celery -A application worker -c 8" + (" --task-events" if EVENTS else "")
 
 
 def submit(count: int, ms: int = 0) -> float:
@@ -89,7 +94,30 @@ def rate_of(runs: list[Times]) -> float:
     return len(runs) / (runs[-1].began - runs[0].began)
 
 
+def start_receiver() -> Callable[[int], None]:
+    """Returns a check that it has heard of that many tasks' success."""
+    fork = multiprocessing.get_context("fork")
+    heard = fork.Value("i", 0)
+
+    def count(event: object) -> None:
+        heard.value += 1
+
+    def receive() -> None:
+        app.events.Receiver(app.connection(), {"task-succeeded": count}).capture()
+
+    def check(tasks: int) -> None:
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while heard.value < tasks:
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"The receiver heard of only {heard.value} of {tasks} tasks.")
+            time.sleep(0.05)
+
+    fork.Process(target=receive, daemon=True).start()
+    return check
+
+
 def measure() -> dict[str, float]:
+    check_receiver = start_receiver() if EVENTS == "receiver" else None
     submit(WARM_UP)
     calls, empty = submit(CALLS), WARM_UP + CALLS
     submit(SLOW_TASKS, ms=20)
@@ -107,6 +135,8 @@ def measure() -> dict[str, float]:
             submit(1)
             time.sleep(0.02)
         singles = await_runs(len(backlog) + SINGLE_TASKS)[len(backlog) :]
+        if check_receiver:
+            check_receiver(len(backlog))
     finally:
         os.killpg(worker.pid, signal.SIGKILL)
     # The worker warms up first, and the two kinds of tasks mix where they meet.

@@ -120,9 +120,10 @@ class _Installation:
         """Whatever would run a second time is still in the broker, and so gets its chance."""
         self._await_runs(due_by=float("inf"))
         self._until("an empty broker", self._is_empty)
-        last = list(self._running)
-        for step in [*map(steps.Stop, last), *map(steps.AwaitExit, last)]:
-            self.take(step)
+        for worker in (last := list(self._running)):
+            self.take(steps.Stop(worker))
+        for worker in last:
+            self.take(steps.AwaitExit(worker))
 
     def _signature(self, call: Call, queue: str) -> Any:
         signature = self._app.tasks[call.task].si(call.gate, call.retry_after, call.queue)
