@@ -10,7 +10,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from broker_site import ORRERY, PATIENCE, Site, client, ended_job, jobs_of, kill, outcome, until
+from broker_site import ORRERY, PATIENCE, REDIS, Site, client, ended_job, jobs_of, kill, outcome, until
 from celery import VERSION, chord
 from celery.exceptions import ImproperlyConfigured
 from kombu.common import Broadcast
@@ -358,6 +358,25 @@ def test_beat_and_the_rpc_backend(tmp_path: Path) -> None:
         assert site.send("add", 1, 2).get(PATIENCE) == 3
         assert outcome(site.send("flaky", 1)) == ("SUCCESS", 1)
         until(lambda: site.noted("mark", "tick"))
+
+
+def test_a_channels_client_tells_a_queues_length_as_that_of_redis_does(tmp_path: Path) -> None:
+    def observe(broker: str) -> object:
+        with Site(tmp_path, broker_url=broker) as site, site.app.connection() as connection:
+            for priority in (0, 0, 6):
+                site.send("add", 1, priority=priority)
+            redis = connection.channel().client
+            lists = ["celery", *(f"celery\x06\x16{priority}" for priority in (3, 6, 9))]
+            return redis.ping(), sum(map(redis.llen, lists)), redis.llen("other")
+
+    assert observe(ORRERY) == observe(REDIS) == (True, 3, 0)
+
+
+def test_a_channels_client_names_what_it_lacks(site: Site) -> None:
+    with site.app.connection() as connection:
+        redis = connection.channel().client
+        with pytest.raises(AttributeError, match="only llen and ping, not lrange"):
+            redis.lrange("celery", 0, -1)
 
 
 def test_a_purge_leaves_other_jobs(site: Site) -> None:

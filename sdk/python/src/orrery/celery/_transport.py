@@ -22,6 +22,7 @@ from ._inbox import Inbox
 from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._messages import ONLY_TASKS, Message, submit_task
 from ._nodes import NodeAwayError, Nodes, logger
+from ._redis_client import RedisClient
 from ._replies import put_back, put_reply, reader_of, take_reply
 
 if celery.VERSION[:2] < (5, 3):
@@ -62,6 +63,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     def __init__(self, connection: "Transport", **options: Any) -> None:
         super().__init__(connection, **options)
         self.nodes = connection.nodes
+        self.client = RedisClient(self.nodes)
         self._tasks: TaskConsumer | None = None
         self._commands: Intake | None = None
 

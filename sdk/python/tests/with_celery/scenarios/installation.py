@@ -5,6 +5,7 @@ import importlib
 import multiprocessing
 import os
 import signal
+import tempfile
 import time
 from collections.abc import Callable
 from multiprocessing.connection import Connection
@@ -30,6 +31,7 @@ class StuckError(Exception):
 def perform(plan: Plan, broker: str, folder: Path, patience: float) -> None:
     """Needs a process of its own, and ends it with all its workers. The ledger has the outcome."""
     os.setpgrp()
+    tempfile.tempdir = str(folder)  # Pools leave files behind.
     with (folder / "log").open("a") as log:
         os.dup2(log.fileno(), 1)
         os.dup2(log.fileno(), 2)
