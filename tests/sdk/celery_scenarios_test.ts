@@ -7,6 +7,11 @@ import { LANGUAGES } from "./conformance/languages.ts";
 
 const ignore = !LANGUAGES.some(({ name }) => name === "python") || !isInstalled("redis-server");
 
+Deno.test("Celery's tasks run as on Redis in seeded scenarios", { ignore }, async () => {
+  const verdicts = await Array.fromAsync(judgeScenarios({ seeds: [2, 3, 5, 11, 17], atOnce: 5 }));
+  assert.deepEqual(verdicts.filter(({ differences }) => differences.length > 0), []);
+});
+
 Deno.test("the scenarios find that 0.8.0 starts countdowns late, and repeats batches", {
   ignore: ignore || !await hasRelease("0.8.0"),
 }, async () => {
