@@ -10,9 +10,22 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from broker_site import ORRERY, PATIENCE, REDIS, Site, client, ended_job, jobs_of, kill, outcome, until
+from broker_site import (
+    ORRERY,
+    PATIENCE,
+    REDIS,
+    Site,
+    client,
+    ended_job,
+    jobs_of,
+    kill,
+    outcome,
+    until,
+)
 from celery import VERSION, chord
 from celery.exceptions import ImproperlyConfigured
+from celery.worker.control import Panel
+from kombu import Queue
 from kombu.common import Broadcast
 from kombu.exceptions import OperationalError
 
@@ -358,6 +371,17 @@ def test_beat_and_the_rpc_backend(tmp_path: Path) -> None:
         assert site.send("add", 1, 2).get(PATIENCE) == 3
         assert outcome(site.send("flaky", 1)) == ("SUCCESS", 1)
         until(lambda: site.noted("mark", "tick"))
+
+
+def test_inspect_scheduled_asks_once_for_all_queues_without_delayed_tasks(site: Site) -> None:
+    with site.app.connection() as connection:
+        queues = [Queue(f"tenant-{number}") for number in range(14)]
+        panel = mock.MagicMock()
+        panel.consumer.task_consumer = mock.Mock(channel=connection.channel(), queues=queues)
+        nodes = connection.transport.nodes
+        with mock.patch.object(nodes, "call", wraps=nodes.call) as call:
+            assert Panel.data["scheduled"](panel) == []
+        assert call.call_count == 1
 
 
 def test_a_channels_client_tells_a_queues_length_as_that_of_redis_does(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ one short-lived job for each of these.
 
 import secrets
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
@@ -98,7 +98,11 @@ def _forget_old_enablings() -> None:
 
 
 def _workers_of(nodes: Nodes, queue: str) -> Iterator[Any]:
-    for worker in nodes.request("GET", "/workers")["workers"]:
+    return _serving(queue, nodes.request("GET", "/workers")["workers"])
+
+
+def _serving(queue: str, workers: Iterable[Any]) -> Iterator[Any]:
+    for worker in workers:
         if worker["state"] == "working" and queue in (worker.get("queues") or ()):
             yield worker
 
@@ -110,15 +114,19 @@ def _scheduled(panel: Any, **arguments: Any) -> list[Any]:
     nodes = getattr(consumer.channel, "nodes", None)
     if not isinstance(nodes, Nodes):
         return entries
-    for queue in (nodes.queue(one.name) for one in consumer.queues):
-        workers = [one for one in _workers_of(nodes, queue) if "@" in (one.get("name") or "")]
+    # Meanwhile the worker starts no task and answers no other command, so it asks little.
+    counts = nodes.request("GET", "/jobs/counts")["queues"]
+    queues = [nodes.queue(one.name) for one in consumer.queues]
+    queues = [one for one in queues if counts.get(one, {}).get("scheduled")]
+    all_workers = nodes.request("GET", "/workers")["workers"] if queues else []
+    for queue in queues:
+        workers = [one for one in _serving(queue, all_workers) if "@" in (one.get("name") or "")]
         if (
             not workers
             or max(workers, key=lambda one: one["connectedAt"])["name"] != panel.hostname
         ):
             continue
-        # Counting comes first, because the worker starts no task while it reads the list.
-        if len(entries) + nodes.count(queue, "scheduled") > _SCHEDULED_MAX:
+        if len(entries) + counts[queue]["scheduled"] > _SCHEDULED_MAX:
             raise OverflowError(
                 f"More than {_SCHEDULED_MAX} tasks are scheduled. List them in Orrery's"
                 " dashboard, or with GET /jobs?state=scheduled."
