@@ -4,6 +4,7 @@ import os
 import signal
 import socket
 import time
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -382,6 +383,20 @@ def test_inspect_scheduled_asks_once_for_all_queues_without_delayed_tasks(site: 
         with mock.patch.object(nodes, "call", wraps=nodes.call) as call:
             assert Panel.data["scheduled"](panel) == []
         assert call.call_count == 1
+
+
+def test_a_late_reply_is_not_counted_for_the_next_command(
+    served: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    control = served.app.control
+    until(lambda: control.ping(["w0@test"]))
+    # kombu makes a reader's id from the address of an object, which Python often uses again.
+    reader = str(uuid.uuid4())
+    monkeypatch.setattr("kombu.pidbox.oid_from", lambda _: reader)
+    with mock.patch("orrery.celery._transport.take_reply", side_effect=TimeoutError):
+        assert control.ping(["w0@test"], timeout=PATIENCE) == []
+    until(lambda: list(client.jobs(tag=reader, state="scheduled")))
+    assert control.ping(["w0@test"], timeout=PATIENCE) == [{"w0@test": {"ok": "pong"}}]
 
 
 def test_a_channels_client_tells_a_queues_length_as_that_of_redis_does(tmp_path: Path) -> None:

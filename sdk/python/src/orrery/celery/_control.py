@@ -21,6 +21,7 @@ from ._inbox import Inbox
 from ._intake import Intake
 from ._messages import ONLY_TASKS, Message, message_of, submit
 from ._nodes import Nodes
+from ._replies import open_ticket
 from ._revocations import EXPIRY_NOTE, REVOKING_METHODS, store_revocation
 
 _SCHEDULED_MAX = 2_000
@@ -60,6 +61,7 @@ def listen(
 
 def broadcast(nodes: Nodes, exchange: str, message: Message, command: Mapping[str, Any]) -> None:
     queue, hostnames = nodes.queue(exchange), command.get("destination")
+    open_ticket(command.get("ticket"))
     if command.get("method") in REVOKING_METHODS:
         # First, so that a worker which is starting either reads it or is among those below.
         store_revocation(nodes, exchange, command["arguments"], _workers_of(nodes, queue))

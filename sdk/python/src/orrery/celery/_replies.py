@@ -7,7 +7,9 @@ nobody does, the built-in handler `noop` ends it when its time is over.
 import base64
 import contextlib
 import re
+import threading
 import time
+from collections import deque
 from queue import Empty
 
 from kombu import serialization
@@ -21,6 +23,19 @@ _READER = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})(\.reply\..+\.
 _RESULT_SECONDS = 86_400
 _put_back: dict[str, list[tuple[float, Message]]] = {}
 """Each message with the time at which it expires. The reader that has rested longest is first."""
+_asked = threading.local()
+"""Has the `ticket` of the thread's latest command."""
+_closed_tickets: deque[str] = deque(maxlen=1_000)
+
+
+def open_ticket(ticket: str | None) -> None:
+    _asked.ticket = ticket
+
+
+def close_ticket() -> None:
+    """Celery would count a later reply against the next command's `limit`. Redis drops it too."""
+    if ticket := getattr(_asked, "ticket", None):
+        _closed_tickets.append(ticket)
 
 
 def reader_of(queue: str) -> str | None:
@@ -86,6 +101,13 @@ def take_reply(nodes: Nodes, reader: str) -> Message:
         if len(kept) > 1:
             _put_back[reader] = kept[:-1]
         return kept[-1][1]
+    while True:
+        reply = _take_stored(nodes, reader)
+        if reply["headers"].get("ticket") not in _closed_tickets.copy():
+            return reply
+
+
+def _take_stored(nodes: Nodes, reader: str) -> Message:
     job = next(nodes.jobs(tag=reader, state="scheduled", order="oldest", limit=1), None)
     if job is None:
         raise Empty

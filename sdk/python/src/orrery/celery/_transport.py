@@ -23,7 +23,7 @@ from ._intake import LAST_REPORTS_SECONDS, Intake
 from ._messages import ONLY_TASKS, Message, submit_task
 from ._nodes import NodeAwayError, Nodes, logger
 from ._redis_client import RedisClient
-from ._replies import put_back, put_reply, reader_of, take_reply
+from ._replies import close_ticket, put_back, put_reply, reader_of, take_reply
 
 if celery.VERSION[:2] < (5, 3):
     raise ImproperlyConfigured(
@@ -177,6 +177,11 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             if queue in self._lookup(exchange, event.routing_key):
                 self._inplace_augment_message(event.message, exchange, event.routing_key)
                 return event.message
+
+    def after_reply_message_received(self, queue: str) -> None:
+        """kombu calls it when it stops waiting for the replies to a command."""
+        close_ticket()
+        super().after_reply_message_received(queue)
 
     def _put(self, queue: str, message: Message) -> None:
         """kombu calls it for a message that its reader puts back. Only replies are kept."""
