@@ -26,6 +26,8 @@ _IDLE_PAUSE_SECONDS = 60
 _FAILURE_PAUSE_SECONDS = 2
 _EXIT_SECONDS = 5
 _WARNING_PAUSE_SECONDS = 60
+_EARLY_BYTES = BYTES_MAX // 4
+"""With more than this, the next round doesn't wait long, even if nobody has listened."""
 _BATCH_BYTES = 256 * 1024
 _BATCH_LINES_MAX = 500
 """Half of the log, so that receivers can read a batch before it is overwritten."""
@@ -50,7 +52,7 @@ class EventSender:
 
     def add(self, event: Event) -> None:
         with self._changed:
-            due_at, waiting = self._due_at(), self._waiting
+            waiting, was_small = self._waiting, self._bytes <= _EARLY_BYTES
             if waiting and _is_heartbeat(event) and _replaces(event, waiting[-1]):
                 self._bytes -= _size(waiting.pop())
             waiting.append(event)
@@ -60,8 +62,8 @@ class EventSender:
                 self._overflows += 1
             if self._thread is None:
                 self._start()
-            elif self._due_at() < due_at:
-                self._changed.notify_all()
+            elif len(waiting) <= 2 or (was_small and self._bytes > _EARLY_BYTES):
+                self._changed.notify_all()  # No other event makes the next round due sooner.
 
     def hurry(self, wait_seconds: float = 0) -> None:
         """Sends what there is without a pause: the round under way, and one more."""
@@ -91,7 +93,7 @@ class EventSender:
             return -math.inf
         if self._has_failed:
             return self._began_at + _FAILURE_PAUSE_SECONDS
-        if self._is_heard or self._bytes > BYTES_MAX / 4:
+        if self._is_heard or self._bytes > _EARLY_BYTES:
             return self._began_at + _PAUSE_SECONDS
         if not has_leftovers and len(waiting) == 1 and _is_heartbeat(waiting[0]):
             return self._began_at + _IDLE_PAUSE_SECONDS
