@@ -177,6 +177,8 @@ Deno.test(
       await redis.send("CONFIG SET maxmemory-policy volatile-lru");
       await (await open()).close();
       assert.deepEqual(warnings, []);
+      await (await open(`${redis.url}?socketTimeout=9000&commandTimeout=9000`)).close();
+      assert.match(warnings.pop() ?? "", /sets commandTimeout and socketTimeout.* 2000 ms/);
       await redis.send("CONFIG SET appendonly no");
       await (await open()).close();
       assert.match(warnings[0] ?? "", /append-only/);

@@ -12,9 +12,20 @@ import { Redis } from "../../../deps.ts";
 import { REDIS_CALL_MS } from "../../../limits.ts";
 import { systemClock } from "../../../system/system_clock.ts";
 import { TimeoutQueue } from "../../../timeout_queue.ts";
+import type { RedisAddress } from "./address.ts";
 
 /** The option of a client that has these limits. A cluster passes it on to the client of each primary. */
 export const TIME_LIMITS = { hasOrreryTimeLimits: true } as const;
+
+/** The client takes options from a URL's query, but its own limits can't lengthen these. */
+export function ignoredLimitsWarning(address: RedisAddress): string | undefined {
+  if (address.kind !== "single") return undefined;
+  const { searchParams } = new URL(address.url);
+  const names = ["commandTimeout", "socketTimeout"].filter((name) => searchParams.has(name));
+  if (names.length === 0) return undefined;
+  return `the store's address sets ${names.join(" and ")}, but a node never waits more than ` +
+    `${REDIS_CALL_MS} ms for Redis, so that no write outlasts a handover. Remove that from the address`;
+}
 
 const timeouts = new TimeoutQueue({
   ...systemClock,

@@ -41,3 +41,18 @@ Deno.test("a connection on which an answer trickles in stays open when its comma
   clearInterval(trickle);
   assert.equal(scene.client.stream.destroyed, false);
 });
+
+Deno.test("a new connection stays open while it is idle, although the one before owed an answer", async () => {
+  let pieces = 0;
+  using scene = await connected((socket) =>
+    pieces++ === 0 ? socket.destroy() : socket.write("+PONG\r\n")
+  );
+  await assert.rejects(scene.client.ping(), /Connection is closed/);
+  await scene.client.connect();
+  assert.equal(await scene.client.ping(), "PONG");
+  // All earlier limits run out before this one.
+  using silent = await connected(() => {});
+  silent.client.on("error", () => {});
+  await assert.rejects(silent.client.ping(), /Command timed out/);
+  assert.equal(scene.client.stream.destroyed, false);
+});
