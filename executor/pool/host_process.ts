@@ -9,7 +9,6 @@
  * does not answer for `SILENCE_MS_MAX` is killed.
  * @module
  */
-import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import { dirname } from "node:path";
 import { COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
@@ -55,6 +54,11 @@ const EXIT_MS_MAX = 1_000;
 const SOCKET_PATH_BYTES_MAX = 103;
 const MAIN_URL = new URL("../host/main.ts", import.meta.url).href;
 const PROGRAM = `import { main } from ${JSON.stringify(MAIN_URL)}; await main();`;
+/**
+ * Without the node's tuning (runtime/memory/v8_flags.ts), with which a handler that builds large data takes up to twice
+ * as long. That weighs more than compiling the modules that both have in common again.
+ */
+const SANDBOX_V8_FLAGS = "--v8-flags=--expose-gc,--heap-growing-percent=100";
 
 export class HostProcess {
   readonly #clock: Clock;
@@ -234,7 +238,7 @@ function spawn(
       "--quiet",
       "--no-prompt",
       "--unstable-worker-options",
-      `${V8_FLAGS},--max-old-space-size=${settings.limits.heapMiB}`,
+      `${SANDBOX_V8_FLAGS},--max-old-space-size=${settings.limits.heapMiB}`,
       ...options,
       "-",
       // For readers of the machine's process list.
