@@ -6,6 +6,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
+import { V8_FLAGS } from "../runtime/memory/v8_flags.ts";
 
 const JOBS_BEFORE_THE_CRASH = 1_000;
 const folder = await Deno.makeTempDir({ prefix: "orrery-demo-" });
@@ -30,6 +31,7 @@ async function start(): Promise<DemoNode> {
     args: [
       "run",
       "--allow-all",
+      V8_FLAGS,
       main,
       "--http",
       "127.0.0.1:0",
