@@ -49,8 +49,8 @@ export function isDeadlineId(id: string): boolean {
 }
 
 /**
- * What is inserted before a job with service levels or an expiry (deadline.DL2), or with the change that gives it
- * another spec; undefined for one without: it costs nothing more.
+ * What is inserted before a job with service levels, an expiry or a kept place (deadline.DL2), or with the change that
+ * gives it another spec; undefined for one without: it costs nothing more.
  */
 export function draftOfDeadline(
   spec: Pick<JobSpec, "sla" | "runAtMs" | "keepsPlace" | "expiry" | "payload" | "parents">,

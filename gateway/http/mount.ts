@@ -126,9 +126,8 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
       if (result instanceof Problem) answer = misplaced?.explain(result) ?? result;
       else {
         if (result instanceof LateAnswer) answer = lateResponseOf(result, incoming, unexpected);
-        else {answer = misplaced
-            ? await misplaced.warnInBody(responseOf(result))
-            : responseOf(result);}
+        else if (misplaced) answer = await misplaced.warnInBody(responseOf(result));
+        else answer = responseOf(result);
         if (isWriteOnly(caller.principal, route.access)) answer = await writeOnlyResponse(answer);
         answer = outgoing(answer, incoming);
       }
