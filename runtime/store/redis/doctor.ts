@@ -7,7 +7,7 @@ import type { ExamineRequest } from "../open_request.ts";
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import { clientFor, connectAll } from "./link/connection.ts";
-import { ignoredLimitsWarning } from "./link/time_limits.ts";
+import { liftedLimitsWarning } from "./link/time_limits.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { faultOf } from "./link/faults.ts";
 import { checkScripts, checkServer, hasStore, primariesOf } from "./link/store_check.ts";
@@ -32,8 +32,8 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
   if (address.kind === "cluster" && store.durability === "replicated") {
     yield error("store.durability", "replicated needs redis:// or redis-sentinel://");
   }
-  const ignored = ignoredLimitsWarning(address);
-  if (ignored !== undefined) yield warning("store", ignored);
+  const lifted = liftedLimitsWarning(address);
+  if (lifted !== undefined) yield warning("store", lifted);
   const client = clientFor(address, credentialOptions(store, () => {}));
   const calls = new RedisCalls(client, null);
   try {

@@ -68,7 +68,7 @@ import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
 import { ConfirmedReads } from "./link/confirmed_reads.ts";
 import { clientFor, connectAll } from "./link/connection.ts";
-import { ignoredLimitsWarning } from "./link/time_limits.ts";
+import { liftedLimitsWarning } from "./link/time_limits.ts";
 import type { CredentialFiles } from "../kind.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
@@ -155,8 +155,8 @@ export class RedisStore implements Store {
       const message = `store.groups is 1 to ${REDIS_GROUPS_MAX}, not ${groups}`;
       throw new Fault("store.open", "mismatch", { message });
     }
-    const ignored = ignoredLimitsWarning(address);
-    if (ignored !== undefined) warn(ignored);
+    const lifted = liftedLimitsWarning(address);
+    if (lifted !== undefined) warn(lifted);
     const fromFiles = credentialOptions(options.credentials ?? {}, warn);
     const redis = clientFor(address, fromFiles);
     const committing = durability === "replicated" ? clientFor(address, fromFiles) as Redis : null;
