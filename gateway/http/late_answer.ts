@@ -62,7 +62,7 @@ interface Expected {
 }
 
 /** The source of a late response's stream. */
-class LateBody implements UnderlyingDefaultSource<Uint8Array> {
+class LateBody {
   /**
    * Dropped once the value has begun, or the client has gone. A stream that has waited may be in the old generation,
    * and would keep all this alive until the next full collection.
