@@ -37,7 +37,8 @@ function view(...parts: Parameters<typeof record>) {
 
 Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerprint to itself", () => {
   // Warnings are of answers, not of jobs.
-  const fields = [...Object.keys(view()), "warnings", "maxPostponements", "collect", "collected"];
+  const optional = ["warnings", "maxPostponements", "collect", "collected", "stream"];
+  const fields = [...Object.keys(view()), ...optional];
   assert.match(jobText(record({}, { collect: false }), NOW_MS), /"collect":false,/);
   const collect = { key: "k", waitMs: 1, size: 2, bytesMax: 9, count: 1 };
   assert.match(jobText(record({}, { collect }), NOW_MS), /"collected":{"key":"k","count":1,/);

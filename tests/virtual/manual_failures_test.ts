@@ -38,6 +38,7 @@ const SCOPE = {
   warehouse: { ship: anything },
   trace: { getTracer: () => ({ startActiveSpan: anything }) },
   fetch: () => Response.json({ id: 1 }),
+  askModel: () => ["Because", "."],
   packed: "packed",
   // What the step is to fail with.
   BankDown: Error,
@@ -59,6 +60,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "steps.md", part: "limit(" },
   { page: "steps.md", part: "allSettled" },
   { page: "steps.md", part: "throw failure" },
+  { page: "streams.md", part: "askModel(question", payload: { question: "Why?" } },
   { page: "strict.md", part: "invite", payload: users },
   { page: "traces.md", part: '"invoice"' },
   { page: "waits.md", part: '"sum"' },
