@@ -84,11 +84,14 @@ function headers(more = {}) {
  * Asks for a key, once for all requests that wait; true when there is a new one. Who declines is not asked again
  * until the page is loaded anew.
  * @param {Response} response
+ * @param {string | null} sentKey
  */
-async function needKey(response) {
+async function needKey(response, sentKey) {
   if (declined) return false;
   /** @type {Partial<api.Problem>} */
   const { signIn: address } = parse(await response.text());
+  // The refusal was still on its way when the user gave a key.
+  if (signedIn() && sessionStorage.getItem(KEY) !== sentKey) return true;
   prompted ??= promptForKey({ refused: signedIn(), signIn: address }).finally(() =>
     prompted = null
   );
@@ -141,8 +144,10 @@ export async function call(method, path, { query, body, headers, signal } = {}) 
     ...(body !== undefined && { body: JSON.stringify(body) }),
   };
   const address = String(path) + search;
+  let sentKey = sessionStorage.getItem(KEY);
   let response = await send(address, init);
-  while (response.status === 401 && await needKey(response.clone())) {
+  while (response.status === 401 && await needKey(response.clone(), sentKey)) {
+    sentKey = sessionStorage.getItem(KEY);
     response = await send(address, init);
   }
   const text = await response.text();

@@ -239,9 +239,16 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     const told = rig.nodes.flatMap(({ process }) => process.lines)
       .filter(({ event }) => event === "sign-in.failed");
     assert.match(JSON.stringify(told), /cannot be reached/);
+    // One refusal arrives only after the key was given, and must not ask for it again.
+    const given = Promise.withResolvers<void>();
+    await page.route("**/dashboard/settings", async (route) => {
+      await given.promise;
+      await route.continue();
+    }, { times: 1 });
     await page.getByRole("link", { name: "Use an API key" }).click();
     await page.getByLabel("API key").fill(KEY);
     await page.getByRole("button", { name: "Use the key" }).click();
+    given.resolve();
     await page.getByText("key programs").waitFor();
     for (const { process } of rig.nodes) {
       const printed = process.texts.join() + process.errors;
