@@ -115,6 +115,7 @@ async function commandsOf(url: string): Promise<string[][]> {
   for (const key of (await call("KEYS", "*")).sort()) {
     const bytes = Buffer.from(key, "latin1");
     const [type = ""] = await call("TYPE", bytes);
+    if (type === "none") continue; // A running node has deleted it meanwhile.
     const [[read = "", ...range], write] = WRITERS[type] ?? [[], ""];
     const values = await call(read, bytes, ...range);
     if (type === "zset") {
