@@ -27,6 +27,18 @@ const TABLES = {
     },
     alerts: { keepRequireTls: true },
   },
+  "0.10": {
+    handlers: { strict: true, timeout: "10m", stepsRestartTimeout: true },
+    inherit: { concurrencyKey: true, ordered: false, retry: true },
+    schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
+    jobs: {
+      dropRemovedRetry: true,
+      freshIdempotencyKeys: true,
+      progressResetsPostponements: true,
+      strictSignalKeys: true,
+    },
+    alerts: { keepRequireTls: true },
+  },
 } as const;
 
 /** The name of a set of defaults. */

@@ -36,9 +36,9 @@ Deno.test("init sets the defaults only for a new project, and can write a worker
   const read = (name: string) => Deno.readTextFile(`${dir}/${name}`);
   try {
     await init(`${dir}/new`, "--with-worker");
-    assert.deepEqual(JSON.parse(await read("new/cluster.json")), { defaults: "0.9" });
-    assert.match(await read("new/worker.mjs"), /jobs.hello.mjs[^]*defaults: "0.9"/);
-    assert.match(await read("new/test/hello.test.mjs"), /jobs.hello.mjs[^]*defaults: "0.9"/);
+    assert.deepEqual(JSON.parse(await read("new/cluster.json")), { defaults: "0.10" });
+    assert.match(await read("new/worker.mjs"), /jobs.hello.mjs[^]*defaults: "0.10"/);
+    assert.match(await read("new/test/hello.test.mjs"), /jobs.hello.mjs[^]*defaults: "0.10"/);
     await assert.rejects(Deno.stat(`${dir}/new/handlers`), Deno.errors.NotFound);
     await Deno.mkdir(`${dir}/old/handlers`, { recursive: true });
     assert.match(await init(`${dir}/old`), /settings are left unchanged/);

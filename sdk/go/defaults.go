@@ -13,15 +13,16 @@ const NoTimeout = -time.Millisecond
 
 // defaultsTables has the options that [WorkerOptions].Defaults stands for. A released entry never changes.
 var defaultsTables = map[string]WorkerOptions{
-	"0.8": {Strict: true, Timeout: 10 * time.Minute},
-	"0.9": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
+	"0.8":  {Strict: true, Timeout: 10 * time.Minute},
+	"0.9":  {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
+	"0.10": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
 }
 
 // withDefaults fills in the options that Defaults stands for, where they aren't set.
 func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	table, isKnown := defaultsTables[o.Defaults]
 	if !isKnown && o.Defaults != "" {
-		return o, fmt.Errorf(`orrery: Defaults must be "0.8", "0.9" or empty, but is %q`, o.Defaults)
+		return o, fmt.Errorf(`orrery: Defaults must be "0.8", "0.9", "0.10" or empty, but is %q`, o.Defaults)
 	}
 	if o.Strict && o.NotStrict {
 		return o, errors.New("orrery: the worker has both Strict and NotStrict; set only one")

@@ -27,7 +27,11 @@ const OF_0_9 = [
   "inherit.ordered",
 ] as const;
 type Option = typeof OF_0_9[number];
-const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = { "0.8": OF_0_8, "0.9": OF_0_9 };
+const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = {
+  "0.8": OF_0_8,
+  "0.9": OF_0_9,
+  "0.10": OF_0_9,
+};
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 
 const unsetOr = <const Value>(...values: Value[]) =>

@@ -62,6 +62,19 @@ TABLES = {
         strict_signal_keys=True,
         progress_resets_postponements=True,
     ),
+    "0.10": Defaults(
+        strict=True,
+        timeout="10m",
+        steps_restart_timeout=True,
+        reserve_step_keywords=True,
+        exit_when_refused=True,
+        on_commit="all",
+        inherit_concurrency_key=True,
+        inherit_retry=True,
+        fresh_idempotency_keys=True,
+        strict_signal_keys=True,
+        progress_resets_postponements=True,
+    ),
 }
 NO_DEFAULTS = Defaults()
 
