@@ -53,7 +53,7 @@ print(`The model is "${models().chat.modelId}".`);
 const node = await runDevNode([
   Deno.args[0] ?? pathOf("."),
   "--defaults",
-  "0.9",
+  "0.10",
   "--http",
   "127.0.0.1:0",
 ]);

@@ -9,7 +9,7 @@ import { embedGroup, indexPassages } from "./search.ts";
 
 const worker = createWorker({
   url: process.env["ORRERY_URL"] ?? "http://127.0.0.1:8080",
-  defaults: "0.9",
+  defaults: "0.10",
   handlers: [chat, indexPassages, embedGroup],
 });
 await worker.start();

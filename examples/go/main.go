@@ -1,4 +1,4 @@
-// An application that runs its own jobs. Start a node with `--defaults 0.9`, and then, in this folder:
+// An application that runs its own jobs. Start a node with `--defaults 0.10`, and then, in this folder:
 //
 //	go run .
 //
@@ -86,7 +86,7 @@ func run() (err error) {
 	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
 		Handlers:    []orrery.Handler{chargeInvoice.Handle(charge), mailReceipt.HandleNoResult(mail)},
 		Concurrency: 50,
-		Defaults:    "0.9",
+		Defaults:    "0.10",
 	})
 	if err != nil {
 		return err

@@ -42,7 +42,7 @@ type WorkerOptions struct {
 	StepsRestartTimeout   bool
 	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
 
-	// Defaults, with the value "0.9", sets the options that this release recommends, unless you set
+	// Defaults, with the value "0.10", sets the options that this release recommends, unless you set
 	// them. Give the nodes the same.
 	Defaults string
 

@@ -33,7 +33,7 @@ for (const defaults of WITH_AND_WITHOUT) {
 
     async function deploy(change: string): Promise<AsyncDisposable> {
       const printed = writing.block("// worker.mjs");
-      const code = defaults ? printed : printed.replace(', defaults: "0.9"', "");
+      const code = defaults ? printed : printed.replace(', defaults: "0.10"', "");
       const scope = { process: { env: {}, once() {} } };
       const options = { scope, imports: importsWith(change), exports: ["worker"] };
       const { worker }: { worker: Worker } = await import(moduleUrl(code, options));

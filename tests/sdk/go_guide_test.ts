@@ -34,7 +34,7 @@ const NEEDS_GO = { ignore: !LANGUAGES.some(({ name }) => name === "go") };
 
 /** A program whose worker has these defaults in place of the recommended ones. */
 function withDefaults(program: string, defaults = ""): string {
-  return program.replace(/(Defaults: +)"0.9"/, `$1"${defaults}"`);
+  return program.replace(/(Defaults: +)"0.10"/, `$1"${defaults}"`);
 }
 
 for (const defaults of WITH_AND_WITHOUT) {

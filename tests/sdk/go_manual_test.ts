@@ -8,7 +8,7 @@ Deno.test("in the workflows of the Go manual, a failing step repeats no other", 
   ignore: !LANGUAGES.some(({ name }) => name === "go"),
 }, async () => {
   await using workspace = await Workspace.create();
-  const node = await workspace.start({ args: ["--defaults", "0.9"] });
+  const node = await workspace.start({ args: ["--defaults", "0.10"] });
   const cwd = workspace.path("go");
   cpSync(new URL("go_manual", import.meta.url), cwd, { recursive: true });
 

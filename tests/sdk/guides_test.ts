@@ -89,7 +89,7 @@ print(*orrery.Client().submit(requests, None).result())`);
       const cwd = `${ROOT}examples/python`;
       const env = { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` };
       const program = await Deno.readTextFile(`${cwd}/worker.py`);
-      const args = ["-c", defaults ? program : program.replace(', defaults="0.9"', "")];
+      const args = ["-c", defaults ? program : program.replace(', defaults="0.10"', "")];
       await using worker = new Deno.Command("python3", {
         cwd,
         env,
@@ -135,7 +135,7 @@ http = SimpleNamespace(post=post)
 RECIPE
 users = [str(at) for at in range(250)]
 for payloads in ([[one] for one in users], [users[:150]]):
-    with TestNode(defaults="0.9", raise_failures=False) as node:
+    with TestNode(defaults="0.10", raise_failures=False) as node:
         sent.clear()
         periods.clear()
         jobs = [node.client.submit(newsletter, payload) for payload in payloads]

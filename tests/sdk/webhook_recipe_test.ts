@@ -36,7 +36,7 @@ interface Delivery {
 type Answer = (delivery: Delivery, request: Request) => Response | Promise<Response>;
 
 /** The recipe with two customers. Only its agent differs, which trusts their server and allows its address. */
-async function start(answer: Answer, defaults?: "0.9") {
+async function start(answer: Answer, defaults?: "0.10") {
   const deliveries: Delivery[] = [];
   const options = { hostname: "127.0.0.1", port: 0, onListen() {}, ...certificate };
   const server = Deno.serve(options, async (request): Promise<Response> => {
@@ -131,7 +131,7 @@ Deno.test("a 429 pauses only its customer, for at most an hour, and uses no atte
 });
 
 Deno.test("an endpoint that always answers 429 fails its job in the end", async () => {
-  await using scene = await start(() => status(429), "0.9");
+  await using scene = await start(() => status(429), "0.10");
   const { error } = await (await scene.send("acme", "evt_1")).ended();
   assert.equal(error?.name, "TooManyPostponements");
 });

@@ -149,7 +149,7 @@ for (const example of EXAMPLES) {
 
 Deno.test("the manual's workflows give no warning, with and without defaults", async () => {
   for (const example of EXAMPLES) {
-    for (const options of [{}, { defaults: "0.9" }] as const) {
+    for (const options of [{}, { defaults: "0.10" }] as const) {
       const { warnings } = await play(await runOf(example), example, { options });
       assert.deepEqual(warnings, [], `${example.page}, ${example.part}`);
     }

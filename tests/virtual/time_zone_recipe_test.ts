@@ -22,7 +22,7 @@ const NEW_YORK = { ...BERLIN, timezone: "America/New_York" };
 /** By default it begins at midnight UTC, two days before Berlin's summer time. The first `outages` reports throw. */
 async function start(
   { defaults, outages = 0, now = "2027-03-26T00:00:00Z" }: {
-    defaults: "0.9" | undefined;
+    defaults: "0.10" | undefined;
     outages?: number;
     now?: string;
   },
@@ -105,7 +105,7 @@ for (const defaults of WITH_AND_WITHOUT) {
 }
 
 Deno.test("a wrong zone, hour or id is refused, and the old schedule stays", async () => {
-  const { node, sent, setReport } = await start({ defaults: "0.9" });
+  const { node, sent, setReport } = await start({ defaults: "0.10" });
   await setReport(BERLIN);
   await assert.rejects(setReport({ ...BERLIN, timezone: "Berlin" }), /RefusedError.*timezone/);
   await assert.rejects(setReport({ ...BERLIN, hour: 25 }), /RefusedError.*hour/);
@@ -115,7 +115,7 @@ Deno.test("a wrong zone, hour or id is refused, and the old schedule stays", asy
 });
 
 Deno.test("the list has all customers of several pages, and no other schedule", async () => {
-  const { node, setReport, listReports } = await start({ defaults: "0.9" });
+  const { node, setReport, listReports } = await start({ defaults: "0.10" });
   const ids = Array.from({ length: 120 }, (_, at) => `c${at}`).sort();
   await Promise.all(ids.map((id) => setReport({ ...BERLIN, id })));
   await node.client.schedules.put("other", { every: "1h", job: { name: "noop" } });
@@ -133,7 +133,7 @@ Deno.test("an hour that the clocks skip or repeat has one report, and so has a m
   ] as const;
   for (const [timezone, hour, day, reports] of cases) {
     const now = new Date(Date.parse(`2027-${day}T12:00:00Z`) - 2 * 86_400_000).toISOString();
-    const { node, sent, setReport } = await start({ defaults: "0.9", now });
+    const { node, sent, setReport } = await start({ defaults: "0.10", now });
     await setReport({ id: "ann", hour, timezone });
     await node.pass("3d");
     assert.deepEqual(sent, reports.map((report) => `ann 2027-${report}`));

@@ -33,7 +33,7 @@ export class Jobs implements OnApplicationBootstrap, OnModuleDestroy {
     queues: ["invoices"],
     handlers: [this.handler],
     concurrency: 50,
-    defaults: "0.9",
+    defaults: "0.10",
     onWarning: (message) => this.logger.warn(message),
   });
 

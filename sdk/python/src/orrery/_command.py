@@ -46,7 +46,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": "append",
         "help": "such as shop.jobs.Audit; can be repeated",
     },
-    "defaults": {"metavar": "NAME", "help": "0.9: uses the options recommended for new projects"},
+    "defaults": {"metavar": "NAME", "help": "0.10: uses the options recommended for new projects"},
     "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
     "steps_restart_timeout": {
         "action": argparse.BooleanOptionalAction,

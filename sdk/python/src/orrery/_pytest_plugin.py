@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addini("orrery_defaults", "the defaults of Orrery's test nodes, such as 0.9")
+    parser.addini("orrery_defaults", "the defaults of Orrery's test nodes, such as 0.10")
 
 
 @pytest.fixture

@@ -70,7 +70,7 @@ class Worker:
         start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
             again, up to the worker's start.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
-        defaults: `"0.9"` sets the options that this release recommends, unless you set them.
+        defaults: `"0.10"` sets the options that this release recommends, unless you set them.
             Give the nodes the same.
         strict: the default of the handlers' `strict`.
         timeout: the default of the handlers' `timeout`, or `"none"`.
