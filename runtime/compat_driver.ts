@@ -5,11 +5,13 @@
  * an option instead.
  * @module
  */
+import { isOlder, NUMBER_HINT } from "./version_order.ts";
+
 export const COMPAT_VARIABLE = "ORRERY_COMPAT";
 export type CompatVersion = "0.3" | "0.4" | "0.5";
 
 /** Those after 0.7 change nothing. */
-const VERSION = /^v?(0\.[3-9])(\.\d+)?$/;
+const VERSION = /^v?(0\.(?:[3-9]|10))(\.\d+)?$/;
 
 interface Runtime {
   readonly process?: { readonly env: Readonly<Record<string, string | undefined>> };
@@ -28,20 +30,21 @@ export function readCompat(value = fixed ?? readVariable(COMPAT_VARIABLE)): stri
   if (value === "") return "";
   const problem = compatProblem(value);
   if (problem !== undefined) throw new TypeError(problem);
-  return versionsIn(value).sort().join();
+  return versionsIn(value).sort(byAge).join();
 }
 
 export function compatProblem(value = ""): string | undefined {
   if (value.trim() === "" || !versionsIn(value).includes("")) return undefined;
+  const hint = value.trim() === "0.1" ? NUMBER_HINT : "";
   return `${COMPAT_VARIABLE} is ${
     JSON.stringify(value)
-  }: set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as 0.5,0.6, or remove it`;
+  }: set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as 0.5,0.6, or remove it${hint}`;
 }
 
 /** Tells whether the setting names `version` or an earlier one. */
 export function behavesAs(version: CompatVersion, value?: string): boolean {
   const [asked = ""] = readCompat(value).split(",");
-  return asked !== "" && asked <= version;
+  return asked !== "" && byAge(asked, version) <= 0;
 }
 
 /**
@@ -62,6 +65,11 @@ export function compatHint(version: CompatVersion): string {
   return behavesAs(version)
     ? ""
     : `. For code written for ${version}.0, set ${COMPAT_VARIABLE}=${version}`;
+}
+
+/** As text, 0.10 would come before 0.9. */
+function byAge(one: string, other: string): number {
+  return one === other ? 0 : isOlder(`${one}.0`, `${other}.0`) ? -1 : 1;
 }
 
 /** A part that is no version becomes empty. */

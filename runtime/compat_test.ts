@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { asksFor06, asksFor07, behavesAs, readCompat } from "./compat_driver.ts";
+import { VERSION } from "./version.ts";
 
 Deno.test("ORRERY_COMPAT takes a version as people write it, and 0.3 includes 0.4", () => {
   const meaning = (value: string) => [behavesAs("0.3", value), behavesAs("0.4", value)];
@@ -49,4 +50,13 @@ Deno.test("a program that may not read the environment runs without the setting"
 Deno.test("ORRERY_COMPAT has the cases of 0.7 only if it names 0.7", () => {
   for (const value of ["0.7", "0.7.0", "0.5,0.7"]) assert.ok(asksFor07(value), value);
   for (const value of ["", "0.5", "0.6", "0.8", "yes"]) assert.ok(!asksFor07(value), value);
+});
+
+Deno.test("ORRERY_COMPAT takes this version, and orders 0.10 after 0.9", () => {
+  assert.equal(readCompat(VERSION), VERSION.replace(/\.\d+$/, ""));
+  for (const value of ["0.10", "v0.10.0"]) assert.ok(!behavesAs("0.5", value), value);
+  assert.equal(readCompat("0.10,0.9,0.4"), "0.4,0.9,0.10");
+  assert.deepEqual([behavesAs("0.3", "0.10,0.4"), behavesAs("0.4", "0.10,0.4")], [false, true]);
+  assert.throws(() => readCompat("0.1"), /If you wrote 0\.10, put it in quotes/);
+  assert.throws(() => readCompat("0.100"), /or remove it$/);
 });

@@ -5,6 +5,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -13,7 +14,7 @@ import (
 type compat string
 
 // compatVersion also takes those after 0.5, which change nothing in Go.
-var compatVersion = regexp.MustCompile(`^v?(0\.[3-9])(?:\.\d+)?$`)
+var compatVersion = regexp.MustCompile(`^v?(0\.(?:[3-9]|10))(?:\.\d+)?$`)
 
 func readCompat() (compat, error) {
 	value := strings.TrimSpace(os.Getenv("ORRERY_COMPAT"))
@@ -25,15 +26,29 @@ func readCompat() (compat, error) {
 		found := compatVersion.FindStringSubmatch(strings.TrimSpace(part))
 		if found == nil {
 			return "", fmt.Errorf("orrery: ORRERY_COMPAT is %q: set it to 0.3 or 0.4 or 0.5 or 0.6, "+
-				"or to a list such as 0.5,0.6, or remove it", value)
+				"or to a list such as 0.5,0.6, or remove it%s", value, numberHint(value))
 		}
 		versions = append(versions, compat(found[1]))
 	}
-	return slices.Min(versions), nil
+	return slices.MinFunc(versions, func(a, b compat) int { return a.minor() - b.minor() }), nil
+}
+
+// numberHint ends the refusal of the version 0.1, which is what YAML and JSON make of 0.10 without quotes.
+func numberHint(version string) string {
+	if version != "0.1" {
+		return ""
+	}
+	return `. If you wrote 0.10, put it in quotes ("0.10"): as a number, it is 0.1`
+}
+
+// minor orders versions. As text, 0.10 would come before 0.9.
+func (c compat) minor() int {
+	minor, _ := strconv.Atoi(strings.TrimPrefix(string(c), "0.")) // compatVersion has matched it.
+	return minor
 }
 
 // behavesAs tells whether the setting is this version or an earlier one.
-func (c compat) behavesAs(version compat) bool { return c != "" && c <= version }
+func (c compat) behavesAs(version compat) bool { return c != "" && c.minor() <= version.minor() }
 
 // behavesAs leaves strict handlers out of the releases before 0.5.0, which had none.
 func (a *attempt) behavesAs(version compat) bool {

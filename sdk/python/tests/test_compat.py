@@ -3,6 +3,8 @@
 import pytest
 
 import orrery
+from orrery._compat import behaves_as
+from orrery._version import __version__
 from orrery.testing import TestNode
 
 
@@ -32,4 +34,21 @@ def test_last_checkpoint_stays_that_of_the_start(
 def test_a_test_node_refuses_a_wrong_value(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("ORRERY_COMPAT", "0.40")
     with pytest.raises(ValueError, match=r'ORRERY_COMPAT is "0\.40"'):
+        TestNode()
+
+
+@pytest.mark.parametrize(
+    ("compat", "is_as_0_5"),
+    [(__version__, False), ("0.10", False), ("v0.10.0,0.9", False), ("0.10,0.5", True)],
+)
+def test_versions_are_ordered_by_their_numbers(
+    monkeypatch: pytest.MonkeyPatch, compat: str, is_as_0_5: bool
+) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", compat)
+    assert (behaves_as("0.4"), behaves_as("0.5")) == (False, is_as_0_5)
+
+
+def test_a_version_that_was_read_as_a_number_is_explained(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", "0.1")
+    with pytest.raises(ValueError, match=r"If you wrote 0\.10, put it in quotes"):
         TestNode()

@@ -10,7 +10,7 @@ from typing import Literal
 
 Version = Literal["0.3", "0.4", "0.5"]
 
-_VERSION = re.compile(r"v?(0\.[3-9])(\.\d+)?")
+_VERSION = re.compile(r"v?(0\.(?:[3-9]|10))(\.\d+)?")
 """Those after 0.7 change nothing."""
 
 
@@ -19,11 +19,22 @@ def read_compat() -> str | None:
     if not (value := os.environ.get("ORRERY_COMPAT", "").strip()):
         return None
     if all(versions := _versions_in(value)):
-        return min(versions)
+        return min(versions, key=_minor)
     raise ValueError(
         f'ORRERY_COMPAT is "{value}": set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as'
-        " 0.5,0.6, or remove it"
+        f" 0.5,0.6, or remove it{number_hint(value)}"
     )
+
+
+def number_hint(version: object) -> str:
+    """Ends the refusal of 0.1, which is what YAML, TOML and Python make of 0.10 without quotes."""
+    hint = '. If you wrote 0.10, put it in quotes ("0.10"): as a number, it is 0.1'
+    return hint if version in (0.1, "0.1") else ""
+
+
+def _minor(version: str) -> int:
+    """Orders versions. As text, 0.10 would come before 0.9."""
+    return int(version.removeprefix("0."))
 
 
 def asks_for(version: Literal["0.6", "0.7"]) -> bool:
@@ -39,7 +50,7 @@ def _versions_in(value: str) -> list[str]:
 
 def behaves_as(version: Version) -> bool:
     """Whether the setting is this version or an earlier one."""
-    return (asked := read_compat()) is not None and asked <= version
+    return (asked := read_compat()) is not None and _minor(asked) <= _minor(version)
 
 
 def compat_hint(version: Version) -> str:
