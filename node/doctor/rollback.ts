@@ -20,6 +20,7 @@ import { error, type Findings, ok } from "../../runtime/finding.ts";
 
 /** The versions that one can go back to, the previous one first. */
 export const EARLIER_VERSIONS = [
+  "0.9.0",
   "0.8.0",
   "0.7.0",
   "0.6.0",

@@ -221,12 +221,14 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
   );
   engine.close();
   const file = { store: { url: `sqlite:${path}` } };
-  for (const rollback of [true, "0.8.0", "0.7.0", "0.6.0", "0.5.0", "0.4.0", "0.3.0", "0.2.0"]) {
+  for (
+    const rollback of [true, "0.9.0", "0.8.0", "0.7.0", "0.6.0", "0.5.0", "0.4.0", "0.3.0", "0.2.0"]
+  ) {
     assert.doesNotMatch(await complaints(file, { rollback }), /rollback/);
   }
   assert.match(
     await complaints(file, { rollback: "0.0.9" }),
-    /must be one of 0.8.0, 0.7.0, 0.6.0, 0.5.0, 0.4.0, 0.3.0, 0.2.0, 0.1.0/,
+    /must be one of 0.9.0, 0.8.0, 0.7.0, 0.6.0, 0.5.0, 0.4.0, 0.3.0, 0.2.0, 0.1.0/,
   );
   const text = await complaints(file, { rollback: "0.1.0" });
   assert.match(text, /0.1.0 does not support the expiry of jobs/);

@@ -47,8 +47,14 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.8.0"],
     test: "init sets the defaults only for a new project",
-    failure: /^\+ +defaults: '0.9'\n- +defaults: '0.8'/m,
+    failure: /^\+ +defaults: '0\.10'\n- +defaults: '0\.8'/m,
     reason: "wrong: the defaults that init gave a new project failed jobs that made progress",
+  },
+  {
+    releases: ["0.9.0"],
+    test: "init sets the defaults only for a new project",
+    failure: /^\+ +defaults: '0\.10'\n- +defaults: '0\.9'/m,
+    reason: "wrong: the defaults that init gave a new project guessed what programs meant",
   },
   {
     releases: ["0.8.0"],

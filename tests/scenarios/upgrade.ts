@@ -62,6 +62,7 @@ const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
   "0.6.0": null,
   "0.7.0": null,
   "0.8.0": null,
+  "0.9.0": null,
 };
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

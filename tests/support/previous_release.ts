@@ -7,6 +7,7 @@ import { bundleRelease } from "./release_bundle.ts";
 
 /** The commit of each released version, the latest first. */
 export const COMMITS = {
+  "0.9.0": "2ef98fb9",
   "0.8.0": "45522953",
   "0.7.0": "a8e027d4",
   "0.6.0": "8a22b1af",

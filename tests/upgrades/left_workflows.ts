@@ -74,7 +74,7 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
     code: `await step("reserve");
       await pay({ retry: { attempts: 2, backoff: "fixed", base: "30d", max: "30d", jitter: 0 } });
       await step("ship");`,
-    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
+    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     waitsFor: "pay (retry)",
     wakes: ["run"],
     before: ["reserve", "pay"],
@@ -115,7 +115,7 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
       await go();
       await book("car");
       throw Object.assign(new Error("no visa"), { retryable: false });`,
-    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
+    releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     before: ["flight", "hotel"],
     after: ["car", "undo car", "undo hotel", "undo flight"],
     ends: "failed",
@@ -194,7 +194,7 @@ export const LEFT_WORKFLOWS: Readonly<Record<string, LeftWorkflow>> = {
       await go();
       await step("ship");`,
     // Version 0.4.0 has deleted the flag before the job waits.
-    releases: ["0.3.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"],
+    releases: ["0.3.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     before: ["load", "charge"],
     after: ["ship"],
     isLoose: true,
