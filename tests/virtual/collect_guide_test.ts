@@ -1,6 +1,6 @@
 /** The recipes of docs/collect.md, as they are printed there, under load. */
 import assert from "node:assert/strict";
-import type { JobDefinition } from "../../mod.ts";
+import { defineJob, type JobDefinition } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
@@ -21,16 +21,23 @@ const EXAMPLES = {
   curl: "curl ",
   index: "search.bulk",
   documents: "client.submitMany(",
+  // tests/databases/collect_guide_test.ts runs this one.
+  insert: "pool.query",
+  passOn: "events.slice(",
 };
 Object.values(EXAMPLES).forEach((part) => page.block(part));
 page.assertAllUsed();
 
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);
 
-function startNode(handler: JobDefinition<never>, defaults: string | undefined) {
+function startNode(
+  handler: JobDefinition<never>,
+  defaults: string | undefined,
+  ...others: JobDefinition<never>[]
+) {
   const logged: string[] = [];
   const world = makeWorld({
-    handlers: [handler],
+    handlers: [handler, ...others],
     config: defaults === undefined ? {} : { defaults },
     startMs: Date.parse("2030-01-01"),
     log: (level, message) => void (["warn", "error"].includes(level) && logged.push(message)),
@@ -99,7 +106,7 @@ for (const defaults of WITH_AND_WITHOUT) {
     await pass("1d");
     const good = numbers(1_050).filter((id) => !bad.includes(id));
     assert.deepEqual(indexed.toSorted((one, other) => one - other), good);
-    return { sizes, warnings, failed: (await client.jobs({ state: "failed" })).jobs };
+    return { sizes, warnings, failed: (await client.jobs({ state: "failed", limit: 200 })).jobs };
   };
 
   Deno.test(`1,050 documents are indexed in 11 requests, with the defaults ${defaults}`, async () => {
@@ -114,5 +121,32 @@ for (const defaults of WITH_AND_WITHOUT) {
       failed.map(({ payload, error }) => `${JSON.stringify(payload)} ${error?.message}`).sort(),
       ['[{"id":1049}] bad 1049', '[{"id":7}] bad 7', '[{"id":8}] bad 8'],
     );
+  });
+
+  Deno.test(`each document of a full list can be refused, with the defaults ${defaults}`, async () => {
+    const { failed } = await indexing({ bad: numbers(100), outages: 0 });
+    assert.deepEqual(
+      failed.map(({ payload, error }) => `${JSON.stringify(payload)} ${error?.message}`).sort(),
+      numbers(100).map((id) => `[{"id":${id}}] bad ${id}`).sort(),
+    );
+  });
+
+  Deno.test(`full lists are passed on to the digests, with the defaults ${defaults}`, async () => {
+    const mails: Mail[] = [];
+    const { digest } = await page.import<{ digest: JobDefinition }>(EXAMPLES.digest, {
+      scope: { mailer: { send: (mail: Mail) => void mails.push(mail) } },
+    });
+    const run = await page.run(EXAMPLES.passOn, { digest });
+    const route = defineJob({ name: "route", collect: { wait: "1s" }, run });
+    const { client, pass, warnings } = startNode(digest, defaults, route as JobDefinition<never>);
+    const events = numbers(200).map((at) => ({ user: `user ${at % 3}`, text: `${at}` }));
+    await client.submitMany(events.map((payload) => ({ name: "route", payload })));
+    await pass("10m");
+    assert.deepEqual(
+      mails.flatMap(({ to, text }) => text.split("\n").map((line) => `${to}: ${line}`)).sort(),
+      events.map(({ user, text }) => `${user}: ${text}`).sort(),
+    );
+    assert.equal(mails.length, 3);
+    assert.deepEqual(await warnings(), []);
   });
 }
