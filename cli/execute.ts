@@ -118,9 +118,10 @@ function reasonOf(error: unknown): string {
 /** Of a value in the query that is none of those that the refusal lists. */
 function choiceHint({ errors = [] }: ProblemDocument, plan: RequestPlan | ProgramPlan): string {
   const query = new URLSearchParams(plan.kind === "plan" ? plan.path.split("?")[1] : "");
-  return errors.map(({ path, message }) => {
-    const choices = /^must be (?:one of )?(.*)/.exec(message)?.[1]?.split(/, | or /) ?? [];
-    return query.has(path) ? didYouMean(query.get(path)!, choices) : "";
+  return errors.map(({ path, message, choices }) => {
+    // Older nodes have the choices only in the message, and so has a field that also takes other values.
+    choices ??= /^must be (?:one of )?(.*)/.exec(message)?.[1]?.split(/, | or /);
+    return query.has(path) ? didYouMean(query.get(path)!, choices ?? []) : "";
   }).join("");
 }
 

@@ -4,6 +4,7 @@
  * Not here: what it is in HTTP (gateway/http/refusals.ts).
  * @module
  */
+import type { VersionRefusal } from "./versions/version_gate.ts";
 
 /** Why a request is refused. */
 export type RefusalReason =
@@ -35,5 +36,15 @@ export class Refused extends Error {
     readonly retryAfterS?: number,
   ) {
     super(message);
+  }
+}
+
+/** A request needs `version` on every node, and a node is older or hasn't told its version yet. */
+export class VersionRefused extends Refused {
+  readonly version: string;
+
+  constructor({ kind, message, version }: VersionRefusal) {
+    super(kind === "older" ? "older-nodes" : "busy", message);
+    this.version = version;
   }
 }

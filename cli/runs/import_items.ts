@@ -35,7 +35,9 @@ interface Sending {
 export function isItemWithId(outcome: BulkOutcome): boolean {
   const [error, ...others] = outcome.kind === "refused" ? outcome.problem.errors ?? [] : [];
   return others.length === 0 && error?.path === "id" &&
-    error.message.startsWith("can't be used with collect");
+    (error.code
+      ? error.code === "not-for-items"
+      : error.message.startsWith("can't be used with collect"));
 }
 
 /** Items with ids are sent after the other jobs of their request, so no later item of their handler may be among those. */

@@ -170,8 +170,8 @@ class Import {
       this.#offer(read);
     } catch (error) {
       if (!isLatest()) return;
-      const [{ path = "", message = "" } = {}] = error.fields ?? [];
-      this.#offerSheets(sheetsIn(message));
+      const [{ path = "", message = "", choices } = {}] = error.fields ?? [];
+      this.#offerSheets(choices ?? sheetsIn(message));
       show(
         this.#report,
         el(

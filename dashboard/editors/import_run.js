@@ -35,7 +35,7 @@ export function inPageWords(message) {
 }
 
 /**
- * The sheets that a refusal of a workbook names.
+ * The sheets that a refusal of a workbook names, for older nodes, which give no `choices`.
  * @param {string} message
  * @returns {string[]}
  */
@@ -139,8 +139,9 @@ export async function submitJobs({ jobs, errors }, all, report) {
  * @param {api.Problem["errors"]} errors
  */
 function isItemWithId(errors) {
-  return errors?.length === 1 && errors[0].path === "id" &&
-    errors[0].message.startsWith("can't be used with collect");
+  if (errors?.length !== 1 || errors[0].path !== "id") return false;
+  const [{ code, message }] = errors;
+  return code ? code === "not-for-items" : message.startsWith("can't be used with collect");
 }
 
 /** @param {api.JobRequest[]} requests */

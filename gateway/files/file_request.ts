@@ -90,4 +90,7 @@ export type FileRequest =
   | { readonly kind: "calendar" } & z.output<typeof calendarFileSchema>;
 
 /** The answer's JSON text, or what is wrong with the file. */
-export type FileOutcome = { readonly json: string } | { readonly problem: string };
+export type FileOutcome = { readonly json: string } | {
+  readonly problem: string;
+  readonly sheets?: readonly string[];
+};

@@ -37,7 +37,7 @@ export function fileRoutes(clock: Clock): Route[] {
     const outcome = await readInProcess(request, clock).finally(() => readers--);
     return "json" in outcome
       ? new JsonText(outcome.json)
-      : invalid([{ path: "content", message: outcome.problem }]);
+      : invalid([{ path: "content", message: outcome.problem, choices: outcome.sheets }]);
   };
   return [
     route({

@@ -7,7 +7,7 @@ import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
 import { STARTS_OVER } from "../../services/import/exported.ts";
-import { FileError, orFileError } from "../../services/import/file_error.ts";
+import { FileError, orFileError, SheetChoiceError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
 import type { JobTable } from "../../services/import/job_table.ts";
 import { rehearsal } from "../jobs/submit/rehearsal.ts";
@@ -46,6 +46,7 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
     const events = listEvents(fileName, text, request);
     return { json: JSON.stringify({ dates: [], ...found, events }) };
   } catch (error) {
+    if (error instanceof SheetChoiceError) return { problem: error.message, sheets: error.sheets };
     if (error instanceof FileError || error instanceof TextError) return { problem: error.message };
     return { problem: `can't be read: ${error instanceof Error ? error.message : error}` };
   }

@@ -78,6 +78,12 @@ export class Problem {
     return this.status === 503 ? RETRY_AFTER_S : header === undefined ? undefined : Number(header);
   }
 
+  /** The wrong fields as clients get them, each with a code. */
+  get errors(): readonly FieldError[] | undefined {
+    const standard = this.kind === "too-large" ? "too-large" : "invalid";
+    return this.more.errors?.map((error) => ({ ...error, code: error.code ?? standard }));
+  }
+
   /** The document; `instance` is the path of the request. */
   document(instance: string): Record<string, unknown> {
     return {
@@ -86,7 +92,7 @@ export class Problem {
       status: this.status,
       detail: this.detail,
       instance,
-      ...(this.more.errors !== undefined && { errors: this.more.errors }),
+      ...(this.more.errors !== undefined && { errors: this.errors }),
       ...this.more.members,
     };
   }

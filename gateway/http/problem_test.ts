@@ -13,7 +13,7 @@ Deno.test("problemResponse() writes RFC 9457", async () => {
     status: 400,
     detail: "retry.base: must not be longer than max",
     instance: "/job",
-    errors: [{ path: "retry.base", message: "must not be longer than max" }],
+    errors: [{ path: "retry.base", message: "must not be longer than max", code: "invalid" }],
   });
 });
 

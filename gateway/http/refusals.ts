@@ -5,7 +5,7 @@
  * @module
  */
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
-import { type RefusalReason, Refused } from "../../services/refused.ts";
+import { type RefusalReason, Refused, VersionRefused } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { UnreadableRecord } from "../../runtime/unreadable.ts";
@@ -41,9 +41,13 @@ export function failureProblem(
   return new Problem("internal", "an unexpected error occurred; see the node's log");
 }
 
-function refusedProblem({ reason, message, retryAfterS }: Refused): Problem {
+function refusedProblem(refused: Refused): Problem {
+  const { reason, message, retryAfterS } = refused;
   if (reason === "not-permitted") return forbidden(message);
   if (reason === "excluded") return goElsewhere(message);
+  if (refused instanceof VersionRefused) {
+    return new Problem(KINDS[reason], message, { members: { needsVersion: refused.version } });
+  }
   if (retryAfterS === undefined) return new Problem(KINDS[reason], message);
   return new Problem(KINDS[reason], message, { headers: { "retry-after": String(retryAfterS) } });
 }
@@ -90,7 +94,7 @@ export function missing(thing: string, id: string): Problem {
   return new Problem("not-found", `there is no ${thing} ${id}`);
 }
 
-/** The refusal of one field of a request that is valid by itself. */
+/** The refusal of an id or a key that is in use, in a request that is valid by itself. */
 export function fieldProblem(
   kind: ProblemKind,
   { path, message, detail = message, members }: {
@@ -101,7 +105,7 @@ export function fieldProblem(
     readonly members?: Readonly<Record<string, unknown>>;
   },
 ): Problem {
-  const errors = [{ path, message }];
+  const errors = [{ path, message, code: "taken" } as const];
   return new Problem(kind, `${path}: ${detail}`, { errors, ...(members && { members }) });
 }
 

@@ -253,7 +253,11 @@ function readQuery(schema: z.ZodObject, { url }: Request): unknown {
   const repeated = names.find((name, at) => names.indexOf(name) !== at);
   const checked = repeated === undefined
     ? check(schema, Object.fromEntries([...parameters, ...lists]))
-    : refused(repeated, "must be given once");
+    : refused(
+      repeated,
+      "must be given once",
+      Object.hasOwn(schema.shape, repeated) ? "invalid" : "unknown-field",
+    );
   return checked.ok ? checked.value : invalid(checked.errors);
 }
 

@@ -87,7 +87,11 @@ export function collectOf(
     );
   }
   if (exceedsBytes(payload, bytesMax - 2)) {
-    return refused("payload", `must be at most ${bytesMax - 2} bytes of JSON, to fit into a list`);
+    return refused(
+      "payload",
+      `must be at most ${bytesMax - 2} bytes of JSON, to fit into a list`,
+      "too-large",
+    );
   }
   return {
     ok: true,
@@ -118,6 +122,7 @@ export function errorsOfItem(
       message: `can't be used with collect${why}: ${
         INSTEAD[path]
       }. For a job of its own, ${AS_LIST}`,
+      code: "not-for-items",
     }));
 }
 

@@ -55,7 +55,10 @@ export const namedTexts = z.record(
 )
   .refine(
     (texts) => !exceedsBytes(JSON.stringify(texts), NAMED_TEXTS_BYTES_MAX),
-    `must be at most ${NAMED_TEXTS_BYTES_MAX} bytes of JSON`,
+    {
+      error: `must be at most ${NAMED_TEXTS_BYTES_MAX} bytes of JSON`,
+      params: { code: "too-large" },
+    },
   );
 
 /** A job's priority, without a default. */
@@ -160,5 +163,5 @@ export function withDefaults<Own extends JobOptions>(
   const isMerged = own.metadata !== undefined && defaults.metadata !== undefined;
   if (!isMerged || namedTexts.safeParse(value.metadata).success) return { ok: true, value };
   const rule = `must be at most ${NAMED_TEXTS_BYTES_MAX} bytes of JSON, with that of its handler`;
-  return refused("metadata", rule);
+  return refused("metadata", rule, "too-large");
 }

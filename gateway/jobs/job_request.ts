@@ -377,5 +377,6 @@ export function payloadText(
     valueBytesMax === undefined
       ? `must be at most ${bytesMax} bytes of JSON in a schedule, but has ${utf8Bytes(shorter)}`
       : sizeRule(shorter, bytesMax),
+    "too-large",
   );
 }

@@ -202,5 +202,5 @@ export class ScheduleParser {
 }
 
 function under(prefix: string, errors: readonly FieldError[]): readonly FieldError[] {
-  return errors.map(({ path, message }) => ({ path: `${prefix}${path}`, message }));
+  return errors.map((error) => ({ ...error, path: `${prefix}${error.path}` }));
 }

@@ -76,7 +76,11 @@ Deno.test("POST /schedule refuses an id that is taken, and changes nothing", asy
   const { ask, schedules } = await withSchedule();
   const answer = await ask("POST /schedule", { body: { ...BODY, id: "nightly", cron: "@daily" } });
   assert.equal(answer.status, 409);
-  assert.deepEqual(answer.json.errors, [{ path: "id", message: "a schedule with this id exists" }]);
+  assert.deepEqual(answer.json.errors, [{
+    path: "id",
+    message: "a schedule with this id exists",
+    code: "taken",
+  }]);
   assert.equal(schedules.records.get("nightly")?.version, 1);
 });
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
+import { fieldErrorsSchema, needsVersionSchema } from "./field_errors.ts";
 
 /** An instant. */
 export const moment = z.iso.datetime({ precision: 3 });
@@ -150,7 +151,8 @@ export const problemResponseSchema = z.looseObject({
   status: z.int(),
   detail: z.string(),
   instance: z.string(),
-  errors: z.array(z.strictObject({ path: z.string(), message: z.string() })).optional(),
+  errors: fieldErrorsSchema,
+  needsVersion: needsVersionSchema,
   id: z.string().optional().meta({ description: "On a conflict: the id that is already in use." }),
   signIn: z.string().optional().meta({
     description: "On a 401 with single sign-on: the URL where a browser signs in.",

@@ -5,13 +5,10 @@
 import type { z } from "../../deps.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
 import { expectedForm } from "./expected_forms.ts";
+import type { FieldCode, FieldError } from "./field_errors.ts";
 import { unknownField } from "./unknown_fields.ts";
 
-/** What is wrong with one field. `path` is like `retry.attempts` or `tags[2]`; empty for the whole. */
-export interface FieldError {
-  readonly path: string;
-  readonly message: string;
-}
+export type { FieldError };
 
 /** A checked value, or all that is wrong with it. */
 export type Checked<Value> =
@@ -41,7 +38,11 @@ const FULLY_CHECKED_VALUES_MAX = 10_000;
 export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<Value> {
   const values = valuesIn(value);
   if (values > CHECKED_VALUES_MAX) {
-    return refused("", `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`);
+    return refused(
+      "",
+      `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`,
+      "too-large",
+    );
   }
   let result: z.ZodSafeParseResult<Value>;
   try {
@@ -74,8 +75,12 @@ function valuesIn(value: unknown): number {
 }
 
 /** A refusal for one field. */
-export function refused(path: string, message: string): { ok: false; errors: FieldError[] } {
-  return { ok: false, errors: [{ path, message }] };
+export function refused(
+  path: string,
+  message: string,
+  code?: FieldCode,
+): { ok: false; errors: FieldError[] } {
+  return { ok: false, errors: [{ path, message, ...given({ code }) }] };
 }
 
 /** Cuts user text for use in an error. */
@@ -85,10 +90,17 @@ function echo(text: string): string {
 
 function fieldErrors(issue: z.core.$ZodIssue): FieldError[] {
   const at = pathText(issue.path);
-  if (issue.code !== "unrecognized_keys") return [{ path: at, message: issue.message }];
+  if (issue.code !== "unrecognized_keys") {
+    const code: FieldCode | undefined = issue.code === "custom"
+      ? issue.params?.["code"]
+      : undefined;
+    const choices = issue.code === "invalid_value" ? issue.values.map(String) : undefined;
+    return [{ path: at, message: issue.message, ...given({ code, choices }) }];
+  }
   return issue.keys.slice(0, FIELD_ERRORS_MAX).map((key) => ({
     path: at === "" ? echo(key) : `${at}.${echo(key)}`,
     message: unknownField(echo(key), issue.message.split(",")),
+    code: "unknown-field",
   }));
 }
 

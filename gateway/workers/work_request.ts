@@ -96,9 +96,11 @@ const handlerSchema = z.strictObject({
   }
   // Only whether it collects matters to its schedule, and its own `collect` may be invalid.
   const options = collect && { options: { collect: { wait: 0 } } };
-  for (const { path, message } of declaredScheduleErrors({ name, schedule, ...options })) {
+  for (const { path, message, code } of declaredScheduleErrors({ name, schedule, ...options })) {
     // The name has its own check.
-    if (path !== "name") context.addIssue({ code: "custom", path: path.split("."), message });
+    if (path !== "name") {
+      context.addIssue({ code: "custom", path: path.split("."), message, params: { code } });
+    }
   }
 });
 

@@ -26,7 +26,7 @@ type RefusedError struct {
 	UniqueKey string `json:"uniqueKey"`
 }
 
-// FieldError says what is wrong with one field of a request.
+// FieldError says what is wrong with one field of a request. [RefusedError.Code] returns its code.
 type FieldError struct {
 	Path    string `json:"path"`
 	Message string `json:"message"`
@@ -45,6 +45,9 @@ func (e *RefusedError) Error() string {
 func refusalOf(status int, body []byte) *RefusedError {
 	var refusal RefusedError
 	_ = json.Unmarshal(body, &refusal) // a proxy's error page isn't JSON; its status says enough
+	if len(refusal.Fields) > 0 {
+		refusal.Fields = readFields(body)
+	}
 	refusal.Status = status
 	refusal.Title = cmp.Or(refusal.Title, http.StatusText(status))
 	return &refusal

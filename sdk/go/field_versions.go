@@ -37,7 +37,9 @@ func withUpgradeAdvice(err error) error {
 	var needed []int
 	for _, field := range refusal.Fields {
 		match := optionPath.FindStringSubmatch(field.Path)
-		if match == nil || !strings.HasPrefix(field.Message, "unknown field") {
+		code := refusal.Code(field)
+		isUnknown := code == CodeUnknownField || code == "" && strings.HasPrefix(field.Message, "unknown field")
+		if match == nil || !isUnknown {
 			continue
 		}
 		if version := fieldVersions[match[1]]; slices.Compare(version, needed) > 0 {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -111,10 +112,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 			ID       string   `json:"id"`
 			Warnings []string `json:"warnings"`
 		} `json:"jobs"`
-		Errors []struct {
-			Index int `json:"index"`
-			RefusedError
-		} `json:"errors"`
+		Errors []refusedItem `json:"errors"`
 	}
 	body := fmt.Appendf(nil, "[%s]", bytes.Join(texts, []byte(",")))
 	req := request{method: http.MethodPost, path: "/jobs", body: body, repeatable: true, retryAges: retryAges}
@@ -139,7 +137,7 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 			continue
 		}
 		item := items[refusal.Index]
-		item.outcome.Err = &refusal.RefusedError
+		item.outcome.Err = refusal.RefusedError
 		switch status := refusal.Status; {
 		case isOutcomeUnknown(status):
 			item.inDoubt = true
@@ -195,4 +193,17 @@ func newJobID() string {
 		id[i] = "0123456789abcdefghjkmnpqrstvwxyz"[digit%32]
 	}
 	return string(id[:])
+}
+
+// refusedItem is the refusal of one job of a list.
+type refusedItem struct {
+	Index int
+	*RefusedError
+}
+
+func (r *refusedItem) UnmarshalJSON(text []byte) error {
+	var head struct{ Index, Status int }
+	err := json.Unmarshal(text, &head)
+	r.Index, r.RefusedError = head.Index, refusalOf(head.Status, text)
+	return err
 }

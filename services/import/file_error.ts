@@ -8,6 +8,13 @@ export class FileError extends Error {
   override readonly name = "FileError";
 }
 
+/** One of a workbook's `sheets` must be chosen. */
+export class SheetChoiceError extends FileError {
+  constructor(message: string, readonly sheets: readonly string[]) {
+    super(message);
+  }
+}
+
 /** No row is the header of a table of jobs, so the text may be something else. */
 export class NoHeaderError extends FileError {}
 

@@ -39,7 +39,7 @@ import type { Store } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import { Refused } from "../refused.ts";
+import { Refused, VersionRefused } from "../refused.ts";
 
 /** How often the keys are checked for a change, and an unfinished pass is repeated, ms. */
 const CHECK_EVERY_MS = 1_000;
@@ -80,7 +80,7 @@ export class Encryption implements Sealing {
     const { mode, versions, keyring } = this.deps;
     if (mode !== "encrypt") return null;
     const refusal = versions.refusal("encryption");
-    if (refusal?.kind === "unknown") throw new Refused("busy", refusal.message);
+    if (refusal?.kind === "unknown") throw new VersionRefused(refusal);
     if (refusal !== null) {
       this.#pending = true; // It is encrypted when the last old node has gone.
       return null;

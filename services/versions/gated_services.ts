@@ -22,7 +22,7 @@ import { decorate } from "../decorate.ts";
 import type { RetryOptions } from "../jobs/requests.ts";
 import type { Submission } from "../jobs/service.ts";
 import { layer, submitOne } from "../jobs/submit/lists.ts";
-import { Refused } from "../refused.ts";
+import { VersionRefused } from "../refused.ts";
 
 /** How long a request waits for the versions of nodes that have just started, and how often it looks, ms. */
 const SETTLE_MS = 3_000;
@@ -45,8 +45,7 @@ async function requireUsed(
   for (let waitedMs = 0;; waitedMs += LOOK_EVERY_MS) {
     const refusal = versions.refusalOfAny(isUsed);
     if (refusal === null) return;
-    if (refusal.kind === "older") throw new Refused("older-nodes", refusal.message);
-    if (waitedMs >= SETTLE_MS) throw new Refused("busy", refusal.message);
+    if (refusal.kind === "older" || waitedMs >= SETTLE_MS) throw new VersionRefused(refusal);
     await delay(LOOK_EVERY_MS, { clock });
   }
 }

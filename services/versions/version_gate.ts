@@ -21,6 +21,8 @@ export interface VersionRefusal {
   /** `unknown`: no node is known to be too old, but not all versions are known yet. */
   readonly kind: "older" | "unknown";
   readonly message: string;
+  /** The version that every node needs. */
+  readonly version: string;
 }
 
 export class VersionGate {
@@ -49,12 +51,16 @@ export class VersionGate {
     const older = others.filter(({ version }) => version && isOlder(version, feature.since));
     if (older.length > 0) {
       const names = older.map(({ node, version }) => `${node} (${version})`).join(", ");
-      return { kind: "older", message: `${needs}; upgrade these nodes first: ${names}` };
+      return {
+        kind: "older",
+        message: `${needs}; upgrade these nodes first: ${names}`,
+        version: feature.since,
+      };
     }
     const names = others.filter(({ version }) => version === null).map(({ node }) => node);
     const whose = names.length === 0 ? "the other nodes" : names.join(", ");
     const message = `${needs}, and the version of ${whose} is not known yet; try again shortly`;
-    return { kind: "unknown", message };
+    return { kind: "unknown", message, version: feature.since };
   }
 
   /** Every submission asks, and the versions seldom change. */

@@ -130,7 +130,8 @@ function errorEntry(index: number, problem: Problem) {
     status,
     title,
     detail,
-    ...(more.errors !== undefined && { errors: more.errors }),
+    ...(more.errors !== undefined && { errors: problem.errors }),
+    ...(more.members?.needsVersion !== undefined && { needsVersion: more.members.needsVersion }),
     ...(more.members?.takenBy !== undefined && { takenBy: more.members.takenBy }),
     ...(more.members?.repeatable === false && { repeatable: false }),
   };

@@ -58,7 +58,7 @@ Deno.test("POST /job answers what came of a shared key", async () => {
   const held = await ask("POST /job", { body });
   assert.deepEqual([held.status, held.json.id], [409, "job-1"]);
   assert.deepEqual(held.json.errors, [
-    { path: "unique.key", message: "another job has this key: job-1" },
+    { path: "unique.key", message: "another job has this key: job-1", code: "taken" },
   ]);
 });
 

@@ -72,7 +72,11 @@ Deno.test("POST /job keeps an own id, once", async () => {
   assert.equal(first.headers.get("location"), "/job/order-7%2Fcharge");
   const second = await ask("POST /job", { body });
   assert.equal(second.status, 409);
-  assert.deepEqual(second.json.errors, [{ path: "id", message: "a job with this id exists" }]);
+  assert.deepEqual(second.json.errors, [{
+    path: "id",
+    message: "a job with this id exists",
+    code: "taken",
+  }]);
 });
 
 Deno.test("POST /job refuses ids that belong to other kinds of actors with 422", async () => {

@@ -2051,7 +2051,16 @@ export interface components {
             readonly errors?: readonly {
                 readonly path: string;
                 readonly message: string;
+                /**
+                 * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else. Nodes before 0.10.0 give no code.
+                 * @enum {string}
+                 */
+                readonly code?: "unknown-field" | "too-large" | "taken" | "not-for-items" | "invalid";
+                /** @description The allowed values, if the field must be one of a few. For a workbook: its sheets. */
+                readonly choices?: readonly string[];
             }[];
+            /** @description Set on a 409 or 503 if the request needs this version on every node, and a node is older or hasn't told its version yet. */
+            readonly needsVersion?: string;
             /** @description On a conflict: the id that is already in use. */
             readonly id?: string;
             /** @description On a 401 with single sign-on: the URL where a browser signs in. */
@@ -2777,7 +2786,16 @@ export interface components {
                 readonly errors?: readonly {
                     readonly path: string;
                     readonly message: string;
+                    /**
+                     * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else. Nodes before 0.10.0 give no code.
+                     * @enum {string}
+                     */
+                    readonly code?: "unknown-field" | "too-large" | "taken" | "not-for-items" | "invalid";
+                    /** @description The allowed values, if the field must be one of a few. For a workbook: its sheets. */
+                    readonly choices?: readonly string[];
                 }[];
+                /** @description Set on a 409 or 503 if the request needs this version on every node, and a node is older or hasn't told its version yet. */
+                readonly needsVersion?: string;
                 /**
                  * @description Set on a 409 if the id is in use by something other than one of your jobs.
                  * @constant

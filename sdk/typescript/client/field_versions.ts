@@ -37,12 +37,14 @@ const FIELD_VERSIONS: Readonly<Record<string, string>> = {
 
 /** The places of these fields: in a count's query, or in a worker, one of its handlers or that handler's schedule. */
 const FIELD_PATH = /^(?:worker\.(?:handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?)?)?(\w+)$/;
-/** A node refuses a repeated parameter before it looks at the name. */
+/** For nodes that give no code. They refuse a repeated parameter before they look at the name. */
 const UNKNOWN = /^(unknown field|must be given once)/;
 
 /** The refusal of a declaration or a count, which names the version that is needed if the node is too old. */
 export function withUpgradeAdvice(error: RefusedError): RefusedError {
-  const fields = (error.problem.errors ?? []).filter(({ message }) => UNKNOWN.test(message))
+  const fields = (error.problem.errors ?? []).filter(({ code, message }) =>
+    code ? code === "unknown-field" : UNKNOWN.test(message)
+  )
     .map(({ path }) => FIELD_PATH.exec(path)?.[1] ?? "")
     .filter((field) => Object.hasOwn(FIELD_VERSIONS, field));
   const version = fields.map((field) => FIELD_VERSIONS[field]!)

@@ -8,7 +8,7 @@
  * @module
  */
 import { type Sheet, workbookReader } from "../deps.ts";
-import { FileError } from "../file_error.ts";
+import { FileError, SheetChoiceError } from "../file_error.ts";
 import {
   HEADER_ROW_MAX,
   headerAmong,
@@ -102,7 +102,7 @@ function onlySheet(
   if (tables.length === 0 && !filled.some(hasTable)) {
     throw new FileError(`has no table of jobs: ${NO_HEADER}`);
   }
-  throw new FileError(`has the sheets ${names(filled)}: choose one with --sheet`);
+  throw sheetChoice(`has the sheets ${names(filled)}: choose one with --sheet`, filled);
 }
 
 /** Spreadsheets ignore the case of a sheet's name. */
@@ -111,9 +111,14 @@ function namedSheet(filled: readonly FilledSheet[], name: string): FilledSheet {
   const found = filled.find(({ sheet }) => sheet.name === name) ??
     filled.find(({ sheet }) => plain(sheet.name) === plain(name));
   if (found !== undefined) return found;
-  throw new FileError(
+  throw sheetChoice(
     `has no data in a sheet named ${JSON.stringify(name)}, only in the sheets ${names(filled)}`,
+    filled,
   );
+}
+
+function sheetChoice(message: string, filled: readonly FilledSheet[]): SheetChoiceError {
+  return new SheetChoiceError(message, filled.map(({ sheet }) => sheet.name));
 }
 
 /** Only the first of merged cells has the value; people read it as that of each row beside it. */

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Any
+from functools import cached_property
+from typing import Any, Literal, NamedTuple
 
 from ._job import Job
 
@@ -24,6 +25,27 @@ class OrreryError(Exception):
     """Of a submission that failed: pass it to `submit` to try again without a second job."""
 
 
+class FieldError(NamedTuple):
+    """What is wrong with one field of a request."""
+
+    path: str
+    message: str
+    """For people; its words may change."""
+    code: Literal["unknown-field", "too-large", "taken", "not-for-items", "invalid"] | None = None
+    """For programs. Nodes before 0.10.0 give none."""
+
+
+def field_errors(problem: Mapping[str, Any]) -> list[FieldError]:
+    return [
+        FieldError(one.get("path", ""), one.get("message", ""), one.get("code"))
+        for one in problem.get("errors", ())
+    ]
+
+
+def is_unknown_field(error: FieldError) -> bool:
+    return error.code == "unknown-field" if error.code else "unknown field" in error.message
+
+
 class RefusedError(OrreryError):
     """The node refused a request. `problem` is its whole answer."""
 
@@ -33,6 +55,11 @@ class RefusedError(OrreryError):
         self.problem = problem
         self.doubtful = doubtful or is_outcome_unknown(status)
         """The request may have been applied, because an answer to it was lost."""
+
+    @cached_property
+    def field_errors(self) -> list[FieldError]:
+        """The wrong fields of the request."""
+        return field_errors(self.problem)
 
     def __str__(self) -> str:
         text = f"{self.status} {self.problem.get('detail') or self.problem.get('title', '')}"

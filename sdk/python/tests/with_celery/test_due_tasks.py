@@ -33,11 +33,22 @@ def test_a_due_task_keeps_its_place(tmp_path: Path, tenant: str | None) -> None:
 
 
 @pytest.mark.parametrize(
-    ("status", "detail", "counts"),
+    ("status", "problem", "counts"),
     [
-        (400, "keepPlace: unknown field", (1, 1)),
-        (409, "keepPlace needs version 0.9.0 on every node; upgrade these nodes first", (1, 1)),
-        (503, "keepPlace needs version 0.9.0 on every node, and the version of b is not", (2, 0)),
+        (400, {"detail": "keepPlace: unknown field"}, (1, 1)),
+        (
+            409,
+            {"detail": "keepPlace needs version 0.9.0 on every node; upgrade these nodes first"},
+            (1, 1),
+        ),
+        (
+            503,
+            {"detail": "keepPlace needs version 0.9.0 on every node, and the version of b is not"},
+            (2, 0),
+        ),
+        (409, {"detail": "in other words", "needsVersion": "0.9.0"}, (1, 1)),
+        (503, {"detail": "in other words", "needsVersion": "0.9.0"}, (2, 0)),
+        (400, {"errors": [{"path": "keepPlace", "message": "unknown field"}]}, (1, 1)),
     ],
 )
 def test_an_older_node_gets_delayed_tasks_without_a_place(
@@ -45,14 +56,14 @@ def test_an_older_node_gets_delayed_tasks_without_a_place(
     monkeypatch: pytest.MonkeyPatch,
     caplog: pytest.LogCaptureFixture,
     status: int,
-    detail: str,
+    problem: dict[str, Any],
     counts: tuple[int, int],
 ) -> None:
     submit, refusals = orrery.Client.submit, []
 
     def older(*args: Any, **options: Any) -> None:
         if "keep_place" in options:
-            refusals.append(orrery.RefusedError(status, {"detail": detail}))
+            refusals.append(orrery.RefusedError(status, problem))
             raise refusals[-1]
         submit(*args, **options)
 

@@ -9,6 +9,7 @@ import uuid
 from collections.abc import Mapping
 from typing import Any
 
+from .._errors import field_errors
 from .._protocol.ids import short_id
 
 
@@ -20,6 +21,7 @@ def item_id(generated: str) -> str:
 def needs_item_id(generated: str, problem: Mapping[str, Any] | None) -> bool:
     """Whether an item was refused for the form of the id that the client gave it."""
     return "-" in generated and any(
-        error.get("path") == "id" and "with collect" in error.get("message", "")
-        for error in (problem or {}).get("errors", ())
+        code == "not-for-items" if code else "with collect" in message
+        for path, message, code in field_errors(problem or {})
+        if path == "id"
     )

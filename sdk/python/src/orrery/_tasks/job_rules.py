@@ -35,6 +35,7 @@ _TAGS_MAX = 20
 _TIMEOUT_MS_MAX = 7 * 86_400_000
 _KEY_CHARS_MAX = 255
 _PROBLEM_TYPES = {404: "not-found", 409: "conflict"}
+_FIELD_CODES = {409: "taken", 413: "too-large"}
 
 
 class Refusal(Exception):
@@ -42,7 +43,8 @@ class Refusal(Exception):
 
     def __init__(self, status: int, detail: str, path: str | None = None, **more: object) -> None:
         super().__init__(detail if path is None else f"{path}: {detail}")
-        errors = [] if path is None else [{"path": path, "message": detail}]
+        code = more.pop("code", _FIELD_CODES.get(status, "invalid"))
+        errors = [] if path is None else [{"path": path, "message": detail, "code": code}]
         self.status = status
         self.problem = {"status": status, "detail": str(self), "errors": errors, **more}
         if status in _PROBLEM_TYPES:
@@ -57,7 +59,7 @@ def why_wrong_name(name: object) -> str | None:
 
 def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None = None) -> None:
     for key in request.keys() - _FIELDS:
-        raise Refusal(400, "there is no such option", key)
+        raise Refusal(400, "there is no such option", key, code="unknown-field")
     for key, (pattern, rule) in _TEXTS.items():
         if key == "concurrencyKey" and request.get(key) is None:
             continue

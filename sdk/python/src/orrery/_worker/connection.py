@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
-from .._errors import RefusedError, UnreachableError
+from .._errors import RefusedError, UnreachableError, field_errors, is_unknown_field
 from .._protocol.http import SMALL_BYTES_MAX, OnLine, OnTransfer, Response, Transport
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
@@ -357,8 +357,8 @@ def _refused_handlers(response: Response, worker: Mapping[str, Any]) -> list[str
 def _unknown_options(response: Response) -> set[str]:
     """The options of jobs that an older node has refused in a declaration."""
     unknown = set()
-    for error in response.body.get("errors", ()) if response.status == 400 else ():
-        found = _OF_HANDLER.fullmatch(error.get("path", ""))
-        if found and error.get("message", "").startswith("unknown field"):
+    for error in field_errors(response.body) if response.status == 400 else ():
+        found = _OF_HANDLER.fullmatch(error.path)
+        if found and is_unknown_field(error):
             unknown |= {found[2]} & FIELD_VERSIONS.keys()
     return unknown

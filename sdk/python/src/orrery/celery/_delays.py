@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 from kombu.exceptions import OperationalError
 
+from .._errors import RefusedError, is_unknown_field
 from ._nodes import NodeAwayError, Nodes, logger
 
 _RETRY_SECONDS = 300
@@ -21,7 +22,7 @@ def submit_delayed(nodes: Nodes, send: Callable[..., None]) -> None:
         try:
             return send(keep_place=True)
         except (OperationalError, NodeAwayError) as error:
-            if "keepPlace" not in str(error):
+            if not _is_of_older_node(error):
                 raise
             if isinstance(error, NodeAwayError):  # The node doesn't know the others' versions yet.
                 return send()
@@ -32,3 +33,16 @@ def submit_delayed(nodes: Nodes, send: Callable[..., None]) -> None:
                 " because a node is older than Orrery 0.9.0. Upgrade all nodes."
             )
     return send()
+
+
+def _is_of_older_node(error: BaseException) -> bool:
+    """Whether the node doesn't know `keepPlace`, or doesn't take it beside an older one."""
+    while not isinstance(error, RefusedError):
+        if error.__cause__ is None:
+            return False
+        error = error.__cause__
+    if "needsVersion" in error.problem:
+        return bool(error.problem["needsVersion"] == "0.9.0")
+    if error.field_errors:
+        return any(one.path == "keepPlace" and is_unknown_field(one) for one in error.field_errors)
+    return "keepPlace" in str(error)  # Nodes before 0.10.0 say it only in words.

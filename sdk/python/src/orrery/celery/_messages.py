@@ -78,7 +78,7 @@ def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitO
     try:
         nodes.call(lambda client: client.submit(name, payload, idempotency_key=key, **options))
     except OperationalError as error:
-        if "limits.valueKiB" in str(error) or getattr(error.__cause__, "status", 0) == 413:
+        if getattr(error.__cause__, "status", 0) == 413:
             raise _too_large(message, text) from error
         raise
 

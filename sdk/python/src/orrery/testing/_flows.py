@@ -323,7 +323,7 @@ def _fields_of(text: str, known: set[str] | None = None) -> dict[str, str]:
     parts = parts_of(text)
     texts = {json.loads(name): next(parts) for name in parts}
     for name in texts.keys() - (known or texts.keys()):
-        raise Refusal(400, "there is no such field", name)
+        raise Refusal(400, "there is no such field", name, code="unknown-field")
     return texts
 
 

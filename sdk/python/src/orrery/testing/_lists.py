@@ -30,7 +30,7 @@ def as_job(jobs: Jobs, request: dict[str, Any], payload: str) -> tuple[dict[str,
     for name in ("id", "delay", "runAt", *SHARED_KEYS):
         if name in request and not (name == "id" and is_short_id(request["id"])):
             why = f"can't be used with collect. For a job of its own, {_AS_LIST}"
-            raise Refusal(400, why, name)
+            raise Refusal(400, why, name, code="not-for-items")
     return request, f"[{payload}]"
 
 

@@ -1,0 +1,32 @@
+package orrery
+
+import (
+	"encoding/json"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+func TestFieldErrorsHaveCodesAndKeepTheirShape(t *testing.T) {
+	body := []byte(`{"index":3,"status":400,"errors":[
+		{"path":"worker.handlers[0].collect","message":"other words","code":"unknown-field"},
+		{"path":"id","message":"of an older node"}]}`)
+	var item refusedItem
+	if err := json.Unmarshal(body, &item); err != nil || item.Index != 3 {
+		t.Fatal(item, err)
+	}
+	for _, refusal := range []RefusedError{*refusalOf(400, body), *item.RefusedError} {
+		runtime.GC()
+		if refusal.Code(refusal.Fields[0]) != CodeUnknownField || refusal.Code(refusal.Fields[1]) != "" {
+			t.Errorf("wrong codes for %v", refusal.Fields)
+		}
+		if advice := withUpgradeAdvice(&refusal).Error(); !strings.Contains(advice, "0.9.0") {
+			t.Errorf("no advice in %q", advice)
+		}
+	}
+	// Programs may write both types without keys, and compare fields.
+	own := RefusedError{400, "", "", []FieldError{{"id", "of an older node"}}, "", "", nil, ""}
+	if own.Fields[0] != item.Fields[1] || own.Code(own.Fields[0]) != "" {
+		t.Errorf("%v differs from %v", own.Fields[0], item.Fields[1])
+	}
+}
