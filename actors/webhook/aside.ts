@@ -6,7 +6,7 @@
  * @module
  */
 import type { DeliveryResult, Unsent } from "./messages.ts";
-import { ASIDE_EVENTS_MAX, ASIDE_JOBS_MAX, type AsideJob } from "./state.ts";
+import { ASIDE_EVENTS_MAX, ASIDE_JOBS_MAX, type AsideJob, type WebhookState } from "./state.ts";
 
 interface Sorted {
   readonly aside: readonly AsideJob[];
@@ -36,17 +36,22 @@ export function asideAfter(
     const job = known ?? { jobId, sequences: [], tries: 0, sinceMs: nowMs, dueAtMs: nowMs };
     const added = one.sequences.filter((sequence) => !job.sequences.includes(sequence));
     const mayJoin = known !== undefined || done.length > expired && jobs.size < ASIDE_JOBS_MAX;
-    if (!mayJoin || events + added.length > ASIDE_EVENTS_MAX) {
-      blocking.push(one);
-      continue;
-    }
-    events += added.length;
+    const fitting = mayJoin ? added.slice(0, ASIDE_EVENTS_MAX - events) : [];
+    if (fitting.length < added.length) blocking.push(one);
+    if (known === undefined && fitting.length === 0) continue;
+    events += fitting.length;
     const retry = isRefused && { tries: job.tries + 1, dueAtMs: retryAtMs(job.tries + 1) };
     const overdue = isRefused && nowMs - job.sinceMs >= pauseAfterMs &&
       { isOverdue: true } as const;
-    jobs.set(jobId, { ...job, sequences: [...job.sequences, ...added], ...retry, ...overdue });
+    jobs.set(jobId, { ...job, sequences: [...job.sequences, ...fitting], ...retry, ...overdue });
   }
   return { aside: [...jobs.values()].filter(({ sequences }) => sequences.length > 0), blocking };
+}
+
+/** Tells whether all events wait, because a turn has failed while no more can be set aside. */
+export function isStalled({ aside, tries }: Pick<WebhookState, "aside" | "tries">): boolean {
+  return tries > 0 &&
+    (aside.length >= ASIDE_JOBS_MAX || sequencesOf(aside).length >= ASIDE_EVENTS_MAX);
 }
 
 /** The numbers of all events of these jobs. */

@@ -20,7 +20,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { AlertEvent } from "../alert/event.ts";
 import { alertOf } from "./alert.ts";
-import { sequencesOf } from "./aside.ts";
+import { isStalled, sequencesOf } from "./aside.ts";
 import type { WebhookEvent } from "./event.ts";
 import {
   decodeWebhook,
@@ -32,7 +32,13 @@ import {
 } from "./codec.ts";
 import type { WebhookEffect, WebhookMessage, WebhookReply, WebhookTerms } from "./messages.ts";
 import { afterSending, rescheduled } from "./sending.ts";
-import { BACKLOG_MAX, TURN_ASIDE_MAX, TURN_EVENTS_MAX, type WebhookState } from "./state.ts";
+import {
+  BACKLOG_MAX,
+  FAILING_TRIES,
+  TURN_ASIDE_MAX,
+  TURN_EVENTS_MAX,
+  type WebhookState,
+} from "./state.ts";
 
 type WebhookStep = Step<WebhookState, WebhookReply, WebhookEffect>;
 
@@ -60,7 +66,7 @@ export function webhookBehaviour(
       if (state.deletedAtMs !== null) return revived(state, message, context);
       const { pauseAfterMs } = options;
       const step = withLoss(state, receive(state, message, { context, pauseAfterMs }));
-      const event = alertOf({ before: state, after: step.state }, context);
+      const event = alertOf({ before: state, after: step.state, cause: message.kind }, context);
       if (event === undefined) return step;
       const inserts = [...step.carries?.inserts ?? [], ...options.report(event, context)];
       return { ...step, carries: { ...step.carries, inserts } };
@@ -84,7 +90,7 @@ function receive(
     case "news":
       return withEvents(state, message.events, context);
     case "sent":
-      return done(afterSending(state, message, { ...context, pauseAfterMs }));
+      return sent(state, afterSending(state, message, { ...context, pauseAfterMs }));
     case "put":
       return put(state, message.spec, nowMs);
     case "pause":
@@ -100,6 +106,14 @@ function receive(
     default:
       return unreachable(message);
   }
+}
+
+/** After a turn that has failed, the log is told if all events wait. */
+function sent(before: WebhookState, state: WebhookState): WebhookStep {
+  const { spec: { name }, lastError, tries } = state;
+  const kind = isStalled(state) ? "stalled" : tries >= FAILING_TRIES ? "failing" : null;
+  if (kind === null || lastError === null || lastError === before.lastError) return done(state);
+  return { ...done(state), effects: [{ kind, name, problem: lastError.message }] };
 }
 
 function withLoss(before: WebhookState, step: WebhookStep): WebhookStep {

@@ -186,7 +186,9 @@ Deno.test("an event is set aside only beside a success, and while there is room 
   assert.equal(hook.state.dueAtMs, NOW_MS, "news don't wait for the retry");
   const sequences = Array.from({ length: ASIDE_EVENTS_MAX }, (_, at) => at + 3);
   hook.sent({ unsent: [{ jobId: "job-0", sequences, isRefused: false }] });
-  assert.deepEqual([hook.state.cursor, hook.state.tries], [3, 1]);
+  assert.deepEqual([hook.state.cursor, hook.state.tries], [ASIDE_EVENTS_MAX + 2, 1]);
+  assert.equal(hook.state.aside[0]?.sequences.length, ASIDE_EVENTS_MAX);
+  assert.match(hook.alerts[0]?.message ?? "", /delivery to in has stalled: .*1,000 events/);
   assert.match(hook.state.lastError?.message ?? "", /too many events wait behind refused ones/);
 });
 
@@ -240,20 +242,45 @@ Deno.test("an event that is refused for too long is one alert, and pauses nothin
   assert.match(hook.alerts[0].message, /in goes on, .*job job-0 are set aside: answered 500/);
 });
 
-Deno.test("that alert ends with its event or with a command, and a loss is no repair", () => {
-  const endings: [string, (hook: ReturnType<typeof setup>) => unknown][] = [
-    ["resolved", (hook) => hook.sent({ done: [1] })],
-    ["closed", (hook) => hook.sent({ done: [1], expired: 1 })],
-    ["resolved", (hook) => hook.receive({ kind: "seek", sequence: 3 })],
-    ["resolved", (hook) => hook.receive({ kind: "pause" })],
-    ["resolved", (hook) => hook.receive({ kind: "delete" })],
-    ["firing", (hook) => hook.sent({ failure: { ...FAILURE, gone: true } })],
-  ];
-  for (const [expected, end] of endings) {
-    const hook = refusedForAnHour();
+type Ending = [status: string, message: RegExp, end: (hook: ReturnType<typeof setup>) => unknown];
+
+const ENDINGS_OF_ANY: readonly Ending[] = [
+  ["closed", /^delivery to in was paused by hand/, (hook) => hook.receive({ kind: "pause" })],
+  ["closed", /^in was deleted$/, (hook) => hook.receive({ kind: "delete" })],
+];
+
+function assertEndings(raise: () => ReturnType<typeof setup>, endings: readonly Ending[]): void {
+  for (const [status, message, end] of [...ENDINGS_OF_ANY, ...endings]) {
+    const hook = raise();
     end(hook);
-    assert.deepEqual(alertsOf(hook), ["firing", expected], String(end));
+    assert.deepEqual(alertsOf(hook), ["firing", status], String(end));
+    assert.match(hook.alerts[1]!.message, message);
   }
+}
+
+Deno.test("that alert says how it ends, and is closed unless something was repaired", () => {
+  const spec = webhookSpec({ url: "https://example.com/other" });
+  assertEndings(refusedForAnHour, [
+    ["resolved", /has accepted/, (hook) => hook.sent({ done: [1] })],
+    ["closed", /have expired/, (hook) => hook.sent({ done: [1], expired: 1 })],
+    ["closed", /skipped/, (hook) => hook.receive({ kind: "seek", sequence: 3 })],
+    ["resolved", /replay.* again$/, (hook) => hook.receive({ kind: "seek", sequence: 1 })],
+    ["resolved", /resumed.* again$/, (hook) => hook.receive({ kind: "resume" })],
+    ["resolved", /changed.* again$/, (hook) => hook.receive({ kind: "put", spec })],
+    ["firing", /is paused/, (hook) => hook.sent({ failure: { ...FAILURE, gone: true } })],
+  ]);
+});
+
+Deno.test("the alert of a webhook that has paused itself says how it ends", () => {
+  const paused = () => {
+    const hook = setup();
+    hook.news(1);
+    hook.sent({ failure: { ...FAILURE, gone: true } });
+    return hook;
+  };
+  assertEndings(paused, [
+    ["resolved", /is no longer paused/, (hook) => hook.receive({ kind: "resume" })],
+  ]);
 });
 
 Deno.test("after a resume, a refused event has its whole time again", () => {

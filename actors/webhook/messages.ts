@@ -70,6 +70,8 @@ export type WebhookReply =
 /** What it asks of the world. */
 export type WebhookEffect =
   | Delivery
+  /** Tell that all its events wait: no more can be set aside, or the receiver has taken none for several turns. */
+  | { readonly kind: "stalled" | "failing"; readonly name: string; readonly problem: string }
   /** Tell that it has given up events, `lost` in all by now. */
   | { readonly kind: "lost"; readonly name: string; readonly lost: number };
 

@@ -3,9 +3,11 @@
  * @module
  */
 import { exponentialBackoff } from "../../runtime/backoff.ts";
-import { asideAfter, sequencesOf } from "./aside.ts";
+import { asideAfter, isStalled, sequencesOf } from "./aside.ts";
 import { type DeliveryFailure, type DeliveryResult, tellsToStop } from "./messages.ts";
 import {
+  ASIDE_EVENTS_MAX,
+  ASIDE_JOBS_MAX,
   RETRY_AFTER_MAX_MS,
   RETRY_FIRST_MS,
   RETRY_LONGEST_MS,
@@ -17,6 +19,16 @@ interface Circumstances {
   readonly chance: number;
   readonly pauseAfterMs: number;
 }
+
+/** How the last error of a webhook that has stalled begins. */
+export const STALLED = "delivery has stalled: ";
+
+/** The failure of a turn in which no request failed, but events found no room behind those of their job. */
+const NO_ROOM: DeliveryFailure = {
+  message: "too many events wait behind refused ones",
+  retryAfterMs: null,
+  gone: false,
+};
 
 /** The state after `sent` (webhook.WH2, webhook.WH3). */
 export function afterSending(
@@ -40,12 +52,8 @@ export function afterSending(
   };
   const [first] = blocking;
   const refused = unsent.findLast(({ isRefused }) => isRefused);
-  if (failure !== null && (first !== undefined || refused === undefined || tellsToStop(failure))) {
-    return failed(passed, failure, at);
-  }
-  if (first !== undefined) {
-    const message = `too many events wait behind refused ones, such as those of job ${first.jobId}`;
-    return failed(passed, { message, retryAfterMs: null, gone: false }, at);
+  if (first !== undefined || failure !== null && (refused === undefined || tellsToStop(failure))) {
+    return withStall(failed(passed, failure ?? NO_ROOM, at), failure);
   }
   if (failure !== null && refused !== undefined) {
     const message = `the events of job ${refused.jobId} are set aside: ${failure.message}`;
@@ -96,6 +104,25 @@ function failed(
   };
   const askedMs = Math.min(retryAfterMs ?? 0, RETRY_AFTER_MAX_MS);
   return rescheduled(next, nowMs + Math.max(backoffMs(tries, chance), askedMs));
+}
+
+/**
+ * Says so in the last error if the webhook has stalled. Its alert then lasts until the receiver has taken all that is
+ * aside now, so that a webhook near its limit doesn't open one incident after another.
+ */
+function withStall(state: WebhookState, failure: DeliveryFailure | null): WebhookState {
+  const { aside, lastError } = state;
+  if (!isStalled(state) || lastError === null || failure?.gone) return state;
+  const message = `${STALLED}${NO_ROOM.message}, such as those of job ` +
+    `${aside[0]?.jobId}. At most ${ASIDE_JOBS_MAX} jobs or ${
+      ASIDE_EVENTS_MAX.toLocaleString("en-US")
+    } events can be set aside, so all others wait too, until the receiver answers these with 2xx` +
+    (failure === null ? "" : `. The latest failure: ${failure.message}`);
+  return {
+    ...state,
+    aside: aside.map((one) => ({ ...one, isOverdue: true })),
+    lastError: { ...lastError, message },
+  };
 }
 
 function backoffMs(tries: number, chance: number): number {

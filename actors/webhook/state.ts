@@ -32,7 +32,7 @@ export interface AsideJob {
   readonly sinceMs: number;
   /** When it is sent again, ms. */
   readonly dueAtMs: number;
-  /** It has been refused for `webhooks.pauseAfter`, which is an alert. */
+  /** It is worth an alert: it has been refused for `webhooks.pauseAfter`, or was aside when delivery stalled. */
   readonly isOverdue?: true;
 }
 
@@ -77,6 +77,8 @@ export const ASIDE_EVENTS_MAX = 1_000;
 export const TURN_ASIDE_MAX = 4;
 /** How long a deleted webhook is kept, ms: longer than its events, so that another one of its name finds none of them. */
 export const WEBHOOK_KEPT_MS = EVENTS_KEPT_MS + 86_400_000;
+/** After so many failed turns in a row, which take about 15 s, the log says that all events wait. */
+export const FAILING_TRIES = 5;
 /** Pauses between tries: the first, ms, doubled each time, up to the longest. */
 export const RETRY_FIRST_MS = 1_000;
 export const RETRY_LONGEST_MS = 300_000;

@@ -15,7 +15,7 @@ import { decodeJob, JOB_KIND } from "../../job/codec.ts";
 import { decodeSchedule } from "../../schedule/codec.ts";
 import { scheduleActorId } from "../../schedule/ids.ts";
 import { endingOf, type ProblemKind, problemsOf } from "../../schedule/problems.ts";
-import { troubleOf } from "../../webhook/alert.ts";
+import { endingByHand, troubleOf } from "../../webhook/alert.ts";
 import { decodeWebhook } from "../../webhook/codec.ts";
 import { webhookActorId } from "../../webhook/ids.ts";
 import type { AlertKind } from "../event.ts";
@@ -112,8 +112,10 @@ function problemEnded(kind: ProblemKind): Recheck {
 
 async function webhookRecovered(name: string, { read }: RecheckContext): Promise<Ending | null> {
   const snapshot = await read(webhookActorId(name));
-  const isFailing = snapshot !== undefined && troubleOf(decodeWebhook(snapshot)) !== null;
-  return isFailing ? null : { message: `${name} no longer fails, or was deleted` };
+  if (snapshot === undefined) return deleted(name);
+  const webhook = decodeWebhook(snapshot);
+  if (troubleOf(webhook) !== null) return null;
+  return endingByHand(webhook) ?? { message: `${name} no longer fails` };
 }
 
 function nodeBack(

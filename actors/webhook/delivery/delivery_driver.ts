@@ -58,6 +58,13 @@ const REFUSED =
   "three days and then dropped, so make it answer them with 2xx";
 const LOST = "a webhook has dropped events that waited for three days, or because too many " +
   "waited; resume it if it is paused, and make its receiver answer with 2xx";
+const ALL_WAIT = {
+  stalled: "all events of a webhook wait, because its receiver refuses more of them than can be " +
+    "set aside; make it answer them with 2xx",
+  failing:
+    "all events of a webhook wait, because its receiver keeps failing or refuses the first " +
+    "of them; make it answer them with 2xx",
+} as const;
 /** The log repeats a warning about a webhook at most this often, ms. */
 const WARN_AGAIN_MS = 3_600_000;
 
@@ -106,6 +113,11 @@ export class WebhookDeliveryDriver {
   perform(effect: WebhookEffect): void {
     if (effect.kind === "lost") {
       return this.#warn(LOST, { event: "webhook.lost", webhook: effect.name, lost: effect.lost });
+    }
+    if (effect.kind !== "deliver") {
+      const { kind, name: webhook, problem } = effect;
+      const event = kind === "stalled" ? "webhook.stalled" : "webhook.failing";
+      return this.#warn(ALL_WAIT[kind], { event, webhook, problem });
     }
     const { admission, send } = this.options;
     const id = webhookActorId(effect.spec.name);

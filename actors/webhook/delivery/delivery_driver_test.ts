@@ -4,6 +4,7 @@ import type { ActorId, ShardId } from "../../../runtime/ids.ts";
 import { SECRET_STORE } from "../../../runtime/secrets/secrets_driver.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
+import type { AlertEvent } from "../../alert/event.ts";
 import { contextOf, NOW_MS } from "../../job/testing/samples.ts";
 import { webhookBehaviour } from "../behaviour.ts";
 import { webhookActorId } from "../ids.ts";
@@ -17,7 +18,7 @@ const MINUTE_MS = 60_000;
 function setup() {
   const receiver = { refuses: /^bad/, requests: 0, taken: [] as string[] };
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
-    const { subject, data } = await request.json();
+    const [{ subject, data }] = [await request.json()].flat();
     receiver.requests++;
     if (receiver.refuses.test(subject)) return new Response("no such order", { status: 422 });
     receiver.taken.push(`${subject} ${data.version}`);
@@ -29,7 +30,11 @@ function setup() {
     secret: { kind: "text", text: "a secret of enough characters" },
   });
   const hook = { state: webhookState({ spec }), nowMs: NOW_MS, logged: [] as unknown[] };
-  const behaviour = webhookBehaviour({ pauseAfterMs: 10 * MINUTE_MS, report: () => [] });
+  const alerts: AlertEvent[] = [];
+  const behaviour = webhookBehaviour({
+    pauseAfterMs: 10 * MINUTE_MS,
+    report: (event) => (alerts.push(event), []),
+  });
   const kept = new Map<ActorId, Snapshot>();
   const receive = (message: WebhookMessage) => {
     const context = contextOf({ id: webhookActorId("in"), nowMs: hook.nowMs });
@@ -68,7 +73,7 @@ function setup() {
     receive({ kind: "news", events });
   };
   const dispose = () => server.shutdown();
-  return { receiver, hook, kept, clock, pass, news, [Symbol.asyncDispose]: dispose };
+  return { receiver, hook, alerts, kept, clock, pass, news, [Symbol.asyncDispose]: dispose };
 }
 
 Deno.test("a refused event holds up only its own job, and pauses nothing (webhook.WD1)", async () => {
@@ -97,6 +102,47 @@ Deno.test("more refused jobs than there are requests at once hold up no others",
   scene.news("good", 110);
   await scene.pass(10_000);
   assert.equal(scene.receiver.taken.length, 110);
+});
+
+Deno.test("a webhook that can set no more jobs aside says so in its log, status and alert", async () => {
+  await using scene = setup();
+  const { receiver, hook, alerts, news, pass } = scene;
+  const mixed = (from: number, to: number) => {
+    for (let at = from; at < to; at++) {
+      news(`good${at}-`, 1);
+      news(`bad${at}-`, 1);
+    }
+  };
+  mixed(0, 199);
+  await pass(0);
+  assert.deepEqual([hook.logged, alerts], [["webhook.refused"], []]);
+  mixed(199, 300);
+  await pass(MINUTE_MS);
+  assert.ok(receiver.taken.length < 300);
+  assert.deepEqual(hook.logged, ["webhook.refused", "webhook.stalled"]);
+  const reason = /has stalled: .*200 jobs.*answered 422: no such order/;
+  assert.match(hook.state.lastError?.message ?? "", reason);
+  assert.deepEqual(alerts.map(({ status }) => status), ["firing"]);
+  assert.match(alerts[0]!.message, reason);
+  receiver.refuses = /^$/;
+  await pass(5 * MINUTE_MS);
+  assert.equal(receiver.taken.length, 600);
+  assert.deepEqual(alerts.map(({ status }) => status), ["firing", "firing", "resolved"]);
+  assert.match(alerts[1]!.message, /goes on/);
+});
+
+Deno.test("events that wait behind a long row of refused ones, or a refused batch, are logged", async () => {
+  for (const [batch, refused] of [[1, 100], [10, 1]] as const) {
+    await using scene = setup();
+    const { hook, news, pass } = scene;
+    hook.state = { ...hook.state, spec: { ...hook.state.spec, batch } };
+    news("bad", refused);
+    news("good", 20);
+    await pass(5_000);
+    assert.deepEqual(hook.logged, []);
+    await pass(MINUTE_MS);
+    assert.deepEqual(hook.logged, ["webhook.failing"]);
+  }
 });
 
 Deno.test("a receiver that refuses everything gets few requests, and is paused", async () => {
