@@ -13,7 +13,7 @@ import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import { JOB_KIND, keyOfLane, laneOf, queueOfLane } from "../actors/job/codec.ts";
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
-import { overrideWarning } from "../actors/queue/overrides.ts";
+import { overriddenSettings, overrideWarning } from "../actors/queue/overrides.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
 import type { TimedTarget } from "../actors/timed_pause/state.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
@@ -156,14 +156,16 @@ function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {
   return { concurrency: alone ? null : concurrency, rate };
 }
 
-/** Warns of each queue whose stored settings override the configuration: at the node's start, and when they change. */
+/** Warns of each queue whose stored settings override the configuration: at the node's start, and when the difference changes. */
 export function warnOfOverrides(queues: QueueSettingsCache, log: Log): void {
-  const logged = new Map<string, string | undefined>();
+  const logged = new Map<string, string>();
   queues.onChange((settings) => {
     const { name } = settings;
-    const warning = overrideWarning(settings, queues.configured(name));
-    if (warning === logged.get(name)) return;
-    logged.set(name, warning);
+    const configured = queues.configured(name);
+    const difference = JSON.stringify(overriddenSettings(settings, configured));
+    if (difference === logged.get(name)) return;
+    logged.set(name, difference);
+    const warning = overrideWarning(settings, configured);
     if (warning !== undefined) log("warn", warning, { event: "queue.overridden", queue: name });
   });
 }

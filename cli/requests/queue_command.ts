@@ -47,13 +47,14 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue mail --for-key acme --concurrency 2",
     "queue mail --key-concurrency 2 --inherit true",
     "queue accounts --ordered true",
-    "queue mail --reset",
+    "queue mail --reset --dry-run",
   ],
   meanings: {
     for: "end the pause after this time",
     concurrency: "maximum number of jobs running at once; none: no limit",
     rate: "rate limit: job starts per interval; none: no limit",
     burst: "how many jobs may start at once under --rate; 1 spaces them evenly",
+    "dry-run": "show what --reset would change, without changing it",
   },
   options: [
     "pause",
@@ -69,6 +70,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "inherit",
     "for-key",
     "reset",
+    "dry-run",
   ],
   request: ([name = ""], values) => {
     const settings = settingsOf(values);
@@ -76,8 +78,16 @@ export const QUEUE_COMMAND: RequestCommand = {
     const hasSettings = Object.keys(settings).length > 0;
     if (values.reset) {
       if (hasSettings) throw new Error("--reset can't be used together with other settings");
-      return { method: "POST", path: `${path}/reset`, show: queueText };
+      const dryRun = values["dry-run"] === true;
+      return {
+        method: "POST",
+        path: `${path}/reset`,
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ dryRun }),
+        show: (answer) => `${queueText(answer)}\n${changesText(answer, dryRun)}`,
+      };
     }
+    if (values["dry-run"]) throw new Error("--dry-run needs --reset");
     if (!hasSettings) return { path, show: queueText };
     return {
       method: "PUT",
@@ -213,6 +223,16 @@ function queueText(answer: Answer): string {
   ].join("\n");
 }
 
+/** Nodes before 0.10.0 send no `changes`. */
+function changesText(answer: Answer, isDryRun: boolean): string {
+  const { changes } = answer as unknown as QueueAnswer;
+  if (changes === undefined) return "The queue is reset.";
+  const heading = isDryRun ? "A reset would change" : "The reset has changed";
+  if (changes.length === 0) return `${heading} no settings.`;
+  const rows = changes.map(({ setting, from, to }) => [setting, from, to]);
+  return `${heading}:\n${table(rows, ["SETTING", "FROM", "TO"])}`;
+}
+
 function limitsText({ concurrency, rate }: LimitsAnswer): string {
   const pace = rate === null ? "no rate limit" : rateText(rate);
   return `${concurrency === null ? "any number" : `at most ${concurrency}`} at once, ${pace}`;
@@ -243,5 +263,6 @@ interface QueueAnswer extends LimitsAnswer {
   readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };
+  readonly changes?: readonly Readonly<Record<"setting" | "from" | "to", string>>[];
   readonly warnings?: readonly string[];
 }

@@ -4,7 +4,7 @@
  */
 import { ApiError, call, part } from "../api.js";
 import { ask } from "../parts/dialogs.js";
-import { act, el, toast } from "../parts/dom.js";
+import { act, el, table, toast } from "../parts/dom.js";
 import { checkField, durationText, fieldRow, numberField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
 import { nameField } from "./name_field.js";
@@ -12,6 +12,7 @@ import { nameField } from "./name_field.js";
 /** @import * as api from "../api_types.ts" */
 
 const RATE = /^(\d+|\d{1,3}(?:,\d{3})+) *(?:jobs? *)?(?:\/|per|an? |every) *(.+)$/i;
+const CHANGE_COLUMNS = [{ label: "Setting" }, { label: "Now" }, { label: "After the reset" }];
 const BURST = /^(.*?)[ ,]*burst[ :]*(.*)$/i;
 const NONE = { concurrency: null, rate: null };
 
@@ -79,7 +80,7 @@ async function put(name, body) {
  */
 function warningText(text) {
   return `Warning: ${
-    text.replace(/run: orrery queue \S+ --reset$/, "choose Reset on the page Queues")
+    text.replace(/run: orrery queue \S+ --reset --dry-run$/, "choose Reset on the page Queues")
   }.`;
 }
 
@@ -100,13 +101,25 @@ function configurationNote({ limitsFrom, warnings = [] }) {
  * @param {() => unknown} load
  */
 export async function resetLimits({ name }, load) {
+  const reset = (/** @type {boolean} */ dryRun) =>
+    call("POST", `/queue/${part(name)}/reset`, { body: { dryRun } });
+  const preview = await reset(true).catch((error) => void toast(error.message, "bad"));
+  if (preview === undefined) return;
+  const rows = (preview.changes ?? []).map(({ setting, from, to }) => ({
+    cells: [setting, from, to],
+  }));
   const answer = await ask(`Reset ${name} to cluster.json?`, {
     text:
       "The queue gets the file's limits, and follows later edits of it. All limits that were set here or through the API are dropped, also those of single tenants. A pause stays.",
+    fields: [
+      rows.length === 0
+        ? el("p", { class: "note" }, "No limit changes now.")
+        : table("What changes", CHANGE_COLUMNS, rows),
+    ],
     confirm: "Reset the queue",
     kind: "danger",
   });
-  if (answer) await act(() => call("POST", `/queue/${part(name)}/reset`), `${name} is reset`, load);
+  if (answer) await act(() => reset(false), `${name} is reset`, load);
 }
 
 /**

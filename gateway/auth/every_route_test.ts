@@ -102,6 +102,8 @@ Deno.test("every operation keeps what is another team's: unseen, unchanged, and 
   assert.ok(all.length > 50, `only ${all.length} operations`);
   for (const { operationId, needsKey, named, request } of all) {
     if (needsKey) assert.equal((await ask(null, ...request("red-one", "red"))).status, 401);
+    // A reset tells what it has changed, so only repetitions can be compared.
+    if (operationId === "resetQueue") await ask("blue", ...request("blue-one", "blue"));
     const before = await ofRed();
     // Its things by their names, with a queue of the team's own and with its own queue.
     const namesQueue = !isDeepStrictEqual(request("red-one", "blue"), request("red-one", "red"));

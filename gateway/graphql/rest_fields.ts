@@ -112,7 +112,7 @@ export const MUTATIONS: RestFields = {
   setQueue: {
     request: ({ name, settings }) => put(one("queue", name), settings),
   },
-  resetQueue: { request: ({ name }) => post(`${one("queue", name)}/reset`) },
+  resetQueue: { request: ({ name, ...how }) => post(`${one("queue", name)}/reset`, given(how)) },
   silenceAlert: {
     request: ({ id, ...how }) => post(`${one("alerts", id)}/silence`, given(how)),
   },

@@ -104,6 +104,7 @@ const NAMES: TypeHints["names"] = {
   "Queue.name": "ID",
   "Queue.rate": "Rate",
   "Queue.perKey": "KeyLimits",
+  "Queue.changes": "SettingChange",
   "Queue.inUse": "QueueUse",
   "KeyLimits.rate": "Rate",
   "QueueInput.rate": "RateInput",
@@ -298,7 +299,7 @@ const ROOTS = /* GraphQL */ `
     cancelFlow(id: ID!): Flow
     retryFlow(id: ID!): Flow
     setQueue(name: ID!, settings: QueueInput!): Queue
-    resetQueue(name: ID!): Queue
+    resetQueue(name: ID!, dryRun: Boolean): Queue
     ${byId("silenceAlert", silenceSchema)}: Incident
     ${byId("closeAlert", closeSchema)}: Incident
     "rule is the body of PUT /alerts/rules/{name}."

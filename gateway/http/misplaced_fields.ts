@@ -131,15 +131,19 @@ export class MisplacedFields {
 
 /** The refusal of JSON or a form that asks for a dry run, on a route that takes no body; null for any other body. */
 export function dryRunRefusal(text: string): Problem | null {
+  const message = `${NO_DRY_RUN}; nothing was changed`;
+  return asksForDryRun(text) ? invalid([{ path: DRY_RUN, message }]) : null;
+}
+
+/** Tells whether a body is JSON or a form that asks for a dry run, in any spelling. */
+export function asksForDryRun(text: string): boolean {
   const body: unknown = compact(text) === undefined
     ? Object.fromEntries(new URLSearchParams(text))
     : JSON.parse(text);
-  const isAsked = typeof body === "object" && Object.entries(body ?? {})
+  return typeof body === "object" && Object.entries(body ?? {})
     .some(([name, value]) =>
       normalized(name) === normalized(DRY_RUN) && value !== null && !NO.test(textOf(value))
     );
-  const message = `${NO_DRY_RUN}; nothing was changed`;
-  return isAsked ? invalid([{ path: DRY_RUN, message }]) : null;
 }
 
 /** The same for `dryRun`, `dry_run` and `dry-run`. */

@@ -12,7 +12,7 @@ import type { AccessRequirement, Caller } from "../auth/access_requirements.ts";
 import { check, refused } from "../schemas/validate.ts";
 import type { BodyReader, ReadNumbers } from "./body.ts";
 import type { LateAnswer } from "./late_answer.ts";
-import { dryRunRefusal, MisplacedFields, type WarnsOf } from "./misplaced_fields.ts";
+import { asksForDryRun, dryRunRefusal, MisplacedFields, type WarnsOf } from "./misplaced_fields.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { JsonText, Reply } from "./reply.ts";
 import type { RequestHeader } from "./request_headers.ts";
@@ -33,6 +33,8 @@ export interface RouteBody<Schema extends z.ZodType = z.ZodType> {
   readonly shown?: z.ZodType;
   /** A request without one is taken for an empty object. */
   readonly optional?: boolean;
+  /** For a route that was released without a body: all but `dryRun` is ignored, whatever its type. */
+  readonly readsOnlyDryRun?: true;
   /** Absent: as for all routes. */
   readonly bytesMax?: number;
   /** That size follows from the limit of payloads, which a refusal then names. */
@@ -190,6 +192,15 @@ export function callHandler(route: Route, incoming: Incoming): unknown {
   const { body } = route;
   const request = (body === undefined && misplaced?.refusal()) || readHead(route, incoming);
   if (request instanceof Problem) return request;
+  if (body?.readsOnlyDryRun) {
+    const bytes = request.raw.body === null ? undefined : bodies.bytes(request, SMALL_BYTES);
+    return Promise.resolve(bytes).then((read) => {
+      if (read instanceof Problem) return read;
+      const dryRun = asksForDryRun(new TextDecoder().decode(read));
+      const whole = withBody(request, body.schema, { dryRun });
+      return whole instanceof Problem ? whole : route.handle(whole, caller);
+    });
+  }
   if (body !== undefined) {
     const { bytesMax = bodyBytesMax, hasPayload, optional, depthMax, readNumbers } = body;
     const options = { bytesMax, hasPayload, optional, depthMax, readNumbers };

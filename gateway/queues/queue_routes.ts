@@ -18,6 +18,7 @@ import {
   detachWarning,
   isSetByConfiguration,
   overrideWarning,
+  resetChanges,
 } from "../../actors/queue/overrides.ts";
 import {
   isQueuePattern,
@@ -31,6 +32,7 @@ import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
+import { noteForAudit } from "../audit/audit_notes.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema, warnings } from "../schemas/responses.ts";
@@ -56,6 +58,12 @@ const queuesResponseSchema = z.strictObject({
   paused: pausesSchema,
 })
   .meta({ id: "Queues" });
+
+const resetRequestSchema = z.strictObject({
+  dryRun: z.boolean().optional().meta({
+    description: "Change nothing, and return the queue as it is, with the `changes` of a reset.",
+  }),
+}).meta({ id: "QueueResetRequest" });
 
 const UNFINISHED = ["scheduled", "pending", "running", "retrying"] as const;
 const TOO_MANY_KEYS =
@@ -169,7 +177,7 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       const answer = await currentView(settings, { jobs, pauses, configured });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
       const texts = [
-        ...isDetached ? [detachWarning(settings)] : answer.warnings ?? [],
+        ...isDetached ? [detachWarning(settings, configured)] : answer.warnings ?? [],
         ...forMs !== undefined && settings.paused ? [endlessWarning(`queue "${name}"`)] : [],
         ...settings.perKey.ordered && !now.perKey.ordered
           ? await lateOrderWarnings(name, jobs)
@@ -204,14 +212,18 @@ function resetRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
     description:
       "Drops all that was set through the API, also the limits of single keys. A pause stays.",
     params: z.strictObject({ name: userDefinedName }),
+    body: { schema: resetRequestSchema, optional: true, readsOnlyDryRun: true },
     responses: {
-      200: { description: "The settings", schema: queueResponseSchema },
+      200: { description: "The settings, and what has changed", schema: queueResponseSchema },
       409: { description: "A node with an older version can't reset a queue" },
     },
-    handle: async ({ params: { name } }, caller) => {
+    handle: async ({ params: { name }, body: { dryRun }, raw }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
-      const settings = await jobs.setQueue({ ...configured, only: "reset" });
-      return await currentView(settings, { jobs, pauses, configured });
+      if (dryRun) noteForAudit(raw, { dryRun });
+      const before = await jobs.queue(name);
+      const settings = dryRun ? before : await jobs.setQueue({ ...configured, only: "reset" });
+      const changes = resetChanges(before, configured);
+      return { ...await currentView(settings, { jobs, pauses, configured }), changes };
     },
   });
 }

@@ -75,6 +75,11 @@ export const queueResponseSchema = z.strictObject({
       "Only for a queue that has settings in `cluster.json`. `store`: it was changed through the " +
       "API, so the file doesn't apply until the queue is reset.",
   }),
+  changes: z.array(z.strictObject({ setting: z.string(), from: z.string(), to: z.string() }))
+    .optional().meta({
+      description: "Only in the answer to a reset: the settings that it has changed, or would " +
+        "change in a dry run. The values are text for people, such as `5 per hour` or `unset`.",
+    }),
   warnings,
 }).meta({ id: "Queue" });
 

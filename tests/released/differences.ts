@@ -33,6 +33,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ["0.9.0"],
+    test: "stored settings that override the file are announced, and can be reset",
+    failure: /expected to not match the regular expression \/acme\//,
+    reason: "wrong: a reset didn't name the keys whose limits it dropped",
+  },
+  {
     releases: ["0.8.0"],
     test: "amending a payload logs the previous one",
     failure: /^- +'payload amended; the previous payload was 1',/m,

@@ -33,6 +33,7 @@ function deployment() {
     return {
       client,
       logged,
+      send,
       /** How many of eight new jobs start within a minute. The others are cancelled. */
       async starts() {
         const before = started;
@@ -98,11 +99,63 @@ Deno.test("stored settings that override the file are announced, and can be rese
   assert.match(await second.orrery("queue a --reset --rate 1/hour"), /^2 .*--reset can't be/);
   const reset = await second.orrery("queue a --reset");
   assert.match(reset, /^0 a {2}paused {2}any number at once, 2\/hour/);
-  assert.doesNotMatch(reset, /acme/);
+  assert.doesNotMatch(reset, /^key acme/m);
+  assert.match(reset, /has changed:.*\nkeys.acme.concurrency +9 +unset/s);
   await second.client.queues.put("a", { paused: false });
 
   const third = await start({ rate: perHour(3) });
   assert.deepEqual([await third.starts(), third.logged], [3, []]);
+});
+
+/** A queue with two limited keys that the file lacks, whose `concurrency` the file has since raised. */
+async function withTenants() {
+  const start = deployment();
+  const first = await start({ concurrency: 20 });
+  const keys = { acme: { concurrency: 2 }, zed: { rate: perHour(7) } };
+  const { warnings: detached = [] } = await first.client.queues.put("a", { keys });
+  return { ...await start({ concurrency: 40 }), detached };
+}
+
+const CHANGES = [
+  { setting: "concurrency", from: "20", to: "40" },
+  { setting: "keys.acme.concurrency", from: "2", to: "unset" },
+  { setting: "keys.zed.rate", from: "7 per hour", to: "unset" },
+];
+
+Deno.test("all advice to reset names the keys whose limits would be dropped", async () => {
+  const { client, logged, detached, orrery } = await withTenants();
+  const { warnings = [] } = await client.queues.get("a");
+  for (const text of [detached.join(), warnings.join(), logged.join(), await orrery("queues")]) {
+    assert.match(text, /drops the limits of the keys .*: acme, zed\..* --reset --dry-run$/);
+  }
+  for (const key of "bcde") await client.queues.put("a", { keys: { [key]: { concurrency: 1 } } });
+  assert.match(await orrery("queue a"), /acme, zed, b, c, d, and 1 more\./);
+  assert.equal(logged.length, 1, "further keys are no news for the log");
+});
+
+Deno.test("a dry run lists what a reset would change, and the reset what it has changed", async () => {
+  const { client, orrery, send } = await withTenants();
+  const before = await client.queues.get("a");
+  const post = async (path: string, body: string, type = "application/json") => {
+    const init = { method: "POST", body, headers: { "content-type": type } };
+    return await (await send(`http://localhost${path}`, init)).json();
+  };
+  assert.deepEqual((await client.queues.reset("a", { dryRun: true })).changes, CHANGES);
+  assert.match(
+    await orrery("queue a --reset --dry-run"),
+    /^0 .*would change:.*\nkeys.zed.rate +7 per hour +unset$/s,
+  );
+  assert.match(await orrery("queue a --concurrency 1 --dry-run"), /^2 .*--dry-run needs --reset/);
+  const query = 'mutation { resetQueue(name: "a", dryRun: true) { changes { setting from to } } }';
+  const { data } = await post("/graphql", JSON.stringify({ query }));
+  assert.deepEqual(data.resetQueue.changes, CHANGES);
+  assert.deepEqual((await post("/queue/a/reset", "dry_run=1", "text/plain")).changes, CHANGES);
+  assert.match((await post("/queue/a/reset?dryRun=true", "")).detail, /belongs in the JSON body/);
+  assert.deepEqual(await client.queues.get("a"), before);
+
+  const { changes, concurrency, keys } = await post("/queue/a/reset", "any text", "text/plain");
+  assert.deepEqual([changes, concurrency, keys], [CHANGES, 40, undefined]);
+  assert.match(await orrery("queue a --reset"), /has changed no settings/);
 });
 
 Deno.test("a queue that the file doesn't limit gets no warning, and is reset to no limits", async () => {

@@ -3441,6 +3441,12 @@ export interface components {
              * @enum {string}
              */
             readonly limitsFrom?: "configuration" | "store";
+            /** @description Only in the answer to a reset: the settings that it has changed, or would change in a dry run. The values are text for people, such as `5 per hour` or `unset`. */
+            readonly changes?: readonly {
+                readonly setting: string;
+                readonly from: string;
+                readonly to: string;
+            }[];
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
@@ -3498,6 +3504,10 @@ export interface components {
                     } | null;
                 } | null;
             };
+        };
+        readonly QueueResetRequest: {
+            /** @description Change nothing, and return the queue as it is, with the `changes` of a reset. */
+            readonly dryRun?: boolean;
         };
         readonly QueuePauseRequest: {
             /** @description A namespace: the queue NAME and all queues NAME.*. */
@@ -5949,6 +5959,7 @@ export type Queues = components['schemas']['Queues'];
 export type Queue = components['schemas']['Queue'];
 export type QueuePauses = components['schemas']['QueuePauses'];
 export type QueueUpdate = components['schemas']['QueueUpdate'];
+export type QueueResetRequest = components['schemas']['QueueResetRequest'];
 export type QueuePauseRequest = components['schemas']['QueuePauseRequest'];
 export type JobAmendment = components['schemas']['JobAmendment'];
 export type SchedulePage = components['schemas']['SchedulePage'];
@@ -7409,9 +7420,13 @@ export interface operations {
             };
             readonly cookie?: never;
         };
-        readonly requestBody?: never;
+        readonly requestBody?: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["QueueResetRequest"];
+            };
+        };
         readonly responses: {
-            /** @description The settings */
+            /** @description The settings, and what has changed */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;

@@ -167,9 +167,12 @@ export class Queues {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }
 
-  /** Drops all that {@link put} has set, except a pause, so that the queue follows `cluster.json` again. */
-  async reset(name: string): Promise<api.Queue> {
-    return await this.#requester.call("POST", `/queue/${segment(name)}/reset`);
+  /**
+   * Drops all that {@link put} has set, except a pause, so that the queue follows `cluster.json` again. The answer
+   * lists the `changes`; with `dryRun`, they aren't made.
+   */
+  async reset(name: string, { dryRun }: api.QueueResetRequest = {}): Promise<api.Queue> {
+    return await this.#requester.call("POST", `/queue/${segment(name)}/reset`, { dryRun });
   }
 
   /**

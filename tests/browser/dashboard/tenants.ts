@@ -13,7 +13,7 @@ export const FAMILY = `export default {
 export const TENANT_CONFIG = { queues: { default: {}, mail: { concurrency: 10 } } };
 
 export const TENANT_STEPS: Record<string, Step> = {
-  async "a queue that overrides the file says so, and is reset"({ page, complaints, url }) {
+  async "a queue that overrides the file says so, and is reset"({ page, complaints, url, client }) {
     const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
     await page.goto(`${url}/#/queues`);
     await click("Limits of mail");
@@ -28,7 +28,10 @@ export const TENANT_STEPS: Record<string, Step> = {
     await picture(page, "queue-overrides-dialog");
     assert.deepEqual(await faults(page, complaints, { name: "queue-overrides" }), []);
     await click("Cancel");
+    await client.queue("mail", { keys: { acme: { concurrency: 2 } } });
     await click("Reset mail");
+    await page.getByRole("row", { name: /keys.acme.concurrency.*2.*unset/ }).waitFor();
+    assert.deepEqual(await faults(page, complaints, { name: "queue-reset" }), []);
     await picture(page, "queue-reset");
     await click("Reset the queue");
     await page.getByText("0 of 10 at once").waitFor();
