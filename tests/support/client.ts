@@ -217,7 +217,7 @@ export class Client {
   }
 
   /** Sets a queue. */
-  queue(name: string, settings: { paused?: boolean; concurrency?: number | null }) {
+  queue(name: string, settings: { paused?: boolean; concurrency?: number | null; keys?: object }) {
     return this.send(`/queue/${name}`, { method: "PUT", json: settings });
   }
 }
