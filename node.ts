@@ -241,8 +241,7 @@ function partsOf(
     log,
     events: node.host.events,
     inbox: store.inbox,
-    feed: node.feed,
-    submit: (submission) => submitOne(plain.jobs, submission),
+    submit: (submission) => submitOne(inboxJobs, submission),
     defaults: submissions.defaults,
   });
   const executor = executorOf({
@@ -250,15 +249,13 @@ function partsOf(
     own: new Map([...alerts.handlers, ...sqlJobs.handlers]),
     replaceable: brokers?.handlers,
   });
-  const plain: ReturnType<typeof servicesOf> = servicesOf({ ...node, executor });
+  const { services, inboxJobs }: ReturnType<typeof servicesOf> = servicesOf({ ...node, executor });
   metrics?.join({
     ...node,
     connections: brokers?.status,
-    listWorkers: () => plain.workers.list(),
+    listWorkers: () => services.workers.list(),
     cluster: cluster?.cluster,
   });
-  const served = { ...plain, jobs: sqlJobs.served(plain.jobs) };
-  const services = traces?.services(served) ?? served;
   if (brokers !== undefined) alerts.monitorConnections(brokers.status);
   const { queueOf, optionsOf } = node.declarations;
   brokers?.join({ jobs: services.jobs, retries: node.retries, queueOf, optionsOf });

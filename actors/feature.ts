@@ -10,6 +10,7 @@ import type { ActorHost } from "./host_driver.ts";
 import type { BeginTrace } from "./job/job_trace.ts";
 import type { FanOutQuotas, QuotaAccount } from "./job/quota/quota_counter.ts";
 import type { IsForWorkers } from "./job/worker_lanes.ts";
+import type { NodeSettings } from "./node_settings.ts";
 
 export interface Feature<Parts = unknown> {
   /** Its kinds of records: how each is read, what happens to one that can't be, and its journals. */
@@ -53,16 +54,15 @@ export interface ReservedIds {
 /** What features get of their node. */
 export interface FeatureNode {
   readonly host: ActorHost;
+  readonly settings: NodeSettings;
   readonly quotas: QuotaAccount & FanOutQuotas;
   /** Turns events into alerts. */
   readonly report: ReportEvents;
-  /** Absent: tracing is off. */
-  readonly beginTrace?: BeginTrace | undefined;
+  /** Undefined: tracing is off. */
+  readonly beginTrace: BeginTrace | undefined;
   /** Tells whether new jobs of a queue take a place in the order of their key. */
   readonly isOrdered: (queue: string) => boolean;
   readonly isForWorkers: IsForWorkers;
-  /** The setting `schedules.flowDeadlinesFromFire`. */
-  readonly flowDeadlinesFromFire: boolean;
   /** The parts of another feature, which is installed first if it isn't yet. */
   partsOf<Parts>(feature: { readonly install: (node: FeatureNode) => Parts }): Parts;
 }

@@ -32,10 +32,8 @@ import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, type PauseScope, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
-  HOLD_REVISION,
-  ORDER_REVISION,
+  FIRST_REVISION,
   REVISION,
-  STARTS_REVISION,
   STREAM_REVISION,
   type WaitAnswer,
   type WaitRequest,
@@ -145,13 +143,8 @@ export interface AttemptsOptions {
   readonly coolDown: (request: CooldownRequest) => string | Promise<void>;
   /** Why jobs can't wait at present: another node is too old. Null: they can. */
   readonly whyNoWaits: () => string | null;
-  /** False while a node doesn't know the worker protocol's present revision. */
-  readonly hasRevision: () => boolean;
-  /** The same for the later revisions. */
-  readonly hasHoldRevision: () => boolean;
-  readonly hasStartsRevision: () => boolean;
-  readonly hasOrderRevision: () => boolean;
-  readonly hasStreamRevision: () => boolean;
+  /** The latest revision of the worker protocol that all nodes know. */
+  readonly revision: () => number;
   /** As in an attempt's order. */
   readonly valueBytesMax: () => number | undefined;
   /** Bounds large payloads and results in memory. */
@@ -348,7 +341,7 @@ export class Attempts implements AttemptReports {
     const largeSum = attempt.largeChars + largeChars(result);
     if (largeSum > HISTORY_VALUES_CHARS_MAX) throw new Error(whyTooMuch(largeSum));
     const last = effects?.emitted;
-    if (last !== undefined && !this.#options.hasStreamRevision()) {
+    if (last !== undefined && this.#options.revision() < STREAM_REVISION) {
       throw new Error(this.#writerOf(attempt).whyUpgradeFirst = NO_STREAMS);
     }
     const emitter = last === undefined
@@ -379,7 +372,7 @@ export class Attempts implements AttemptReports {
   }
 
   #whyTooOldFor({ kind }: WaitRequest): string | null {
-    if (kind === "emit") return this.#options.hasStreamRevision() ? null : NO_STREAMS;
+    if (kind === "emit") return this.#options.revision() >= STREAM_REVISION ? null : NO_STREAMS;
     return kind === "outcomes" ? null : this.#options.whyNoWaits();
   }
 
@@ -538,7 +531,7 @@ export class Attempts implements AttemptReports {
   }
 
   #whyUpgradeFirst(outcome: AttemptOutcome, { writer }: Attempt): string | null | undefined {
-    const { whyNoWaits, hasRevision } = this.#options;
+    const { whyNoWaits, revision } = this.#options;
     switch (outcome.kind) {
       case "interrupted":
         return outcome.waits && whyNoWaits();
@@ -549,7 +542,7 @@ export class Attempts implements AttemptReports {
       }
       case "ok":
         // An older owner would complete the job.
-        return outcome.continues && !hasRevision() ? NO_CONTINUING : null;
+        return outcome.continues && revision() < REVISION ? NO_CONTINUING : null;
       default:
         return null;
     }
@@ -579,7 +572,7 @@ export class Attempts implements AttemptReports {
     let historyChars = 0;
     // A node before 0.9.0 would pass it on to the worker as it is.
     let journal: JournalLine[] | undefined =
-      supervisor !== undefined && this.#options.hasStreamRevision() ? [] : undefined;
+      supervisor !== undefined && this.#options.revision() >= STREAM_REVISION ? [] : undefined;
     attempt.largeChars = 0;
     try {
       await this.#reader.read(order, {
@@ -642,12 +635,8 @@ export class Attempts implements AttemptReports {
   }
 
   #revision(): AttemptOrder["revision"] {
-    const { hasRevision, hasHoldRevision, hasStartsRevision, hasOrderRevision } = this.#options;
-    if (!hasRevision()) return undefined;
-    if (!hasHoldRevision()) return REVISION;
-    if (!hasStartsRevision()) return HOLD_REVISION;
-    if (!hasOrderRevision()) return STARTS_REVISION;
-    return this.#options.hasStreamRevision() ? STREAM_REVISION : ORDER_REVISION;
+    const revision = this.#options.revision();
+    return revision === FIRST_REVISION ? undefined : revision;
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {

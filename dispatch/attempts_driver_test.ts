@@ -11,6 +11,7 @@ import { CHECK_EVERY_MS } from "./attempts_driver.ts";
 import { PROGRESS_EVERY_MS } from "./news_driver.ts";
 import { encodeStep } from "../actors/job/attempt/step_journal.ts";
 import { HERE, ID, KEY, setup } from "./testing/dispatch_fixture.ts";
+import { PLAIN_TERMS } from "../actors/job/testing/wiring.ts";
 
 const OK: AttemptOutcome = { kind: "ok", result: "7" };
 const UNAVAILABLE = new Fault("store.x", "unavailable", { message: "injected" });
@@ -180,6 +181,7 @@ Deno.test("a job that can't wait or continue while a node is too old is postpone
       job,
       end,
       { id: ID, nowMs: clock.wallMs(), chance: 0 } as ReducerContext,
+      PLAIN_TERMS,
     );
     const delayMs = message.outcome.kind === "interrupted" &&
       message.outcome.postponedToMs! - clock.wallMs();

@@ -85,7 +85,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...failureRoutes(alerts.settings, clock),
     ...alertSettingsRoutes(alerts, {
       ...parts.webhooks ?? NO_WEBHOOK_RULES,
-      keepsRequireTls: parts.keepsRequireTls ?? false,
+      keepsRequireTls: parts.settings.alerts.keepRequireTls,
     }),
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
@@ -180,11 +180,11 @@ function scheduleReader(schedules: ScheduleService, parts: ApiParts): SchedulePa
 }
 
 function defaultsOf(
-  { retention, retryOf, queueOf, optionsOf, inheritsRetry }: ApiParts,
+  { retention, retryOf, queueOf, optionsOf, settings }: ApiParts,
 ): JobDefaults {
   return {
     retention: retention ?? RETENTION_DEFAULT,
-    inheritsRetry,
+    inheritsRetry: settings.inherit.retry,
     retryOf,
     queueOf,
     optionsOf,

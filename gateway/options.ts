@@ -32,6 +32,7 @@ import type { OptionsOf, QueueOf } from "./jobs/job_request.ts";
 import type { GatewayLimits } from "./limits.ts";
 import type { GatewayLog } from "./log.ts";
 import type { WebhookRules } from "./webhooks/webhook_request.ts";
+import type { NodeSettings } from "../actors/node_settings.ts";
 
 /** What a gateway is made with beside its services. */
 export interface GatewayOptions {
@@ -49,16 +50,13 @@ export interface GatewayOptions {
   readonly queueOf: QueueOf;
   /** The other options that it declares for its jobs. */
   readonly optionsOf: OptionsOf;
-  /** The default of `retry.inherit` in new jobs. */
-  readonly inheritsRetry?: boolean;
+  readonly settings: NodeSettings;
   /** The settings that a queue has without stored ones; absent: no limits. */
   readonly configuredQueue?: (name: string) => QueueState;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry: DeclaredRetry;
   /** What webhooks may do; absent: https alone, and no files of secrets. */
   readonly webhooks?: WebhookRules;
-  /** The setting `alerts.keepRequireTls`. */
-  readonly keepsRequireTls?: boolean;
   /** False: health is all that is answered. For a node without the role `gateway`. */
   readonly api?: boolean;
   /** False: the API alone, without the pages for people. */

@@ -3,26 +3,22 @@
  * test nodes and the simulator all do it this way.
  * @module
  */
-import { LIMITER_KEYS_FAST_MAX, LIMITER_PARTS_MAX } from "../runtime/limits.ts";
+import { ARM_AHEAD_MS, LIMITER_KEYS_FAST_MAX, LIMITER_PARTS_MAX } from "../runtime/limits.ts";
 import { limitWarning } from "../runtime/telemetry/limit_warnings.ts";
 import type { FeatureNode } from "../actors/feature.ts";
 import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
-import { jobBehaviour, type JobOptions } from "../actors/job/behaviour.ts";
+import { jobBehaviour } from "../actors/job/behaviour.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
-import { type IsForWorkers, withRoutedJobs } from "../actors/job/worker_lanes.ts";
+import type { JobTerms } from "../actors/job/terms.ts";
+import type { IsForWorkers } from "../actors/job/worker_lanes.ts";
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
 import { lagOf } from "../actors/limiter/lag.ts";
 import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
-import { type KeyRules, withInheritedKeys } from "../actors/job/submitting/inherited_keys.ts";
-import { withTurns } from "../actors/order/turns.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
-import {
-  RemoteWorkers,
-  type RemoteWorkersOptions,
-} from "../dispatch/workers/remote_workers_driver.ts";
+import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
 import { Passages } from "../services/pauses/passages_driver.ts";
@@ -34,22 +30,15 @@ export interface ActorsOptions extends
     | "mayEndWithLog"
     | "coolDown"
     | "whyNoWaits"
-    | "hasRevision"
-    | "hasHoldRevision"
-    | "hasStartsRevision"
-    | "hasOrderRevision"
-    | "hasStreamRevision"
+    | "revision"
     | "valueBytesMax"
   >,
-  Pick<RemoteWorkersOptions, "usesProbation" | "retriesOnProbation">,
   Pick<
-    JobOptions,
-    "failsOnMismatch" | "dropsRemovedRetry" | "runsAtMostOnce" | "maxPostponementsOf" | "collects"
+    JobTerms,
+    "failsOnMismatch" | "keyRules" | "runsAtMostOnce" | "maxPostponementsOf" | "collects"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
-  readonly keyRules: KeyRules;
-  readonly progressResetsPostponements: boolean;
   /** For the simulator: returns the way on which attempts' messages go in place of `signal`. */
   readonly interceptSignals?: (signal: AttemptsOptions["signal"]) => AttemptsOptions["signal"];
   /** Absent: `PERMIT_GATES_MAX`. */
@@ -77,7 +66,7 @@ interface ClaimCall {
 
 /** Before the runtime's start. */
 export function hostActors(options: ActorsOptions): NodeActors {
-  const { host, slots, claimant, beginTrace, isOrdered, pauses, keyRules } = options;
+  const { host, slots, claimant, pauses } = options;
   const { clock, log, nodes, system, events } = host;
   const isForWorkers: IsForWorkers = (job) =>
     dispatcher.isForWorkers(job) || pauses.over(job)?.kind === "handler";
@@ -129,27 +118,28 @@ export function hostActors(options: ActorsOptions): NodeActors {
     boot: claimant.boot,
     remoteWorkers: workers,
   });
-  const resetsPostponements = options.progressResetsPostponements;
-  const passages = new Passages({ clock, nodes, resetsPostponements });
+  const passages = new Passages({ clock, nodes });
   events.subscribe(passages);
-  const jobs = jobBehaviour({
+  const terms: JobTerms = {
+    settings: options.settings,
+    armAheadMs: ARM_AHEAD_MS,
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
     isPaused: (spec) => pauses.over(spec) !== undefined,
+    lastPassed: (spec, scope) => passages.lastPassed(spec, scope),
     isForWorkers,
     events,
-    beginTrace,
+    isOrdered: options.isOrdered,
+    keyRules: options.keyRules,
+    beginTrace: options.beginTrace,
     failsOnMismatch: options.failsOnMismatch,
     runsAtMostOnce: options.runsAtMostOnce,
     maxPostponementsOf: options.maxPostponementsOf,
     collects: options.collects,
-    dropsRemovedRetry: options.dropsRemovedRetry,
-    progress: passages,
-  });
-  const keyed = withInheritedKeys(jobs, keyRules);
+  };
   host.register({
-    behaviour: withTurns(withRoutedJobs(keyed, isForWorkers), isOrdered),
+    behaviour: jobBehaviour(terms),
     perform: (effect, snapshot) => dispatcher.perform(effect, snapshot),
     afterEffects: () => dispatcher.publish(),
     admission: dispatcher,

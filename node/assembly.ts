@@ -28,6 +28,7 @@ import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.t
 import { KeyCache } from "../services/keys/key_cache.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
+import { commonRevision } from "../services/versions/revisions.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
 import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
 import type { NodeAlerts } from "./alerts.ts";
@@ -44,7 +45,7 @@ import { workerHooks } from "./workers.ts";
 import { warnOfOtherDefaults } from "./other_defaults.ts";
 
 export interface AssemblyOptions extends
-  Pick<ActorsOptions, "failsOnMismatch">,
+  Partial<Pick<ActorsOptions, "failsOnMismatch">>,
   Pick<
     SystemOptions,
     | "checkedClock"
@@ -130,6 +131,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   const quotas = quotasOf(config, { clock, store });
   const actors = hostActors({
     host,
+    settings: config,
     claimant,
     slots,
     quotas,
@@ -138,9 +140,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     coolDown: (request) => timedPauses.coolDown(request),
     chance: Math.random,
     report: alerts.report,
-    usesProbation: config.workers.probation,
-    retriesOnProbation: config.workers.retryOnProbation,
-    failsOnMismatch: options.failsOnMismatch ?? (behavesAs("0.4") ? failedOn04 : undefined),
+    failsOnMismatch: options.failsOnMismatch ?? (behavesAs("0.4") ? failedOn04 : () => false),
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),
@@ -150,12 +150,8 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
     collects: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.collect !== undefined,
-    progressResetsPostponements: config.jobs.progressResetsPostponements,
-    dropsRemovedRetry: config.jobs.dropRemovedRetry,
-    flowDeadlinesFromFire: config.schedules.flowDeadlinesFromFire,
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
-      submittedTakePlace: config.inherit.ordered,
       isOrdered: (queue) => queues.isOrdered(queue),
       defaultKeyOf: ({ name, queue }): unknown =>
         declarations.optionsOf(name, queue)?.concurrencyKey,
@@ -163,13 +159,9 @@ export function assemble(options: AssemblyOptions): Assembly {
     },
     mayEndWithLog: () => versions.allows("end-with-log"),
     whyNoWaits: () => versions.refusal("waits")?.message ?? null,
-    hasRevision: () => versions.allows("workflows-2"),
-    hasHoldRevision: () => versions.allows("workflows-3"),
+    revision: () => commonRevision(versions),
     valueBytesMax: () =>
       versions.allows("large-values") ? config.limits.valueKiB * 1024 : undefined,
-    hasStartsRevision: () => versions.allows("workflows-4"),
-    hasOrderRevision: () => versions.allows("workflows-5"),
-    hasStreamRevision: () => versions.allows("streams"),
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;
@@ -235,8 +227,7 @@ export function gatewayOptionsOf(
     queueOf,
     optionsOf,
     declaredRetry,
-    inheritsRetry: config.inherit.retry,
-    keepsRequireTls: config.alerts.keepRequireTls,
+    settings: config,
     configuredQueue: (name) => queues.configured(name),
   };
 }

@@ -125,7 +125,12 @@ export class NodeDeclarations {
 
   schedules(service: ScheduleService): ScheduleService {
     const { config: { retention }, host: { clock } } = this.#options;
-    const defaults = { retention, optionsOf: this.optionsOf, retryOf: () => undefined };
+    const defaults = {
+      retention,
+      inheritsRetry: this.#options.config.inherit.retry,
+      optionsOf: this.optionsOf,
+      retryOf: () => undefined,
+    };
     return withDeclarations(service, {
       clock,
       declarations: this.#declarations,
@@ -151,8 +156,7 @@ export class NodeDeclarations {
     const queue = scheduleQueueOf(handler, key);
     const read = readDeclaredSchedules(
       { ...handler, queue },
-      config.retention,
-      config.inherit.retry,
+      { retention: config.retention, inheritsRetry: config.inherit.retry },
     );
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`);
     return read.value.map(({ id, spec, paused }) => {

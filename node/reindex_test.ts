@@ -3,7 +3,7 @@
  * commit again, once; a team's lists are right even before.
  */
 import assert from "node:assert/strict";
-import { flowBehaviour } from "../actors/flow/behaviour.ts";
+import { plainFlowBehaviour } from "../actors/flow/testing/wiring.ts";
 import { decodeFlow, draftOfFlow, encodeFlow } from "../actors/flow/codec.ts";
 import { jobPlan, planOf } from "../actors/flow/testing/samples.ts";
 import { scheduleBehaviour } from "../actors/schedule/behaviour.ts";
@@ -86,7 +86,7 @@ function nodeOn(wire: ControlledStore, clock: VirtualClock) {
     ),
     () => {},
   );
-  system.register(flowBehaviour, () => {});
+  system.register(plainFlowBehaviour, () => {});
   const ids = new IdMaker((count) => new Uint8Array(count));
   const deps = {
     ...PLAIN_FLOWS,

@@ -17,11 +17,12 @@ import { createScheduleService } from "../services/schedules/schedule_service.ts
 import { withProblems } from "../services/schedules/shown_problems.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
-import { withGatedMethods, withVersionGate } from "../services/versions/gated_services.ts";
+import { withGatedMethods } from "../services/versions/gated_services.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
 import { storeKindOf } from "../runtime/store/kinds.ts";
 import { IdMaker } from "../runtime/ids.ts";
 import type { Assembly } from "./assembly.ts";
+import { refuseNewFeatures, wrapServices } from "./service_wrappers.ts";
 
 export interface ServicesOptions extends Assembly, Pick<JobServiceDeps, "onStreamRefresh"> {
   readonly executor: Pick<Executor, "handlers" | "status">;
@@ -29,15 +30,21 @@ export interface ServicesOptions extends Assembly, Pick<JobServiceDeps, "onStrea
 
 type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerService };
 
-export function servicesOf(options: ServicesOptions): NodeServices {
-  const gate = { versions: options.versions, clock: options.clock };
+interface ServicesOfNode {
+  readonly services: NodeServices;
+  /** Submits the rows of the store's inbox, whose reader records its own spans. */
+  readonly inboxJobs: NodeServices["jobs"];
+}
+
+export function servicesOf(options: ServicesOptions): ServicesOfNode {
   const ungated = ungatedServices(options);
   const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
-  const services = withGatedMethods({ ...ungated, schedules }, gate);
-  endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: services.jobs });
-  return options.cluster === undefined
-    ? services
-    : { ...services, ...withVersionGate(services, gate) };
+  const plain = withGatedMethods({ ...ungated, schedules }, options);
+  endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: plain.jobs });
+  return {
+    services: { ...plain, ...wrapServices(plain, options) },
+    inboxJobs: refuseNewFeatures(plain, options).jobs,
+  };
 }
 
 function ungatedServices(options: ServicesOptions): NodeServices {
@@ -79,7 +86,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       versions: options.versions,
       isMissing,
     }),
-    replays: new ReplayService(system, options.submissions.check),
+    replays: new ReplayService(system, options.submissions.check, options.config),
     schedules: options.declarations.schedules(createScheduleService({
       system,
       clock,

@@ -7,7 +7,7 @@ import { calendarBehaviour } from "../actors/calendar/behaviour.ts";
 import { ALERT_OUTBOX } from "../actors/alert/outbox.ts";
 import { DEADLINES } from "../actors/deadline/behaviour.ts";
 import { decodeLine } from "../actors/job/attempt/step_journal.ts";
-import { flowBehaviour } from "../actors/flow/behaviour.ts";
+import { plainFlowBehaviour } from "../actors/flow/testing/wiring.ts";
 import { decodeFlow, encodeFlowBody } from "../actors/flow/codec.ts";
 import { decodeJob, encodeSpec } from "../actors/job/codec.ts";
 import { type Outbox, outboxBehaviour } from "../actors/outbox/outbox.ts";
@@ -152,7 +152,7 @@ Deno.test("flows of the first version are read completely, under way and over", 
   }];
   for (const kept of flows) {
     const flow = decodeFlow(snapshotOf(kept, "flow"));
-    assertSame(kept, flowBehaviour.encode(flow));
+    assertSame(kept, plainFlowBehaviour.encode(flow));
     assert.equal(encodeFlowBody(flow.spec), kept.body);
   }
 });

@@ -27,20 +27,21 @@ import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
 import { whyForgotten, whyNoResume } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
-import { type FlowStep, type FlowTerms, FlowTransition } from "./transition.ts";
+import { type FlowStep, FlowTransition } from "./transition.ts";
 import { receiveUpfront } from "./upfront/reducer.ts";
+import type { NodeSettings } from "../node_settings.ts";
 
 /** The flow as a kind of actor; `report` takes the alert events of scheduled flows. */
-export function flowBehaviourWith(
+export function flowBehaviour(
   report: ReportEvents,
-  terms: FlowTerms,
+  settings: NodeSettings,
 ): Behaviour<FlowState, FlowMessage, FlowReply, FlowEffect> {
   return {
     kind: FLOW_KIND,
     decode: decodeFlow,
     encode: encodeFlow,
     receive: (flow, message, context) =>
-      withScheduleDuties(receive(flow, message, { context, terms }), flow, { context, report }),
+      withScheduleDuties(receive(flow, message, { context, settings }), flow, { context, report }),
     cached: true,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
     adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
@@ -52,16 +53,13 @@ export function flowBehaviourWith(
   };
 }
 
-/** The same without alerts. */
-export const flowBehaviour = flowBehaviourWith(() => [], { deadlinesFromFire: false });
-
 function receive(
   flow: FlowState,
   message: FlowMessage,
-  { context, terms }: { readonly context: ReducerContext; readonly terms: FlowTerms },
+  { context, settings }: { readonly context: ReducerContext; readonly settings: NodeSettings },
 ): FlowStep {
   if (flow.spec.jobIds !== undefined) return receiveUpfront(flow, message, context);
-  const turn = new FlowTransition(flow, context, terms);
+  const turn = new FlowTransition(flow, context, settings);
   switch (message.kind) {
     case "wake":
     case "adopted":

@@ -12,7 +12,7 @@ import { withOrderedJobs } from "../order/turns.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
-import { flowBehaviourWith } from "./behaviour.ts";
+import { flowBehaviour } from "./behaviour.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
 import { FlowDriver } from "./flow_driver.ts";
 import { FLOW_ID_SUFFIX } from "./ids.ts";
@@ -29,7 +29,7 @@ const NEWS_AWAKE_MAX = 512;
 export const flowFeature = {
   kinds: { [FLOW_KIND]: { read: readFlow, journals }, ...storedEntries(FLOW_OUTBOX) },
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
-  install({ host, report, isOrdered, isForWorkers, flowDeadlinesFromFire }) {
+  install({ host, settings, report, isOrdered, isForWorkers }) {
     const { system, clock } = host;
     const recentEnds = new RecentEnds(clock);
     host.events.subscribe(recentEnds);
@@ -54,10 +54,7 @@ export const flowFeature = {
     });
     host.register({
       behaviour: withOrderedJobs(
-        withRoutedJobs(
-          flowBehaviourWith(report, { deadlinesFromFire: flowDeadlinesFromFire }),
-          isForWorkers,
-        ),
+        withRoutedJobs(flowBehaviour(report, settings), isForWorkers),
         isOrdered,
       ),
       perform: (effect, snapshot) => driver.perform(effect, snapshot),

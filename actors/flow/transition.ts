@@ -48,15 +48,10 @@ import {
   outcomeOf,
 } from "./state.ts";
 import { Statuses } from "./statuses.ts";
+import type { NodeSettings } from "../node_settings.ts";
 
 /** What a reducer of the flow returns. */
 export type FlowStep = Step<FlowState, FlowReply, FlowEffect>;
-
-/** What a flow needs of its node's settings. */
-export interface FlowTerms {
-  /** The setting `schedules.flowDeadlinesFromFire`. */
-  readonly deadlinesFromFire: boolean;
-}
 
 /** Characters of the jobs that one step creates, except for its first one: a commit shares its batch with others. */
 const MADE_CHARS_MAX = 1024 * 1024;
@@ -84,7 +79,7 @@ export class FlowTransition {
   constructor(
     private readonly before: FlowState,
     private readonly context: ReducerContext,
-    private readonly terms: FlowTerms,
+    private readonly settings: NodeSettings,
   ) {
     this.#state = before;
     this.#nodes = new Statuses(before.nodes, before.graph);
@@ -335,9 +330,9 @@ export class FlowTransition {
     const results = parents !== "" && { parents };
     const spec = this.#read(this.#state.spec.nodes[node]!.job);
     const fromFire = draftCountOf(spec) > 1 ? this.#specFromFire(node) : undefined;
-    const { deadlinesFromFire } = this.terms;
+    const { flowDeadlinesFromFire } = this.settings.schedules;
     const drafts = this.#drafts(jobId, {
-      ...(deadlinesFromFire && fromFire || spec),
+      ...(flowDeadlinesFromFire && fromFire || spec),
       ...results,
       observer: this.context.id,
     });
@@ -348,7 +343,7 @@ export class FlowTransition {
     this.#nodes.set(node, "o");
     for (const { body } of drafts) this.#chars += body.length;
     this.#inserts.push(...drafts);
-    if (!deadlinesFromFire && fromFire && isTooLate(fromFire, this.context.nowMs)) {
+    if (!flowDeadlinesFromFire && fromFire && isTooLate(fromFire, this.context.nowMs)) {
       this.#effects.push({ kind: "warn-late", jobId });
     }
     return true;

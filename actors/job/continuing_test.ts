@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { alertEventsOf } from "../alert/job_alert_events.ts";
 import type { TraceOrigin } from "./job_trace.ts";
-import type { JobOptions } from "./behaviour.ts";
+import type { JobTerms } from "./terms.ts";
 import type { JobState } from "./state.ts";
 import { contextOf, jobIn, TOKEN } from "./testing/samples.ts";
 import { plainJobBehaviour } from "./testing/wiring.ts";
 
-function continued(job: JobState, options?: Partial<JobOptions>): JobState {
+function continued(job: JobState, options?: Partial<JobTerms>): JobState {
   const outcome = { kind: "ok", result: "2", continues: { unread: [] } } as const;
   return plainJobBehaviour(options).receive(
     job,

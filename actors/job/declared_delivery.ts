@@ -16,9 +16,9 @@ import type { JobStep } from "./step.ts";
 /** Tells whether the job's handler declares `at-most-once`. */
 export type RunsAtMostOnce = (job: Pick<JobSpec, "name" | "queue">) => boolean;
 
-interface Terms {
+interface Ending {
   readonly nowMs: number;
-  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
+  readonly terms: { readonly runsAtMostOnce: RunsAtMostOnce };
 }
 
 /** The step of `start`, for the job with its handler's delivery (job.DD1). */
@@ -37,10 +37,10 @@ export function withDeclaredDelivery(
 /** The line for a job that runs again after an error or a loss, if this is the first time that it defies its handler. */
 export function repetitionLine(
   { spec, counted, lost }: JobState,
-  { nowMs, runsAtMostOnce }: Terms,
+  { nowMs, terms }: Ending,
 ): string | undefined {
   const defies = counted + lost === 0 && !spec.hasOwnDelivery && asksForRetries(spec.retry) &&
-    runsAtMostOnce?.(spec);
+    terms.runsAtMostOnce(spec);
   if (!defies) return undefined;
   return `${
     new Date(nowMs).toISOString()
@@ -51,11 +51,11 @@ export function repetitionLine(
 /** The line for an at-most-once job that its rules would retry, if one party has asked for both. */
 export function idleRetryLine(
   { spec }: JobState,
-  { nowMs, runsAtMostOnce, handlerAttempts = 1 }: Terms & {
+  { nowMs, terms, handlerAttempts = 1 }: Ending & {
     readonly handlerAttempts?: number | undefined;
   },
 ): string | undefined {
-  if (!asksForRetries(spec.retry) && !(handlerAttempts > 1 && runsAtMostOnce?.(spec))) {
+  if (!asksForRetries(spec.retry) && !(handlerAttempts > 1 && terms.runsAtMostOnce(spec))) {
     return undefined;
   }
   return `${

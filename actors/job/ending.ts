@@ -55,7 +55,7 @@ import {
   cooldownLine,
   type DeclaredMaxPostponements,
   hasOtherPassed,
-  type ProgressTerms,
+  type LastPassed,
   raisedCounts,
   tooManyPostponements,
   withPassage,
@@ -83,6 +83,7 @@ import {
   type RunningAttempt,
 } from "./state.ts";
 import { patchOfNews } from "./status.ts";
+import type { NodeSettings } from "../node_settings.ts";
 
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
@@ -99,16 +100,22 @@ const AGAIN: JobPatch = { ...OVER, state: "pending" };
 type End<Kind extends AttemptOutcome["kind"]> = Extract<AttemptOutcome, { kind: Kind }>;
 
 /** What an end needs of its node. */
-interface EndTerms {
-  readonly beginTrace?: BeginTrace | undefined;
-  readonly maxPostponementsOf?: DeclaredMaxPostponements | undefined;
-  readonly progress?: ProgressTerms | undefined;
-  readonly runsAtMostOnce?: RunsAtMostOnce | undefined;
-  readonly collects?: Collects | undefined;
+export interface EndTerms {
+  readonly settings: NodeSettings;
+  /** Begins the trace of a job's next run; undefined: tracing is off. */
+  readonly beginTrace: BeginTrace | undefined;
+  /** For jobs that were accepted before their handler declared a limit. */
+  readonly maxPostponementsOf: DeclaredMaxPostponements;
+  readonly lastPassed: LastPassed;
+  readonly runsAtMostOnce: RunsAtMostOnce;
+  readonly collects: Collects;
+  /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
+  readonly failsOnMismatch: (error: ErrorReport, job: JobState) => boolean;
 }
 
 /** A job whose attempt has just ended. */
-interface Ending extends EndTerms {
+interface Ending {
+  readonly terms: EndTerms;
   readonly id: ActorId;
   readonly job: JobState;
   readonly running: RunningAttempt;
@@ -127,13 +134,14 @@ export function ended(
   job: JobState,
   message: Omit<Extract<JobMessage, { outcome: AttemptOutcome }>, "kind">,
   context: ReducerContext,
-  { beginTrace, maxPostponementsOf, progress, runsAtMostOnce, collects }: EndTerms = {},
+  terms: EndTerms,
 ): JobStep {
   const running = job.running;
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
-  const { outcome, failsOnMismatch } = message;
-  const holds = outcome.kind === "error" && isMismatch(outcome.error) && !failsOnMismatch;
+  const { outcome } = message;
+  const holds = outcome.kind === "error" && isMismatch(outcome.error) &&
+    !terms.failsOnMismatch(outcome.error, job);
   const cleared = job.suspicion && hasRunToItsEnd(outcome) ? unsuspected(job) : job;
   const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
     hasRunToItsEnd(outcome);
@@ -143,22 +151,18 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const hasProgress = progress !== undefined &&
-    (job.cooldowns ?? job.postponements) !== undefined &&
-    (message.hasProgressed || hasOtherPassed({ id, job }, outcome, progress));
+  const hasProgress = (job.cooldowns ?? job.postponements) !== undefined &&
+    (message.hasProgressed || hasOtherPassed({ id, job }, outcome, terms.lastPassed));
   const step = conclude({
     id,
-    job: hasProgress ? afterProgress(judged, progress) : judged,
+    job: hasProgress ? afterProgress(judged, terms.settings) : judged,
     running,
     nowMs,
     runMs,
     chance,
-    beginTrace,
-    maxPostponementsOf,
-    runsAtMostOnce,
-    collects,
+    terms,
     holds,
-    ignoresProgress: hasProgress && !progress.resetsPostponements,
+    ignoresProgress: hasProgress && !terms.settings.jobs.progressResetsPostponements,
   }, outcome);
   const decided = withLogLine(step, outlivedExpiryLine(job, step.state, nowMs));
   const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
@@ -196,7 +200,7 @@ function replyToWorker({ state, error }: JobState): JobReply {
 export function adopted(
   job: JobState,
   context: ReducerContext,
-  { dropsRemovedRetry } = { dropsRemovedRetry: false },
+  terms: EndTerms,
 ): JobStep {
   const running = job.running;
   if (running === null) return unchanged(job);
@@ -209,11 +213,16 @@ export function adopted(
   if (worker !== undefined) {
     // The worker has the fence already.
     const order = withoutInput(
-      orderOf(job, running, { id: context.id, fence: 0, beginByMs: undefined, dropsRemovedRetry }),
+      orderOf(job, running, {
+        id: context.id,
+        fence: 0,
+        beginByMs: undefined,
+        settings: terms.settings,
+      }),
     );
     return { ...unchanged(job), effects: [{ kind: "take-over", order, worker, startedAtMs }] };
   }
-  const step = givenUp(job, running, context);
+  const step = givenUp(job, running, context, terms);
   // Its node may only be paused, or cut off from the store (dispatch.X7).
   return { ...step, effects: [...step.effects, { kind: "abort", boot, key, reason: "lost" }] };
 }
@@ -239,9 +248,14 @@ export function supervise(
 }
 
 /** Ends an attempt whose node seems to be gone. */
-function givenUp(job: JobState, running: RunningAttempt, context: ReducerContext): JobStep {
+function givenUp(
+  job: JobState,
+  running: RunningAttempt,
+  context: ReducerContext,
+  terms: EndTerms,
+): JobStep {
   const { id, nowMs, chance } = context;
-  const ending = { id, job, running, nowMs, chance };
+  const ending = { id, job, running, nowMs, chance, terms };
   const error = {
     name: LOST_ERROR_NAME,
     message: `node ${running.node} went down while running the attempt`,
@@ -318,7 +332,7 @@ function completed(ending: Ending, outcome: End<"ok">): JobStep {
 }
 
 function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSignal[]): JobStep {
-  const { id: jobId, job, beginTrace } = ending;
+  const { id: jobId, job, terms: { beginTrace, collects } } = ending;
   // A retry gets the unread signals from their waits again, so they stay out of the mailbox.
   if (ending.running.cancelling) return cancelled(ending, { kind: "cancelled" });
   const message = whyNoRoomFor(unread, job.waits ?? NO_WAITS);
@@ -327,7 +341,7 @@ function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSig
   }
   const last = recorded(ending, "interrupted").attempts.at(-1)!;
   const next = nextSpec(job.spec, { jobId, payload: outcome.result, beginTrace });
-  const spec = withContinuedList(next, ending.collects);
+  const spec = withContinuedList(next, collects);
   const patch = { ...OVER, ...laneAfter(ending), ...nextRun(job, { last, unread }) };
   return withBody(submitting({ ...ending, job: { ...job, spec } }, outcome, patch));
 }
@@ -517,7 +531,7 @@ function postponed(
 ): JobStep {
   const { job, nowMs } = ending;
   const { error: why, rerun } = outcome;
-  const limit = job.spec.maxPostponements ?? ending.maxPostponementsOf?.(job.spec);
+  const limit = job.spec.maxPostponements ?? ending.terms.maxPostponementsOf(job.spec);
   const counts = raisedCounts(job, outcome, limit);
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
     const error = tooManyPostponements(limit, { ignoresProgress: ending.ignoresProgress === true });

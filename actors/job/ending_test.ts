@@ -7,6 +7,7 @@ import { LABEL_WAITS_FOR_HANDLER } from "./codec.ts";
 import { indexingOf } from "./stored/indexing.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "./testing/samples.ts";
 import { ATTEMPTS_KEPT_MAX, type JobState, LOST_ATTEMPTS_MAX } from "./state.ts";
+import { PLAIN_TERMS } from "./testing/wiring.ts";
 
 const context = contextOf({ nowMs: NOW_MS + 100 });
 const later = NOW_MS + 100;
@@ -26,12 +27,12 @@ const once = specOf({ delivery: "at-most-once" });
 const cancelling = jobIn("running", { running: runningOf({ cancelling: true }) });
 
 function end(outcome: AttemptOutcome, job: JobState = jobIn("running")): JobState {
-  return ended(job, { token: TOKEN, outcome }, context).state;
+  return ended(job, { token: TOKEN, outcome }, context, PLAIN_TERMS).state;
 }
 
 Deno.test("ended() under a stale token changes nothing (job.J7)", () => {
   for (const job of [jobIn("running"), jobIn("pending"), jobIn("completed")]) {
-    const step = ended(job, { token: "token-0", outcome: OK }, context);
+    const step = ended(job, { token: "token-0", outcome: OK }, context, PLAIN_TERMS);
     assert.equal(step.state, job);
     assert.deepEqual(step.effects, []);
   }
@@ -39,7 +40,12 @@ Deno.test("ended() under a stale token changes nothing (job.J7)", () => {
 
 Deno.test("ended() commits an attempt's last log lines with its end (dispatch.AW6)", () => {
   for (const outcome of [OK, ERROR]) {
-    const { carries } = ended(jobIn("running"), { token: TOKEN, outcome, log: ["a"] }, context);
+    const { carries } = ended(
+      jobIn("running"),
+      { token: TOKEN, outcome, log: ["a"] },
+      context,
+      PLAIN_TERMS,
+    );
     assert.deepEqual(carries?.lines, { stream: "log", texts: ["a"] });
   }
 });
@@ -181,7 +187,12 @@ Deno.test("ended() while being cancelled keeps how it ended in the history", () 
 });
 
 Deno.test("ended() never puts the end before the start, whatever the clock did", () => {
-  const step = ended(jobIn("running"), { token: TOKEN, outcome: OK }, contextOf({ nowMs: 5 }));
+  const step = ended(
+    jobIn("running"),
+    { token: TOKEN, outcome: OK },
+    contextOf({ nowMs: 5 }),
+    PLAIN_TERMS,
+  );
   assert.equal(step.state.finishedAtMs, NOW_MS);
 });
 
@@ -206,7 +217,7 @@ Deno.test("ended() late records the missed service level", () => {
 
 Deno.test("adopted() leaves an attempt of this instance alone, and asks whether it began here", () => {
   const job = jobIn("running");
-  const { state, effects } = adopted(job, context);
+  const { state, effects } = adopted(job, context, PLAIN_TERMS);
   assert.equal(state, job);
   assert.deepEqual(effects.map(({ kind }) => kind), ["confirm"]);
 });
@@ -219,19 +230,20 @@ Deno.test("adopted() leaves an attempt of another instance that is alive alone, 
     boot: "boot-2" as InstanceId,
     isAlive: (asked: InstanceId) => asked === boot,
   };
-  const { state, effects } = adopted(job, other);
+  const { state, effects } = adopted(job, other, PLAIN_TERMS);
   assert.equal(state, job);
   assert.deepEqual(effects.map((effect) => effect.kind === "confirm" && effect.boot), [boot]);
 });
 
 Deno.test("adopted() repeats the abort of an attempt of this instance", () => {
-  const { state, effects } = adopted(cancelling, context);
+  const { state, effects } = adopted(cancelling, context, PLAIN_TERMS);
   assert.equal(state, cancelling);
   assert.deepEqual(effects.map(({ kind }) => kind), ["confirm", "abort"]);
 });
 
 Deno.test("adopted() takes an attempt of an ended instance for lost", () => {
-  const job = adopted(jobIn("running"), { ...context, boot: "boot-2" as InstanceId }).state;
+  const job =
+    adopted(jobIn("running"), { ...context, boot: "boot-2" as InstanceId }, PLAIN_TERMS).state;
   assert.deepEqual([job.state, job.lost, job.attempts[0]?.outcome], ["pending", 1, "lost"]);
   assert.match(job.error?.message ?? "", /node a went down/);
 });
@@ -239,7 +251,9 @@ Deno.test("adopted() takes an attempt of an ended instance for lost", () => {
 Deno.test("adopted() tells the node of a lost attempt to stop it, in case that node is alive (dispatch.X7)", () => {
   const job = jobIn("running");
   const { boot, token } = job.running ?? assert.fail();
-  const abort = adopted(job, { ...context, boot: "boot-2" as InstanceId }).effects.at(-1);
+  const abort = adopted(job, { ...context, boot: "boot-2" as InstanceId }, PLAIN_TERMS).effects.at(
+    -1,
+  );
   assert.ok(abort?.kind === "abort");
   assert.deepEqual([abort.boot, abort.key.token, abort.reason], [boot, token, "lost"]);
 });
@@ -251,15 +265,15 @@ Deno.test("adopted() does not count an armed start whose moment has not come", (
     running: runningOf({ startedAtMs: later + 30 }),
   };
   const other = { ...context, boot: "boot-2" as InstanceId };
-  const job = adopted(jobIn("running", armed), other).state;
+  const job = adopted(jobIn("running", armed), other, PLAIN_TERMS).state;
   assert.deepEqual([job.state, job.lost, job.runAtMs], ["pending", 0, later + 30]);
   assert.equal(job.attempts[0]?.outcome, "interrupted", "it may have run, and left steps");
-  const strict = adopted(jobIn("running", { ...armed, spec: once }), other).state;
+  const strict = adopted(jobIn("running", { ...armed, spec: once }), other, PLAIN_TERMS).state;
   assert.equal(strict.state, "failed");
 });
 
 Deno.test("adopted() while being cancelled cancels", () => {
-  const job = adopted(cancelling, { ...context, boot: "boot-2" as InstanceId }).state;
+  const job = adopted(cancelling, { ...context, boot: "boot-2" as InstanceId }, PLAIN_TERMS).state;
   assert.equal(job.state, "cancelled");
 });
 

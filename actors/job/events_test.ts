@@ -6,6 +6,7 @@ import { ended } from "./ending.ts";
 import { type JobEvent, JobEvents, type JobSubscriber, observersBy } from "./events.ts";
 import { contextOf, jobEventOf, jobIn, NOW_MS, specOf, TOKEN } from "./testing/samples.ts";
 import { plainJobBehaviour } from "./testing/wiring.ts";
+import { PLAIN_TERMS } from "./testing/wiring.ts";
 
 const OK: AttemptOutcome = { kind: "ok", result: "1" };
 const error = { name: "Error", message: "no" };
@@ -70,7 +71,7 @@ Deno.test("whoever observes a job is told when it is over, and only then (job.J1
   const told = (outcome: AttemptOutcome, job = jobIn("running", { spec })): unknown[] => {
     const heard: unknown[] = [];
     const events = new JobEvents([observersBy((to, message) => heard.push([to, message]))]);
-    for (const effect of ended(job, { token: TOKEN, outcome }, contextOf()).effects) {
+    for (const effect of ended(job, { token: TOKEN, outcome }, contextOf(), PLAIN_TERMS).effects) {
       if (effect.kind === "changed") events.publish([jobEventOf(effect)]);
     }
     return heard;

@@ -19,6 +19,7 @@ import { everyMinute, MINUTE_MS, specOf as scheduleOf } from "../schedule/testin
 import { Timetable } from "../schedule/timetable.ts";
 import { type BeginTrace, type TraceOrigin, traceparentOf } from "./job_trace.ts";
 import { NO_QUOTAS } from "./testing/wiring.ts";
+import { PLAIN_TERMS } from "./testing/wiring.ts";
 
 const TRACE = { traceId: "0af7651916cd43dd8448eb211c80319c", parentSpanId: "b7ad6b7169203331" };
 const PARENT = `00-${TRACE.traceId}-${TRACE.parentSpanId}-01`;
@@ -55,7 +56,7 @@ Deno.test("traceparentOf() names the span of a job's submission, if it is traced
 
 Deno.test("an attempt of a traced job is ordered with its trace context and its queue's name", () => {
   const job = jobIn("pending", { spec: specOf({ ...TRACE, queue: "mail" }) });
-  const [run] = start(job, contextOf(), { armAheadMs: 0 }).effects;
+  const [run] = start(job, {}, contextOf(), { ...PLAIN_TERMS, armAheadMs: 0 }).effects;
   assert.deepEqual(run?.kind === "run" && run.order.trace, { parent: PARENT, queue: "mail" });
 });
 

@@ -82,8 +82,6 @@ type JobOrder =
     readonly news?: JobNews;
     /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. Older owners ignore this. */
     readonly hasProgressed?: true;
-    /** As in `JobOptions`; set by the job's own node. */
-    readonly failsOnMismatch?: true;
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */
   | {

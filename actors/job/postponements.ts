@@ -18,6 +18,7 @@ import { AWAITS_UPGRADE, type PauseScope, RESTART_AT_MS } from "./attempt/postpo
 import type { JobSpec } from "./spec.ts";
 import type { JobState } from "./state.ts";
 import type { JobPatch, JobStep } from "./step.ts";
+import type { NodeSettings } from "../node_settings.ts";
 
 /** A job that meets a real rate limit is often refused two or three times, so fewer cooldowns get no warning. */
 export const COOLDOWNS_WARNED_FROM = 4;
@@ -27,13 +28,8 @@ export type DeclaredMaxPostponements = (job: Pick<JobSpec, "name" | "queue">) =>
 
 type Counts = Pick<JobState, "postponements" | "cooldowns">;
 
-/** What a node knows of the progress of postponed jobs (job.PP2). */
-export interface ProgressTerms {
-  /** The setting `jobs.progressResetsPostponements`. */
-  readonly resetsPostponements: boolean;
-  /** The job that has last passed in this cooldown's queue or key. */
-  lastPassed(spec: JobSpec, scope: PauseScope): Passage | undefined;
-}
+/** Returns the job that has last passed in this cooldown's queue or key (job.PP2). */
+export type LastPassed = (spec: JobSpec, scope: PauseScope) => Passage | undefined;
 
 export interface Passage {
   readonly jobId: string;
@@ -44,18 +40,20 @@ export interface Passage {
 export function hasOtherPassed(
   { id, job }: { readonly id: ActorId; readonly job: JobState },
   outcome: AttemptOutcome,
-  progress: ProgressTerms,
+  lastPassed: LastPassed,
 ): boolean {
   if (outcome.kind !== "interrupted" || outcome.pause === undefined) return false;
-  const passage = progress.lastPassed(job.spec, outcome.pause);
+  const passage = lastPassed(job.spec, outcome.pause);
   const sinceMs = job.attempts.at(-1)?.finishedAtMs ?? Infinity;
   return passage !== undefined && passage.jobId !== id && passage.atMs >= sinceMs;
 }
 
 /** The job after progress. Cooldowns are counted only for a warning, so no setting keeps their count. */
-export function afterProgress(job: JobState, { resetsPostponements }: ProgressTerms): JobState {
+export function afterProgress(job: JobState, { jobs }: NodeSettings): JobState {
   const { postponements, cooldowns: _, ...rest } = job;
-  return resetsPostponements || postponements === undefined ? rest : { ...rest, postponements };
+  return jobs.progressResetsPostponements || postponements === undefined
+    ? rest
+    : { ...rest, postponements };
 }
 
 /** `step`, whose change says that its job has passed. */

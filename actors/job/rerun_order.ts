@@ -17,7 +17,15 @@ import { withBody } from "./commands/respec.ts";
 import type { JobMessage } from "./messages.ts";
 import { isWaiting } from "./start.ts";
 import { type JobState, LOG_STREAM } from "./state.ts";
-import { type JobStep, refused, transitionTo, unchanged, withInserts, withState } from "./step.ts";
+import {
+  type JobChange,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+  withInserts,
+  withState,
+} from "./step.ts";
 import { asksToRunNow, RUNS_WITHOUT_PARENTS } from "./upfront.ts";
 import { draftOfChildNews } from "./waits/outbox.ts";
 import { NEVER_MS } from "./waits/state.ts";
@@ -73,12 +81,9 @@ export function awaitFlow(
   return transitionTo(job, { upfront: waitingIn(job, [flow]) }, { nowMs });
 }
 
-/** `step`, in which `before` has got `message`, with the wait that this begins or ends, and the checks (job.O1). */
-export function withRerunOrder(
-  step: JobStep,
-  change: { readonly before: JobState; readonly message: JobMessage },
-  context: ReducerContext,
-): JobStep {
+/** Begins or ends the job's wait for parents that run again, and adds the checks (job.O1). */
+export function keepRerunOrder(step: JobStep, change: JobChange): JobStep {
+  const { context } = change;
   const timed = withWait(step, change, context);
   const { followers, finishedAtMs } = timed.state;
   if (!followers || finishedAtMs === null || change.before.finishedAtMs !== null) return timed;

@@ -5,6 +5,7 @@ import { handlerPolicy, jobPolicy, type RetryRules, withHandlerRules } from "./r
 import { RETRY_DEFAULT } from "./spec.ts";
 import type { JobState } from "./state.ts";
 import { contextOf, jobIn, runningOf, specOf, TOKEN } from "./testing/samples.ts";
+import { PLAIN_TERMS } from "./testing/wiring.ts";
 
 const ONCE = { attempts: 1 };
 
@@ -16,7 +17,7 @@ function failedUnder(job: JobState, retry: RetryRules | undefined) {
   const error = { name: "Error", message: "boom" };
   const rules = retry && { retry: retry as object };
   const outcome = { kind: "error", error, retryable: true, ...rules } as const;
-  return ended(job, { token: TOKEN, outcome }, contextOf());
+  return ended(job, { token: TOKEN, outcome }, contextOf(), PLAIN_TERMS);
 }
 
 Deno.test("a job without rules of its own follows its handler's, even if it was submitted before the handler was loaded", () => {

@@ -33,6 +33,7 @@ import { isInStepBackoff } from "./waits/step_backoff.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
+import type { NodeSettings } from "../node_settings.ts";
 
 /** Whether a job has a sandbox: now; perhaps in a moment, when it is woken again; or not for the time being. */
 export type SandboxAnswer = "ready" | "soon" | "none";
@@ -55,38 +56,39 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
   return (state === "scheduled" || state === "pending") && startedAtMs === null;
 }
 
-/**
- * `start`: a slot is reserved for the job at `executor`, by default this instance, in `lane`, by default its own.
- * `armAheadMs`: how far ahead of its time it may be committed. `hasHandler`: false if the executor lacks the job's.
- * `claimSandbox` is asked last, and only for this instance. `beginByMs`: as in {@link AttemptOrder}.
- * `worker`: the remote worker that gets the attempt; then the node needs no handler. `isPaused`: its handler or
- * its tenant is.
- */
+/** What a start needs of its node. */
+export interface StartTerms {
+  readonly settings: NodeSettings;
+  /** How far ahead of its time a start may be committed, ms. */
+  readonly armAheadMs: number;
+  /** Tells whether that node, by default this one, has a handler. */
+  readonly hasHandler: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Tells whether the job's handler or tenant is paused. */
+  readonly isPaused: (spec: JobState["spec"]) => boolean;
+  /** Asks this node for a sandbox for a job that is about to start. It is asked last, and only for this instance. */
+  readonly claimSandbox: (job: StartingJob) => SandboxAnswer;
+}
+
+/** The slot that is reserved for a job. */
+interface Slot {
+  /** Absent: this instance. */
+  readonly executor?: ExecutorPlace | undefined;
+  /** Absent: the job's own. */
+  readonly lane?: string | undefined;
+  /** The remote worker that gets the attempt; then the node needs no handler. */
+  readonly worker?: AssignedWorker | undefined;
+  /** As in {@link AttemptOrder}. */
+  readonly beginByMs?: number | undefined;
+}
+
+/** `start`: a slot is reserved for the job. */
 export function start(
   job: JobState,
+  slot: Slot,
   context: ReducerContext,
-  {
-    armAheadMs,
-    executor = context,
-    lane,
-    hasHandler = true,
-    isPaused = false,
-    claimSandbox,
-    beginByMs,
-    dropsRemovedRetry = false,
-    worker: remote,
-  }: {
-    readonly armAheadMs: number;
-    readonly executor?: ExecutorPlace | undefined;
-    readonly lane?: string | undefined;
-    readonly hasHandler?: boolean;
-    readonly isPaused?: boolean;
-    readonly dropsRemovedRetry?: boolean;
-    readonly worker?: AssignedWorker | undefined;
-    readonly beginByMs?: number | undefined;
-    readonly claimSandbox?: ((job: StartingJob) => SandboxAnswer) | undefined;
-  },
+  { settings, armAheadMs, hasHandler, isPaused, claimSandbox }: StartTerms,
 ): JobStep {
+  const { executor = context, lane, worker: remote, beginByMs } = slot;
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
   if (isBlockedBy(job, "unique-key")) return refused(job, "another job has its key"); // (job.J18)
   const { queue, concurrencyKey } = job.spec;
@@ -95,9 +97,10 @@ export function start(
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
-  if (isPaused || !hasHandler && remote === undefined) return inHandlerLane(job, context.nowMs);
+  const lacksHandler = remote === undefined && !hasHandler(job.spec.name, slot.executor);
+  if (lacksHandler || isPaused(job.spec)) return inHandlerLane(job, context.nowMs);
   const sandbox = executor === context && remote === undefined
-    ? claimSandbox?.({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
+    ? claimSandbox({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })
     : undefined;
   if (sandbox === "soon") return refused(job, "its sandbox is starting");
   if (sandbox === "none") return inHandlerLane(job, context.nowMs);
@@ -116,7 +119,7 @@ export function start(
       id: context.id,
       fence: context.nextVersion, // (job.J23)
       beginByMs,
-      dropsRemovedRetry,
+      settings,
     }),
     repeated: job.attempts.length > 0,
   };
@@ -138,11 +141,11 @@ const NO_STEPS: AttemptOrder["steps"] = [];
 export function orderOf(
   job: JobState,
   running: Pick<RunningAttempt, "number" | "token">,
-  { id, fence, beginByMs, dropsRemovedRetry = false }: {
+  { id, fence, beginByMs, settings }: {
     readonly id: ActorId;
     readonly fence: number;
     readonly beginByMs: number | undefined;
-    readonly dropsRemovedRetry?: boolean;
+    readonly settings: NodeSettings;
   },
 ): AttemptOrder {
   const { spec, waits } = job;
@@ -166,7 +169,7 @@ export function orderOf(
     revision: undefined,
     valueBytesMax: undefined,
   };
-  if (dropsRemovedRetry && hasHandlerRules(job)) order.hasHandlerRules = true;
+  if (settings.jobs.dropRemovedRetry && hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (hasList(spec)) order.isList = true;

@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { indexingOf } from "./stored/indexing.ts";
 import { handlerKnown, overdue, start } from "./start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "./testing/samples.ts";
+import { PLAIN_TERMS } from "./testing/wiring.ts";
 
 const context = contextOf();
-const armed = { armAheadMs: 40 };
+const armed = { ...PLAIN_TERMS, armAheadMs: 40 };
 
 Deno.test("start() runs a due job under a token of its own", () => {
   const before = jobIn("pending");
-  const { state, effects } = start(before, context, armed);
+  const { state, effects } = start(before, {}, context, armed);
   assert.deepEqual(state.running, {
     number: 1,
     token: "unique-1",
@@ -48,7 +49,7 @@ Deno.test("start() runs a due job under a token of its own", () => {
 Deno.test("start() gives an attempt the basis of its submissions' ids, another one for another run", () => {
   const spec = specOf({ queue: "mail", namespaces: ["mail"] });
   const submitterOf = (job: Parameters<typeof start>[0]) => {
-    const [run] = start(job, context, armed).effects;
+    const [run] = start(job, {}, context, armed).effects;
     return run?.kind === "run" ? run.order.submitter : assert.fail("no order");
   };
   const first = submitterOf(jobIn("pending", { spec }));
@@ -64,14 +65,14 @@ Deno.test("start() gives an attempt the basis of its submissions' ids, another o
 Deno.test("start() passes on the results of the job's parents", () => {
   const parents = '{"a":{"state":"completed"}}';
   const job = jobIn("pending", { spec: specOf({ parents }) });
-  const [run] = start(job, context, armed).effects;
+  const [run] = start(job, {}, context, armed).effects;
   assert.equal(run?.kind === "run" && run.order.parents, parents);
 });
 
 Deno.test("start() of a job due in a moment is armed: run and recorded at its due time (job.J3)", () => {
   const runAtMs = NOW_MS + 40;
   for (const state of ["scheduled", "pending", "retrying"] as const) {
-    const step = start(jobIn(state, { runAtMs }), context, armed);
+    const step = start(jobIn(state, { runAtMs }), {}, context, armed);
     assert.equal(step.state.startedAtMs, runAtMs);
     assert.equal(step.effects[0]?.kind === "run" && step.effects[0].order.notBeforeMs, runAtMs);
   }
@@ -79,30 +80,30 @@ Deno.test("start() of a job due in a moment is armed: run and recorded at its du
 
 Deno.test("start() declines a job that is due later than the arming span (job.J4)", () => {
   const job = jobIn("scheduled", { runAtMs: NOW_MS + 41 });
-  const step = start(job, context, armed);
+  const step = start(job, {}, context, armed);
   assert.equal(step.state, job);
   assert.deepEqual(step.effects, []);
 });
 
 Deno.test("start() records the start of a late job as now", () => {
-  const step = start(jobIn("pending", { runAtMs: NOW_MS - 7_000 }), context, armed);
+  const step = start(jobIn("pending", { runAtMs: NOW_MS - 7_000 }), {}, context, armed);
   assert.equal(step.state.startedAtMs, NOW_MS);
 });
 
 Deno.test("start() numbers the attempt after those that count", () => {
   const job = jobIn("retrying", { counted: 2, lost: 3, runAtMs: NOW_MS });
-  assert.equal(start(job, context, armed).state.running?.number, 3);
+  assert.equal(start(job, {}, context, armed).state.running?.number, 3);
 });
 
 Deno.test("start() clears the progress of the attempt before and the wait for a handler", () => {
   const job = jobIn("pending", { progress: 70, waiting: "handler" });
-  const { state } = start(job, context, armed);
+  const { state } = start(job, {}, context, armed);
   assert.deepEqual([state.progress, state.waiting], [null, null]);
 });
 
 Deno.test("start() records a start after its deadline", () => {
   const spec = specOf({ sla: { startWithinMs: 10, finishWithinMs: null }, runAtMs: NOW_MS - 11 });
-  const { state } = start(jobIn("pending", { spec }), context, armed);
+  const { state } = start(jobIn("pending", { spec }), {}, context, armed);
   assert.deepEqual(state.breached, ["start"]);
 });
 
@@ -117,14 +118,14 @@ Deno.test("overdue() shows a due job as pending and keeps its due time", () => {
 
 Deno.test("start() without the handler moves the job to its handler's lane, once, with its due time", () => {
   const job = jobIn("retrying", { runAtMs: NOW_MS - 60_000 });
-  const lacking = { armAheadMs: 0, hasHandler: false };
-  const { state, effects } = start(job, context, lacking);
+  const lacking = { ...PLAIN_TERMS, hasHandler: () => false };
+  const { state, effects } = start(job, {}, context, lacking);
   assert.deepEqual(state, { ...job, state: "pending", waiting: "handler" });
   assert.deepEqual(effects.map(({ kind }) => kind), ["changed"]);
   const { lane, wakeAtMs } = indexingOf(state);
   assert.deepEqual([lane, wakeAtMs], [`job/default%40${job.spec.name}`, NOW_MS - 60_000]);
-  assert.equal(start(state, context, { ...lacking, lane }).state, state);
-  assert.equal(start(state, context, { armAheadMs: 0, lane }).state.state, "running");
+  assert.equal(start(state, { lane }, context, lacking).state, state);
+  assert.equal(start(state, { lane }, context, PLAIN_TERMS).state.state, "running");
 });
 
 Deno.test("handlerKnown() commits a job that waits for its handler without changing it", () => {

@@ -7,12 +7,19 @@
  */
 import type { ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { JobEffect, JobReply } from "./messages.ts";
+import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import type { JobState } from "./state.ts";
 
 /** What a reducer of the job returns. */
 export type JobStep = Step<JobState, JobReply, JobEffect>;
+
+/** What a stage of the decision knows beside the step so far: the job `before` has got `message`. */
+export interface JobChange {
+  readonly before: JobState;
+  readonly message: JobMessage;
+  readonly context: ReducerContext;
+}
 
 /** What the reducers of commands need. A dry run has it too. */
 export type CommandContext = Pick<ReducerContext, "id" | "nowMs">;
@@ -74,10 +81,10 @@ export function refused(state: JobState, why: string): JobStep {
   return unchanged(state, { kind: "refused", state: state.state, why });
 }
 
-/** `step`, whose change says which versions it leaves out, so that event streams don't miss them. */
-export function withSkipped(
+/** Lets the change say which versions it leaves out, so that event streams don't miss them. */
+export function noteSkippedVersions(
   step: JobStep,
-  { skippedVersions }: { readonly skippedVersions?: number },
+  { context: { skippedVersions } }: JobChange,
 ): JobStep {
   if (skippedVersions === undefined) return step;
   const effects = step.effects.map((one) =>

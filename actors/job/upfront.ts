@@ -14,7 +14,14 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { JobMessage } from "./messages.ts";
 import { isWaiting } from "./start.ts";
 import type { JobState } from "./state.ts";
-import { type JobStep, refused, transitionTo, unchanged, withState } from "./step.ts";
+import {
+  type JobChange,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+  withState,
+} from "./step.ts";
 import { NEVER_MS } from "./waits/state.ts";
 import { resume } from "./waits/waiting.ts";
 
@@ -70,12 +77,8 @@ export function parkInsteadOfStart(
   return resume(job, nowMs, (woken) => transitionTo(woken, { state: "pending" }, { nowMs }));
 }
 
-/** `step`, in which `before` has got `message`, with the time that follows for a parked job (upfront.J1). */
-export function withParking(
-  step: JobStep,
-  { before, message }: { readonly before: JobState; readonly message: JobMessage },
-  context: ReducerContext,
-): JobStep {
+/** Sets the time that follows for a parked job (upfront.J1). */
+export function parkOrRelease(step: JobStep, { before, message, context }: JobChange): JobStep {
   const job = step.state;
   if (!job.upfront?.isParked || !isWaiting(job.state) || isBlockedBy(job, "waits")) return step;
   const { nowMs } = context;

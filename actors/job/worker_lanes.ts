@@ -6,7 +6,7 @@
  * that it needs room in memory.
  * @module
  */
-import type { Behaviour } from "../../runtime/actor/behaviour.ts";
+import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { decodeJob, encodeJob, JOB_KIND, label, queueOfLane } from "./codec.ts";
@@ -31,19 +31,29 @@ export function withRoutedJobs<State, Message, Reply, Effect>(
   behaviour: Behaviour<State, Message, Reply, Effect>,
   isForWorkers: IsForWorkers,
 ): Behaviour<State, Message, Reply, Effect> {
-  const route = (draft: Omit<Draft, "shard">) => {
-    if (draft.kind !== JOB_KIND) return draft;
-    // By its index, so that the other jobs need not be decoded.
-    const name = draft.index.labels.find((one) => one.startsWith(NAME))!.slice(NAME.length);
-    if (!isForWorkers({ name, queue: queueOfLane(draft.index.lane)! })) return draft;
-    return { ...draft, ...encodeJob(routed(decodeJob(draft as Snapshot), isForWorkers)) };
-  };
   return {
     ...behaviour,
-    receive: (state, message, context) => {
-      const step = behaviour.receive(state, message, context);
-      const inserts = step.carries?.inserts?.map(route);
-      return inserts === undefined ? step : { ...step, carries: { ...step.carries, inserts } };
-    },
+    receive: (state, message, context) =>
+      withRoutedInserts(behaviour.receive(state, message, context), isForWorkers),
   };
+}
+
+/** The step with its new jobs {@link routed}. */
+export function withRoutedInserts<State, Reply, Effect>(
+  step: Step<State, Reply, Effect>,
+  isForWorkers: IsForWorkers,
+): Step<State, Reply, Effect> {
+  const inserts = step.carries?.inserts?.map((draft) => routedDraft(draft, isForWorkers));
+  return inserts === undefined ? step : { ...step, carries: { ...step.carries, inserts } };
+}
+
+function routedDraft(
+  draft: Omit<Draft, "shard">,
+  isForWorkers: IsForWorkers,
+): Omit<Draft, "shard"> {
+  if (draft.kind !== JOB_KIND) return draft;
+  // By its index, so that the other jobs need not be decoded.
+  const name = draft.index.labels.find((one) => one.startsWith(NAME))!.slice(NAME.length);
+  if (!isForWorkers({ name, queue: queueOfLane(draft.index.lane)! })) return draft;
+  return { ...draft, ...encodeJob(routed(decodeJob(draft as Snapshot), isForWorkers)) };
 }

@@ -1,5 +1,5 @@
 /**
- * Turns: the job's side of ordered keys, as a wrapper around the behaviours that change or create jobs.
+ * Turns: the job's side of ordered keys, as stages of a job's decision, and a wrapper for other actors that create jobs.
  *
  *     no ticket ──joins──▶ held ──called by its key──▶ has the turn ──ends, or moves to another key──▶ no ticket
  *
@@ -23,11 +23,19 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, encodeJob, JOB_KIND, queueOfLane } from "../job/codec.ts";
-import type { JobEffect, JobMessage, JobReply } from "../job/messages.ts";
+import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
-import { DONE, type JobStep, refused, transitionTo, unchanged, withState } from "../job/step.ts";
+import {
+  DONE,
+  type JobChange,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+  withState,
+} from "../job/step.ts";
 import { entryId, leavingTicket, orderedKeyId, ticketOf } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
@@ -48,7 +56,9 @@ export interface CreatesJobs {
   readonly lastJoin?: string;
 }
 
-type JobBehaviour = Behaviour<JobState, JobMessage, JobReply, JobEffect>;
+interface TurnTerms {
+  readonly isOrdered: IsOrdered;
+}
 
 /** The id of the ordered key of a job that has a concurrency key. */
 export function keyIdOf({ queue, concurrencyKey }: JobSpec): ActorId {
@@ -110,47 +120,73 @@ export function heldDraft(draft: Omit<Draft, "shard">, ticket: string): Omit<Dra
   return { ...draft, ...encodeJob({ ...job, turn: { ticket, isHeld: true } }) };
 }
 
-/** The behaviour of jobs, with turns. */
-export function withTurns(jobs: JobBehaviour, isOrdered: IsOrdered): JobBehaviour {
-  const needsTurn = ({ spec }: JobState) => takesPlace(spec) && isOrdered(spec.queue);
-  return {
-    ...jobs,
-    wakesSoon: (job) =>
-      job.turn?.isHeld === false && job.state === "pending" || jobs.wakesSoon?.(job) === true,
-    receive: (job, message, context) => {
-      if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
-        if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
-        if (job.turn === undefined && needsTurn(job) && mayHavePlace(job)) {
-          if (!isFollowed(job)) {
-            return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
-          }
-          if (job.keyWarning === undefined) job = withoutPlace(job, context.nowMs);
-        }
-      }
-      // Version 0.7.0 gave places to such jobs.
-      if (message.kind === "your-turn" && job.turn !== undefined && !mayHavePlace(job)) {
-        return moved(refused(job, "it waits for its parents"), { job, joins: false, context });
-      }
-      const step = jobs.receive(job, message, context);
-      const after = step.state;
-      if (after === job) return step;
-      const isOver = !mayHavePlace(after);
-      const hasMoved = after.spec.queue !== job.spec.queue ||
-        after.spec.concurrencyKey !== job.spec.concurrencyKey;
-      const joins = !isOver && (hasMoved || !mayHavePlace(job)) && needsTurn(after) &&
-        !isBlockedBy(after, "parents");
-      if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
-        const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
-        return withNewJobsHeld(moved(step, { job, joins, afterMs, context }), {
-          isOrdered,
-          context,
-        });
-      }
-      // A job that gets another spec is made anew, and keeps its place (order.T2).
-      const kept = job.turn && !after.turn ? withTurn(step, job.turn) : step;
-      return withNewJobsHeld(kept, { isOrdered, context });
-    },
-  };
+/** The answer to a message that comes out of the job's turn; undefined: the job may receive it. */
+export function awaitTurn(
+  job: JobState,
+  message: JobMessage,
+  context: ReducerContext,
+  terms: TurnTerms,
+): JobStep | undefined {
+  if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
+    if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
+    if (lacksPlace(job, terms) && !isFollowed(job)) {
+      return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
+    }
+  }
+  // Version 0.7.0 gave places to such jobs.
+  if (message.kind === "your-turn" && job.turn !== undefined && !mayHavePlace(job)) {
+    return moved(refused(job, "it waits for its parents"), { job, joins: false, context });
+  }
+  return undefined;
+}
+
+/** The job with a warning, if {@link awaitTurn} lets it start without a place. */
+export function noteMissingPlace(
+  job: JobState,
+  { kind }: JobMessage,
+  { nowMs }: ReducerContext,
+  terms: TurnTerms,
+): JobState {
+  const mustWarn = kind === "start" && job.keyWarning === undefined && isWaiting(job.state) &&
+    lacksPlace(job, terms);
+  return mustWarn ? withoutPlace(job, nowMs) : job;
+}
+
+/** Lets a job that has ended, moved or come back leave or join its ordered key (order.T3). */
+export function joinOrLeaveKey(
+  step: JobStep,
+  { before: job, message, context }: JobChange,
+  terms: TurnTerms,
+): JobStep {
+  const after = step.state;
+  const isOver = !mayHavePlace(after);
+  const hasMoved = after.spec.queue !== job.spec.queue ||
+    after.spec.concurrencyKey !== job.spec.concurrencyKey;
+  const joins = !isOver && (hasMoved || !mayHavePlace(job)) && needsTurn(after, terms) &&
+    !isBlockedBy(after, "parents");
+  if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
+    const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
+    return moved(step, { job, joins, afterMs, context });
+  }
+  // A job that gets another spec is made anew, and keeps its place (order.T2).
+  return job.turn && !after.turn ? withTurn(step, job.turn) : step;
+}
+
+/** Lets the jobs that a job creates join their ordered keys. */
+export function holdNewJobs(
+  step: JobStep,
+  { context }: JobChange,
+  { isOrdered }: TurnTerms,
+): JobStep {
+  return step.carries?.inserts === undefined ? step : withNewJobsHeld(step, { isOrdered, context });
+}
+
+function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
+  return takesPlace(spec) && isOrdered(spec.queue);
+}
+
+function lacksPlace(job: JobState, terms: TurnTerms): boolean {
+  return job.turn === undefined && needsTurn(job, terms) && mayHavePlace(job);
 }
 
 /** A behaviour whose new jobs join their ordered keys, in the order of their inserts. */

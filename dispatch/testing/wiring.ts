@@ -3,7 +3,7 @@
  * @module
  */
 import { JobEvents } from "../../actors/job/events.ts";
-import { NO_QUOTAS } from "../../actors/job/testing/wiring.ts";
+import { NO_QUOTAS, PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
@@ -17,17 +17,15 @@ import { HistoryGate } from "../history_gate_driver.ts";
 import { Slots } from "../slots.ts";
 import { RemoteWorkers } from "../workers/remote_workers_driver.ts";
 import { claimantOf } from "../../runtime/testing/controlled_store.ts";
+import { commonRevision } from "../../services/versions/revisions.ts";
+import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 
 /** No node is too old for anything, memory never runs short, and there are no quotas or cooldowns. */
 export function plainAttemptOptions(clock: Clock) {
   return {
     mayEndWithLog: () => true,
     whyNoWaits: () => null,
-    hasRevision: () => true,
-    hasHoldRevision: () => true,
-    hasStartsRevision: () => true,
-    hasOrderRevision: () => true,
-    hasStreamRevision: () => true,
+    revision: () => commonRevision(OPEN_GATE),
     valueBytesMax: () => undefined,
     quotas: NO_QUOTAS,
     coolDown: () => Promise.resolve(),
@@ -54,6 +52,7 @@ export function idleWorkers(): RemoteWorkers {
   const shared = { ...plainAttemptOptions(clock), clock, log, system };
   return new RemoteWorkers({
     ...shared,
+    settings: PLAIN_SETTINGS,
     self,
     attempts: new Attempts({ ...shared, signal: () => {}, isInCluster: false }),
     nodes: new Nodes(self.boot),

@@ -81,8 +81,7 @@ export interface HeartbeatAnswer {
 }
 
 export interface LeasesOptions
-  extends
-    Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "hasRevision" | "onLoss"> {
+  extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "revision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
   readonly mayWork: () => boolean;
@@ -117,7 +116,7 @@ export class Leases {
   #isLooking = false;
 
   constructor(options: LeasesOptions) {
-    const { clock, slots, registry, neighbours, hasRevision, onLoss } = options;
+    const { clock, slots, registry, neighbours, revision, onLoss } = options;
     this.#options = options;
     this.storeTimeouts = new TimeoutQueue(clock, STORE_WAIT_MS);
     this.#host = {
@@ -125,7 +124,7 @@ export class Leases {
       slots,
       registry,
       neighbours,
-      hasRevision,
+      revision,
       onLoss,
       supervisor: options.self.boot,
       hooks: undefined,

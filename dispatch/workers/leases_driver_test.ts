@@ -4,6 +4,7 @@ import { orderOf } from "../testing/dispatch_fixture.ts";
 import type { LeaseTerms } from "./lease_driver.ts";
 import { Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
 import type { Report } from "./protocol.ts";
+import { REVISION } from "../../actors/job/attempt/waits.ts";
 
 const SENDER = { id: "w", key: { name: "k", namespaces: null } } as Sender;
 
@@ -19,7 +20,7 @@ function setup() {
     registry: { get() {} },
     neighbours: { endedUnreported() {} },
     mayWork: () => true,
-    hasRevision: () => true,
+    revision: () => REVISION,
     unheard: () => () => false,
     onLoss() {},
     endPolls() {},

@@ -56,7 +56,7 @@ export interface ProbationsOptions {
   readonly regroup: () => void;
   readonly isEnabled: boolean;
   /** The setting `workers.retryOnProbation`. */
-  readonly retriesEarly?: boolean | undefined;
+  readonly retriesEarly: boolean;
 }
 
 /** One per node. */

@@ -16,6 +16,7 @@ function setup(takers = ["a", "b"]) {
     pools: { takersOf: () => () => takers, setProbations() {} },
     regroup: () => {},
     isEnabled: true,
+    retriesEarly: false,
   });
   /** Each `x` is a failure, and each `.` a success. */
   const end = (id: string, ends: string, { name = "mail", failure = "error" } = {}) =>

@@ -53,6 +53,7 @@ import type { TakeRequest } from "./take_driver.ts";
 import { WorkerDispatcher } from "./worker_dispatcher_driver.ts";
 import { WorkerPools } from "./worker_pools.ts";
 import { Trials } from "./trials_driver.ts";
+import type { NodeSettings } from "../../actors/node_settings.ts";
 
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
 export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
@@ -72,9 +73,7 @@ export interface RemoteWorkersOptions extends
   };
   readonly nodes: Nodes;
   readonly events: Pick<JobEvents, "subscribe">;
-  /** False: workers get jobs however many they fail. */
-  readonly usesProbation?: boolean;
-  readonly retriesOnProbation?: boolean | undefined;
+  readonly settings: NodeSettings;
 }
 
 /** What one node supervises for one worker. */
@@ -284,7 +283,7 @@ export class RemoteWorkers implements Runner {
   }
 
   #probationsIn(pools: WorkerPools): Probations {
-    const { clock, log, usesProbation = true } = this.#options;
+    const { clock, log, settings: { workers } } = this.#options;
     return new Probations({
       clock,
       log,
@@ -292,8 +291,8 @@ export class RemoteWorkers implements Runner {
       registry: this.registry,
       pools,
       regroup: () => this.dispatcher.regroup(),
-      isEnabled: usesProbation,
-      retriesEarly: this.#options.retriesOnProbation,
+      isEnabled: workers.probation,
+      retriesEarly: workers.retryOnProbation,
     });
   }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setup } from "../testing/setup.ts";
+import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 
 const HOOK = { type: "webhook", url: "https://hooks.example/hidden-path", secret: "hidden-key" };
 
@@ -105,7 +106,7 @@ Deno.test("a rule is stored with a warning for each part that can have no effect
 });
 
 Deno.test("a change of a mail channel keeps what it leaves out, and warns of a bare password", async () => {
-  const { ask } = setup({ keepsRequireTls: true });
+  const { ask } = setup({ settings: { ...PLAIN_SETTINGS, alerts: { keepRequireTls: true } } });
   const put = async (body: object) =>
     (await ask("PUT /alerts/channels/mail", { body: { type: "email", ...body } })).json;
   const [from, to] = ["orrery@example.com", ["ops@example.com"]];

@@ -23,7 +23,7 @@ import {
   type Caller,
   unauthorized,
 } from "./access_requirements.ts";
-import { type CallerServices, withinNamespaces } from "../../services/access/caller.ts";
+import type { CallerServices } from "../../services/access/caller.ts";
 import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
 import { defaultQueue, type JobDefaults } from "../jobs/job_request.ts";
 import { readCredentials } from "./credentials.ts";
@@ -31,8 +31,7 @@ import type { KeyRing } from "../../services/keys/key_ring.ts";
 import type { JwtVerifier } from "./jwt/verifier_driver.ts";
 import { signInFirst } from "./oidc/paths.ts";
 import type { SignIn } from "./oidc/sign_in_driver.ts";
-import { withKeyLimits } from "../../services/access/key_limits.ts";
-import { withCallerName } from "../../services/access/caller_name.ts";
+import { servicesFor } from "../../services/access/caller_wrappers.ts";
 import { looksLikeJwt } from "./jwt/token.ts";
 
 /** How callers prove who they are. */
@@ -153,11 +152,7 @@ export class Guard {
   #callerOf(principal: Principal): Caller {
     const known = this.#callers.get(principal);
     if (known !== undefined) return known;
-    const isKnown = principal !== ANONYMOUS_FULL_ACCESS && principal !== ANONYMOUS_NO_ACCESS;
-    const services = isKnown ? withCallerName(this.#services, principal.name) : this.#services;
-    const own = withinNamespaces(services, principal.namespaces);
-    const { limits } = principal;
-    const { jobs, schedules, flows } = limits ? withKeyLimits(own, limits) : own;
+    const { jobs, schedules, flows } = servicesFor(principal, this.#services);
     const { declaredRetry, inheritsRetry, queueOf, optionsOf } = this.#handlers;
     const caller: Caller = {
       jobs,

@@ -34,7 +34,12 @@ Deno.test("Guard.authorize() answers at once for keys, and makes one caller of e
   const security = { keys, limiter: new RateLimiter({ clock }) };
   const { jobs, schedules, node } = setup();
   const services = { jobs, schedules, node, flows: {} as never };
-  const guard = new Guard(services, { security, clock, declaredRetry: () => undefined });
+  const guard = new Guard(services, {
+    security,
+    clock,
+    inheritsRetry: false,
+    declaredRetry: () => undefined,
+  });
   const headers = new Headers({ "x-api-key": "root" });
   const first = guard.authorize(headers, { scope: "admin", over: "cluster" });
   assert.ok(!(first instanceof Promise) && !(first instanceof DeniedCaller));
@@ -183,6 +188,7 @@ Deno.test("a caller that was let in is refused at the next check once its key is
   const guard = new Guard({ jobs, schedules, flows: {} as never }, {
     security,
     clock,
+    inheritsRetry: false,
     declaredRetry: () => undefined,
   });
   const caller = await guard.authorize(new Headers({ "x-api-key": "root" }), "known");

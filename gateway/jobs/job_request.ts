@@ -206,7 +206,7 @@ export interface JobDefaults {
   /** What the handler's own retry rules come to. */
   readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** The default of `retry.inherit`. */
-  readonly inheritsRetry?: boolean | undefined;
+  readonly inheritsRetry: boolean;
   /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
   readonly queueOf?: QueueOf | undefined;
   /** The other options that the handler declares; absent: none declares any. */

@@ -45,8 +45,7 @@ const handlerSchema = z.object({
 /** The schedules that a handler declares. The paths of errors begin at the handler. */
 export function readDeclaredSchedules(
   handler: ScheduledHandler,
-  retention = RETENTION_DEFAULT,
-  inheritsRetry = false,
+  { retention, inheritsRetry }: Pick<JobDefaults, "retention" | "inheritsRetry">,
 ): Checked<DeclaredSchedule[]> {
   const payloads = [handler.schedulePayload].flat();
   const value: DeclaredSchedule[] = [];
@@ -103,7 +102,11 @@ function readOne(
 
 /** What is wrong with a handler's schedule, if it has one. */
 export function declaredScheduleErrors(handler: ScheduledHandler): readonly FieldError[] {
-  const read = readDeclaredSchedules(handler);
+  // The node's settings only fill in values, so they make no schedule right or wrong.
+  const read = readDeclaredSchedules(handler, {
+    retention: RETENTION_DEFAULT,
+    inheritsRetry: false,
+  });
   return read.ok ? [] : read.errors;
 }
 

@@ -4,7 +4,11 @@ import { DST_AUTO, READING, SCHEDULE_DEFAULTS } from "../../actors/schedule/spec
 import { scheduleRequestSchema, scheduleSpec } from "./schedule_request.ts";
 import { check } from "../schemas/validate.ts";
 
-const DEFAULTS = { retention: { completedMs: 1, failedMs: 2 }, retryOf: () => undefined };
+const DEFAULTS = {
+  retention: { completedMs: 1, failedMs: 2 },
+  inheritsRetry: false,
+  retryOf: () => undefined,
+};
 
 function spec(fields: Record<string, unknown>) {
   const checked = check(scheduleRequestSchema, { job: { name: "mail" }, ...fields });

@@ -54,7 +54,7 @@ export interface KnownHandlers {
   /** The retry rules of this handler, if a node or a connected worker has it. */
   declaredRetry(name: string): RetryRules | undefined;
   /** The default of `retry.inherit` in new jobs. */
-  readonly inheritsRetry?: boolean | undefined;
+  readonly inheritsRetry: boolean;
   /** Tells whether the handler of such a job declares `at-most-once`. */
   readonly isAtMostOnce?: ((name: string, queue: string | undefined) => boolean) | undefined;
 }
@@ -76,7 +76,7 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
   };
 }
 
-const ANY_SENDER: Sender = { declaredRetry: () => undefined };
+const ANY_SENDER: Sender = { declaredRetry: () => undefined, inheritsRetry: false };
 
 /** A part that whoever resolves an address on its way takes for a step through folders. */
 const STEP = /(^|\/)\.\.?(\/|$)/;

@@ -6,7 +6,7 @@ import { incidentBehaviour } from "../../actors/alert/incident/behaviour.ts";
 import { settingsBehaviour } from "../../actors/alert/settings/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { AlertSettingsService } from "../../services/alerts/settings_service.ts";
-import { flowBehaviour } from "../../actors/flow/behaviour.ts";
+import { plainFlowBehaviour } from "../../actors/flow/testing/wiring.ts";
 import { IdMaker, type InstanceId } from "../../runtime/ids.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { Alerts } from "../../services/alerts/alert_service.ts";
@@ -36,6 +36,7 @@ import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { createRecordService } from "../../services/records/record_service.ts";
 import { ReplayService } from "../../services/replays/replay_service.ts";
 import { WorkerService } from "../../services/workers/worker_service.ts";
+import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 
 /** A request in short: objects become JSON. */
 export interface TestRequest {
@@ -82,7 +83,7 @@ export function fakeServices(
   const node = new FakeNode();
   const schedules = new FakeScheduleService(clock);
   const calendars = new FakeCalendarService();
-  const flowSystem = new FakeSystem(clock.wallMs()).host(flowBehaviour);
+  const flowSystem = new FakeSystem(clock.wallMs()).host(plainFlowBehaviour);
   const flows = createFlowService({ ...PLAIN_FLOWS, system: flowSystem, clock, ids });
   const alertSystem = new FakeSystem(clock.wallMs()).host(
     incidentBehaviour(() => [], { installation: () => undefined }),
@@ -139,7 +140,7 @@ export function fakeServices(
     }),
     replays: new ReplayService(flowSystem, () => {
       throw new Error("this gateway reads no submissions of handlers");
-    }),
+    }, PLAIN_SETTINGS),
     records: createRecordService(flowSystem, () => Promise.resolve()),
     replayWarnings: () => Promise.resolve([]),
     jobs,
@@ -175,6 +176,7 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     log: () => {},
     memory: new MemoryBudget(clock),
     versions: OPEN_GATE,
+    settings: PLAIN_SETTINGS,
     retryOf: () => undefined,
     queueOf: () => undefined,
     optionsOf: () => undefined,

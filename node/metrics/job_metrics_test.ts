@@ -12,6 +12,7 @@ import { readExposition, valueOf } from "../../runtime/telemetry/testing/exposit
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { JobMetrics } from "./job_metrics.ts";
 import { JobSeriesRegistry } from "./job_series.ts";
+import { PLAIN_TERMS } from "../../actors/job/testing/wiring.ts";
 
 const SHARD = 0 as ShardId;
 const ERROR = { name: "Error", message: "no" };
@@ -34,11 +35,11 @@ function setup() {
 
 const OF = { queue: "default", name: "noop" };
 const endedBy = (outcome: AttemptOutcome, job = jobIn("running")) =>
-  ended(job, { token: TOKEN, outcome }, contextOf());
+  ended(job, { token: TOKEN, outcome }, contextOf(), PLAIN_TERMS);
 
 Deno.test("changed() counts the states that jobs enter, and no change within one", async () => {
   const { step, value } = setup();
-  step(start(jobIn("pending"), contextOf(), { armAheadMs: 0 }));
+  step(start(jobIn("pending"), {}, contextOf(), { ...PLAIN_TERMS, armAheadMs: 0 }));
   step(checkpoint(jobIn("running"), { kind: "checkpoint", token: TOKEN, value: "1" }, contextOf()));
   step(endedBy({ kind: "ok", result: "null" }));
   const name = "orrery_job_transitions_total";
@@ -78,11 +79,14 @@ Deno.test("changed() counts a missed service level once", async () => {
   const { step, value } = setup();
   const sla = { startWithinMs: 10, finishWithinMs: 20 };
   const spec = specOf({ sla, runAtMs: NOW_MS - 15 });
-  const started = start(jobIn("pending", { spec }), contextOf(), { armAheadMs: 0 });
+  const started = start(jobIn("pending", { spec }), {}, contextOf(), {
+    ...PLAIN_TERMS,
+    armAheadMs: 0,
+  });
   step(started);
   const outcome: AttemptOutcome = { kind: "ok", result: "null" };
   const message = { token: started.state.running?.token ?? "", outcome };
-  step(ended(started.state, message, contextOf({ nowMs: NOW_MS + 100 })));
+  step(ended(started.state, message, contextOf({ nowMs: NOW_MS + 100 }), PLAIN_TERMS));
   const name = "orrery_job_sla_breaches_total";
   assert.equal(await value(name, { ...OF, level: "start" }), 1);
   assert.equal(await value(name, { ...OF, level: "finish" }), 1);

@@ -16,6 +16,7 @@ import {
 } from "../../runtime/telemetry/testing/exposition_reader.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { Metrics } from "./metrics.ts";
+import { PLAIN_TERMS } from "../../actors/job/testing/wiring.ts";
 
 const DEPLOY = new URL("../../deploy/", import.meta.url);
 const PAGE = new URL("../../docs/reference/metrics.md", import.meta.url);
@@ -99,7 +100,7 @@ async function everything(): Promise<ReadonlyMap<string, ReadMetric>> {
     },
   });
   metrics.jobs.submitting()({ kind: "taken", id: "a" });
-  const { effects } = start(jobIn("pending"), contextOf(), { armAheadMs: 0 });
+  const { effects } = start(jobIn("pending"), {}, contextOf(), { ...PLAIN_TERMS, armAheadMs: 0 });
   for (const effect of effects) if (effect.kind === "changed") metrics.jobs.changed([effect]);
   const order = { key: { token: "t" }, name: "noop", notBeforeMs: NOW_MS } as AttemptOrder;
   slots.reserve(laneOf(specOf().queue));

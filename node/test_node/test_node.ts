@@ -112,7 +112,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     shards: SHARDS,
     boot: parts.boot ?? BOOT,
     hasOwnStore: true,
-    failsOnMismatch: parts.holdsJobs ? undefined : () => true,
+    ...(!parts.holdsJobs && { failsOnMismatch: () => true }),
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
   const strict = parts.strict ?? config.handlers.strict;
@@ -136,7 +136,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     streamReads++;
     read.catch(() => {}).finally(() => streamReads--);
   };
-  const services = servicesOf({ ...node, executor, onStreamRefresh });
+  const { services } = servicesOf({ ...node, executor, onStreamRefresh });
   const gateway = createGateway(
     { ...services, node: nodeService(config, { system, slots, executor }) },
     { ...gatewayOptionsOf(node), pages: false },

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { flowBehaviour } from "../../actors/flow/behaviour.ts";
+import { plainFlowBehaviour } from "../../actors/flow/testing/wiring.ts";
 import { decodeFlow, draftOfFlow, encodeFlow } from "../../actors/flow/codec.ts";
 import { flowActorId, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
@@ -16,7 +16,7 @@ import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
 const SECRET = "max.example";
 
 function setup() {
-  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(flowBehaviour);
+  const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(plainFlowBehaviour);
   const plant = (id: string, job = jobIn("completed")) =>
     void system.insert(draftOfState(job, actorId(id)));
   return { system, plant };

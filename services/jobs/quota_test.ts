@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { flowBehaviour } from "../../actors/flow/behaviour.ts";
+import { plainFlowBehaviour } from "../../actors/flow/testing/wiring.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { Quotas } from "../../actors/job/quota/quotas_driver.ts";
@@ -21,7 +21,7 @@ const FULL = { name: "Refused", reason: "storage-full" };
 /** A namespace `team` of 1 MiB, which holds four large payloads. */
 function setup() {
   const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(uniqueKeyBehaviour)
-    .host(flowBehaviour);
+    .host(plainFlowBehaviour);
   const quotas = new Quotas({
     clock: { monotonicMs: () => system.nowMs },
     storage: [{ namespace: "team", mib: 1 }],

@@ -6,7 +6,7 @@
  */
 import type { PauseScope } from "../../actors/job/attempt/postponement.ts";
 import type { JobEvent, JobSubscriber } from "../../actors/job/events.ts";
-import type { Passage, ProgressTerms } from "../../actors/job/postponements.ts";
+import type { Passage } from "../../actors/job/postponements.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
@@ -17,7 +17,7 @@ const TELL_EVERY_MS = 1_000;
 const PLACES_MAX = 20_000;
 const CHANNEL_SINCE = "0.9.0";
 
-interface PassagesOptions extends Pick<ProgressTerms, "resetsPostponements"> {
+interface PassagesOptions {
   readonly clock: Clock;
   readonly nodes: Nodes;
 }
@@ -28,8 +28,7 @@ interface Notice {
 }
 
 /** One per node. */
-export class Passages implements ProgressTerms, JobSubscriber {
-  readonly resetsPostponements: boolean;
+export class Passages implements JobSubscriber {
   readonly #options: PassagesOptions;
   /** By place, the oldest first. `toldAtMs`: when all nodes last heard of that place. */
   readonly #latest = new Map<string, Passage & { readonly toldAtMs: number }>();
@@ -37,7 +36,6 @@ export class Passages implements ProgressTerms, JobSubscriber {
 
   constructor(options: PassagesOptions) {
     this.#options = options;
-    this.resetsPostponements = options.resetsPostponements;
     this.#notices = options.nodes.channel("pause/passed", (notice: Notice) => this.#note(notice));
   }
 

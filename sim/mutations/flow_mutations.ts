@@ -7,9 +7,9 @@ import type { Mutation } from "./mutation.ts";
 
 /** `behaviour` that records another status of its nodes than they have. */
 function noting(
-  behaviour: typeof flowBehaviour,
+  behaviour: ReturnType<typeof flowBehaviour>,
   change: (nodes: string) => string,
-): typeof flowBehaviour {
+): ReturnType<typeof flowBehaviour> {
   return {
     ...behaviour,
     receive: (state, message, context) => {

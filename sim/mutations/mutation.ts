@@ -55,7 +55,7 @@ export interface Mutation {
     behaviour: JobBehaviour,
     perform: Perform<JobEffect>,
   ) => JobBehaviour;
-  readonly flow?: (behaviour: typeof flowBehaviour) => typeof flowBehaviour;
+  readonly flow?: (behaviour: ReturnType<typeof flowBehaviour>) => ReturnType<typeof flowBehaviour>;
   readonly deadline?: (behaviour: OutboxBehaviour<null>) => OutboxBehaviour<null>;
   readonly uniqueKey?: (behaviour: typeof uniqueKeyBehaviour) => typeof uniqueKeyBehaviour;
   readonly orderedKey?: (behaviour: typeof orderedKeyBehaviour) => typeof orderedKeyBehaviour;

@@ -38,7 +38,11 @@ export interface SimExecutorOptions {
   readonly own?: ReadonlyMap<string, (ctx: unknown, payload: unknown) => Promise<unknown>>;
 }
 
-const readCall = readSubmission({ retention: RETENTION_DEFAULT, retryOf: () => undefined });
+const readCall = readSubmission({
+  retention: RETENTION_DEFAULT,
+  inheritsRetry: false,
+  retryOf: () => undefined,
+});
 
 interface Live {
   readonly order: AttemptOrder;

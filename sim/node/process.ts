@@ -64,6 +64,7 @@ import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 import { plainAttemptOptions } from "../../dispatch/testing/wiring.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
+import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 
 /** Entries of an outbox that are told at once: few, so that some wait. */
 const ENTRIES_AWAKE_MAX = 4;
@@ -175,19 +176,24 @@ export class SimProcess {
       chance,
       slots: this.slots,
       permitGatesMax: options.permitGatesMax,
-      usesProbation: options.hasProtections,
-      retriesOnProbation: options.retriesOnProbation,
+      settings: {
+        ...PLAIN_SETTINGS,
+        jobs: { progressResetsPostponements: true, dropRemovedRetry: true },
+        schedules: { flowDeadlinesFromFire: true },
+        workers: {
+          probation: options.hasProtections ?? true,
+          retryOnProbation: options.retriesOnProbation ?? false,
+        },
+      },
+      beginTrace: undefined,
+      failsOnMismatch: () => false,
       report: () => [],
       pauses: new NamedPauses(),
       runsAtMostOnce: () => false,
       maxPostponementsOf: () => undefined,
       collects: () => false,
-      progressResetsPostponements: true,
-      dropsRemovedRetry: true,
-      flowDeadlinesFromFire: true,
       keyRules: {
         inherits: () => false,
-        submittedTakePlace: true,
         isOrdered,
         defaultKeyOf: () => undefined,
         restraintOf: () => undefined,

@@ -103,7 +103,7 @@ export class WholeNode {
     useHandlers(executor.handlers(), node);
     const parts = { ...node, executor };
     const services = {
-      ...servicesOf(parts),
+      ...servicesOf(parts).services,
       node: nodeServiceOf(parts, { url: `http://${claimant.node}`, options: { config, log } }),
     };
     void this.#start(() => createGateway(services, { ...gatewayOptionsOf(node), pages: false }));

@@ -38,6 +38,7 @@ async function sourceOf(bodies: readonly string[]) {
   };
   const made = jobTemplate({ name: "index", collect: { wait: 3_600_000, size: 3 } }, {
     retention: RETENTION_DEFAULT,
+    inheritsRetry: false,
     retryOf: () => undefined,
     valueBytesMax: VALUE_BYTES_MAX,
     takesItems: true,

@@ -20,7 +20,7 @@ import { JobEvents, observersBy } from "../../job/events.ts";
 import type { JobEffect, JobMessage, JobReply } from "../../job/messages.ts";
 import type { JobState } from "../../job/state.ts";
 import { contextOf } from "../../job/testing/samples.ts";
-import { flowBehaviour } from "../behaviour.ts";
+import { plainFlowBehaviour } from "./wiring.ts";
 import { decodeFlow, draftOfFlow } from "../codec.ts";
 import { FlowDriver } from "../flow_driver.ts";
 import { callbackId, flowActorId, flowJobId } from "../ids.ts";
@@ -112,7 +112,7 @@ export class FlowWorld {
 
   /** Sends a message to the flow; returns its reply. `dies`: the node dies between the commit and the effects. */
   tell(message: FlowMessage, { dies = false } = {}): FlowReply | undefined {
-    const step = this.#receive(ACTOR, flowBehaviour, message);
+    const step = this.#receive(ACTOR, plainFlowBehaviour, message);
     if (dies) this.die();
     else for (const effect of step?.effects ?? []) this.#perform(effect);
     return step?.reply;

@@ -9,6 +9,7 @@ import { withBreaches } from "../deadlines/sla.ts";
 import { overdue, start } from "../start.ts";
 import type { JobState } from "../state.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "../testing/samples.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const HOUR_MS = 3_600_000;
 const context = contextOf();
@@ -16,7 +17,7 @@ const context = contextOf();
 function postpone(job: JobState = jobIn("running"), toMs = NOW_MS + HOUR_MS): JobState {
   const error = { name: "Postponed", message: "as asked" };
   const outcome: AttemptOutcome = { kind: "interrupted", error, postponedToMs: toMs };
-  return ended(job, { token: TOKEN, outcome }, context).state;
+  return ended(job, { token: TOKEN, outcome }, context, PLAIN_TERMS).state;
 }
 
 Deno.test("a postponed job is scheduled again; no attempt is spent, and what it kept stays", () => {
@@ -40,7 +41,7 @@ Deno.test("the next attempt has the same number, reads earlier steps, and begins
   const later = contextOf({ nowMs: NOW_MS + HOUR_MS });
   const due = overdue(job, later).state;
   assert.equal(due.state, "pending");
-  const { state, effects: [run] } = start(due, later, { armAheadMs: 0 });
+  const { state, effects: [run] } = start(due, {}, later, { ...PLAIN_TERMS, armAheadMs: 0 });
   assert.deepEqual([state.running?.number, state.progress], [1, 40]);
   assert.ok(run?.kind === "run" && run.repeated);
   assert.equal(run.order.notBeforeMs, NOW_MS + HOUR_MS);

@@ -11,7 +11,9 @@ import type { Submission } from "../submitting/submission.ts";
 import type { EmitReport } from "./chunks.ts";
 import type { ErrorReport } from "./error.ts";
 
-/** The revision of the worker protocol that has tries of steps, undo, continuing, and stored empty fan-outs. */
+/** The revision of the worker protocol that every node knows. Attempts and reports don't name it. */
+export const FIRST_REVISION = 1;
+/** The revision that has tries of steps, undo, continuing, and stored empty fan-outs. */
 export const REVISION = 2;
 /** The one that holds jobs, and has cursors and undos of calls. Only attempts name it: reports need not. */
 export const HOLD_REVISION = 3;

@@ -19,7 +19,7 @@ import type { JobMessage } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
 import type { JobState } from "../state.ts";
-import { type JobStep, transitionTo, unchanged, withState } from "../step.ts";
+import { type JobChange, type JobStep, transitionTo, unchanged, withState } from "../step.ts";
 import {
   type Addition,
   additionOf,
@@ -88,13 +88,13 @@ function added(
 }
 
 /**
- * `step`, which any other message has made of the job `before`, with what follows for its list. It closes when the job
+ * Applies what follows for the job's list from any message but `collect`. It closes when the job
  * starts or ends, or when a user changes whom it belongs to. A closed one may get another payload.
  */
-export function withListSettled(step: JobStep, before: JobState): JobStep {
+export function settleList(step: JobStep, { before, message }: JobChange): JobStep {
   const { state } = step;
   const { spec } = state;
-  if (!spec.collect) return step;
+  if (!spec.collect || message.kind === "collect") return step;
   if (!isOpen(spec)) {
     if (spec.payload === before.spec.payload) return step;
     const collect = { ...spec.collect, count: countOf(spec) };

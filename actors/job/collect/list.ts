@@ -55,9 +55,9 @@ export type Collects = (job: Pick<JobSpec, "name" | "queue">) => boolean;
  * The spec of a job that continues as new with this payload. A handler that collects has got a list, even if the job is
  * from before its declaration, so the list that it passes on is a whole one.
  */
-export function withContinuedList(spec: JobSpec, collects: Collects | undefined): JobSpec {
+export function withContinuedList(spec: JobSpec, collects: Collects): JobSpec {
   const isUnmarked = spec.collect === undefined && spec.payload.startsWith("[");
-  return isUnmarked && collects?.(spec) ? { ...spec, collect: false } : spec;
+  return isUnmarked && collects(spec) ? { ...spec, collect: false } : spec;
 }
 
 /** What came of offering items to a list. */

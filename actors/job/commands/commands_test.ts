@@ -5,6 +5,7 @@ import { cancel, runNow, supersede } from "./commands.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "../testing/samples.ts";
 import { plainJobBehaviour } from "../testing/wiring.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const context = contextOf();
 
@@ -12,7 +13,7 @@ Deno.test("cancel() of a waiting job is final: it never starts (job.J5)", () => 
   for (const state of ["scheduled", "pending", "retrying"] as const) {
     const cancelled = cancel(jobIn(state, { runAtMs: NOW_MS }), context).state;
     assert.deepEqual([cancelled.state, cancelled.finishedAtMs], ["cancelled", NOW_MS]);
-    const started = start(cancelled, context, { armAheadMs: 40 });
+    const started = start(cancelled, {}, context, { ...PLAIN_TERMS, armAheadMs: 40 });
     assert.equal(started.state, cancelled);
     assert.deepEqual(started.effects, []);
   }
@@ -114,9 +115,9 @@ Deno.test("supersede() leaves a job that has started, or has ended, unchanged", 
 
 Deno.test("a start under way finds a superseded job not due, or runs its new spec (job.J5)", () => {
   const later = supersede(jobIn("pending"), { ...LATER, runAtMs: NOW_MS + 1_000 }, context).state;
-  assert.equal(start(later, context, { armAheadMs: 40 }).state, later);
+  assert.equal(start(later, {}, context, { ...PLAIN_TERMS, armAheadMs: 40 }).state, later);
   const now = supersede(jobIn("pending"), LATER, context).state;
-  const [effect] = start(now, context, { armAheadMs: 40 }).effects;
+  const [effect] = start(now, {}, context, { ...PLAIN_TERMS, armAheadMs: 40 }).effects;
   assert.equal(effect?.kind === "run" && effect.order.payload, LATER.payload);
 });
 

@@ -5,6 +5,7 @@ import { retry } from "./retry.ts";
 import { start } from "../start.ts";
 import { decodeBody } from "../stored/body.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const context = contextOf();
 
@@ -85,7 +86,7 @@ Deno.test("retry() from scratch keeps only the history: it is another run, and d
   assert.equal(carries?.body, encodeSpec(state));
   assert.equal(carries?.lines?.texts.length, 1);
   assert.equal(carries?.inserts?.length, 1, "its deadlines count from now");
-  const [effect] = start(state, context, { armAheadMs: 40 }).effects;
+  const [effect] = start(state, {}, context, { ...PLAIN_TERMS, armAheadMs: 40 }).effects;
   assert.equal(effect?.kind === "run" && effect.order.run, 2);
   const third = { ...state, state: "failed", finishedAtMs: NOW_MS } as const;
   assert.equal(retry(third, context, { fromStart: true }).state.run, 3);

@@ -5,6 +5,7 @@ import { keyFree, observe } from "./shared_key.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
 import { plainJobBehaviour } from "../testing/wiring.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const context = contextOf();
 const keeper = actorId("k@unique");
@@ -25,7 +26,7 @@ Deno.test("a job that waits for its key is not woken, does not start, and stays 
   const other = supersede(job, specOf({ payload: "2" }), context).state;
   for (const waiting of [job, other, runNow(job, context).state]) {
     assert.equal(plainJobBehaviour().encode(waiting).index.wakeAtMs, null);
-    assert.equal(start(waiting, context, { armAheadMs: 40 }).state, waiting);
+    assert.equal(start(waiting, {}, context, { ...PLAIN_TERMS, armAheadMs: 40 }).state, waiting);
   }
   assert.equal(cancel(job, context).state.waiting, null);
 });

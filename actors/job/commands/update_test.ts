@@ -6,6 +6,7 @@ import { update } from "./update.ts";
 import { start } from "../start.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../testing/samples.ts";
 import { plainJobBehaviour } from "../testing/wiring.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const context = contextOf({ nextVersion: 7 });
 const LATER_MS = NOW_MS + 5_000;
@@ -147,11 +148,13 @@ Deno.test("update() refuses a time at which the job has expired, and takes it wi
 });
 
 Deno.test("a start under way does not run a job that was postponed, or moved to another queue (job.J15)", () => {
-  const options = { armAheadMs: 40, lane: "job/default" };
+  const slot = { lane: "job/default" };
   const putOff = update(jobIn("pending"), { runAtMs: LATER_MS }, context).state;
   const moved = update(jobIn("pending"), { queue: "mail" }, context).state;
-  for (const job of [putOff, moved]) assert.equal(start(job, context, options).state, job);
-  assert.equal(start(moved, context, { ...options, lane: "job/mail" }).state.state, "running");
+  for (const job of [putOff, moved]) {
+    assert.equal(start(job, slot, context, PLAIN_TERMS).state, job);
+  }
+  assert.equal(start(moved, { lane: "job/mail" }, context, PLAIN_TERMS).state.state, "running");
 });
 
 Deno.test("update() lets a job without a handler be woken at its new time, and keeps one that waits for its key", () => {

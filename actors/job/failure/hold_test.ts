@@ -9,6 +9,7 @@ import type { JobState } from "../state.ts";
 import { contextOf, jobIn, specOf } from "../testing/samples.ts";
 import { failureOf } from "./group.ts";
 import { hasHold, isHeld, isMismatch } from "./hold.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const error = { name: "Error", message: "boom" };
 const ACCEPT = { acceptChange: true };
@@ -18,14 +19,14 @@ function mismatch(details: ErrorReport["details"] = {}): AttemptOutcome {
 }
 
 function started(job: JobState): JobState {
-  return start(job, contextOf({ nowMs: job.runAtMs }), { armAheadMs: 0 }).state;
+  return start(job, {}, contextOf({ nowMs: job.runAtMs }), { ...PLAIN_TERMS, armAheadMs: 0 }).state;
 }
 
 /** The job after an attempt at its due time. */
 function tried(outcome: AttemptOutcome, job = jobIn("pending"), chance = 0): JobState {
   const running = started(job);
   const context = contextOf({ nowMs: job.runAtMs, chance });
-  return ended(running, { token: running.running!.token, outcome }, context).state;
+  return ended(running, { token: running.running!.token, outcome }, context, PLAIN_TERMS).state;
 }
 
 Deno.test("a mismatch holds a job of either delivery, but a child's fails it (job.J26)", () => {

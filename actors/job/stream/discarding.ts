@@ -10,18 +10,14 @@
  * Invariant: stream.D1. While no attempt runs, the chunks that aren't discarded are those of the results in force.
  * @module
  */
-import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { type JobStep, withState } from "../step.ts";
+import { type JobChange, type JobStep, withState } from "../step.ts";
 import { undoneStepsOf } from "../waits/undo.ts";
 import { stepOf } from "./line.ts";
 import { journalsOfStream } from "./state.ts";
 
-/** `step`, which `message` has made of the job `before`, with what follows for its stream (stream.D1). */
-export function withDiscards(
-  step: JobStep,
-  { before, message }: { readonly before: JobState; readonly message: JobMessage },
-): JobStep {
+/** Notes the chunks that no longer count after this change (stream.D1). */
+export function discardChunks(step: JobStep, { before, message }: JobChange): JobStep {
   const job = step.state;
   const { stream } = job;
   if (stream === undefined) return step;

@@ -3,15 +3,14 @@
  * chunks, which were discarded with their try. The warning comes with the first try, since a later one may emit nothing.
  * @module
  */
-import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import type { JobStep } from "../step.ts";
+import type { JobChange, JobStep } from "../step.ts";
 import { stepOf } from "./line.ts";
 
-/** `step`, which `message` has made of the job `before`, with that warning in its reply. */
-export function withResumeWarning(
+/** Adds that warning to the reply. */
+export function warnOfResumedStream(
   step: JobStep,
-  { before, message: { kind } }: { readonly before: JobState; readonly message: JobMessage },
+  { before, message: { kind } }: JobChange,
 ): JobStep {
   const { stream } = step.state;
   if (stream === undefined) return step;

@@ -1,5 +1,5 @@
 /**
- * InheritedKeys: gives a job's new children and submitted jobs its concurrency key, as a wrapper around its behaviour.
+ * InheritedKeys: gives a job's new children and submitted jobs its concurrency key, as a stage of its decision.
  *
  * Intuition: it is decided when each is inserted, by the settings of its own queue. So it doesn't matter who ran the
  * handler, and a fan-out that is under way follows a change of the setting.
@@ -10,23 +10,20 @@
  * pause, get their handler's key instead, or may block its ordered key.
  * @module
  */
-import type { Behaviour, ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
-import type { JobEffect, JobMessage, JobReply } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
-import { type JobState, LOG_STREAM } from "../state.ts";
-import { type JobStep, withState } from "../step.ts";
+import { LOG_STREAM } from "../state.ts";
+import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
+import type { NodeSettings } from "../../node_settings.ts";
 
 /** What the queues' settings say now. */
 export interface KeyRules {
   /** Tells whether the queue has `perKey.inherit`. */
   inherits(queue: string): boolean;
-  /** Tells whether submitted jobs that inherit their key take a place in this queue's order, if it has one. */
-  readonly submittedTakePlace: boolean;
   isOrdered(queue: string): boolean;
   /** The `concurrencyKey` that the job's handler declares. */
   defaultKeyOf(job: Pick<JobSpec, "name" | "queue">): unknown;
@@ -34,20 +31,16 @@ export interface KeyRules {
   restraintOf(queue: string, key: string): "limit" | "pause" | undefined;
 }
 
-type JobBehaviour = Behaviour<JobState, JobMessage, JobReply, JobEffect>;
+interface KeyTerms {
+  readonly settings: NodeSettings;
+  readonly keyRules: KeyRules;
+}
+
 type NewActor = Omit<Draft, "shard">;
 
-/** The behaviour of jobs, whose new jobs may inherit their key. */
-export function withInheritedKeys(jobs: JobBehaviour, rules: KeyRules): JobBehaviour {
-  return {
-    ...jobs,
-    receive: (job, message, context) => {
-      const step = jobs.receive(job, message, context);
-      if (step.state === job) return step;
-      const creates = step.carries?.inserts !== undefined;
-      return withWarningLogged(creates ? withKeys(step, { job, rules, context }) : step);
-    },
-  };
+/** Gives the jobs that this commit creates the key that they inherit. */
+export function passOnKey(step: JobStep, change: JobChange, terms: KeyTerms): JobStep {
+  return step.carries?.inserts === undefined ? step : withKeys(step, change, terms);
 }
 
 /** A job that creates others in one commit. */
@@ -67,11 +60,8 @@ interface Keyed {
 /** For a step with inserts. */
 function withKeys(
   step: JobStep,
-  { job, rules, context: { id, nowMs } }: {
-    readonly job: JobState;
-    readonly rules: KeyRules;
-    readonly context: ReducerContext;
-  },
+  { before: job, context: { id, nowMs } }: JobChange,
+  terms: KeyTerms,
 ): JobStep {
   const { spec: parent, keyWarning, finishedAtMs, waits } = step.state;
   const { concurrencyKey, callersTurns = [] } = parent;
@@ -86,7 +76,7 @@ function withKeys(
       const isAwaited = isChildId(draft.id);
       // No caller waits for a detached child, so it keeps the order of any key that it names.
       const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
-      const keyed = keyedJob(spec, { creator, rules, isAwaited });
+      const keyed = keyedJob(spec, { creator, terms, isAwaited });
       warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
       return isAwaited && creator.turns.length > 0
         ? { ...keyed.spec, callersTurns: turns }
@@ -106,9 +96,9 @@ function turnOf({ queue, concurrencyKey }: JobSpec): string {
 
 function keyedJob(
   spec: JobSpec,
-  { creator, rules, isAwaited }: {
+  { creator, terms: { settings, keyRules: rules }, isAwaited }: {
     readonly creator: Creator;
-    readonly rules: KeyRules;
+    readonly terms: KeyTerms;
     readonly isAwaited: boolean;
   },
 ): Keyed {
@@ -136,7 +126,7 @@ function keyedJob(
     return { spec, warning };
   }
   const heir = { ...spec, concurrencyKey: key };
-  if (isAwaited || !rules.submittedTakePlace) return { spec: { ...heir, keyOrigin: "caller" } }; // (submit.IK2)
+  if (isAwaited || !settings.inherit.ordered) return { spec: { ...heir, keyOrigin: "caller" } }; // (submit.IK2)
   return {
     spec: heir,
     warning: rules.isOrdered(heir.queue) ? whyBlocking(heir, creator) : undefined,
@@ -167,8 +157,8 @@ function withSpec(draft: NewActor, change: (spec: JobSpec) => JobSpec): NewActor
   return draftOfState({ ...job, spec }, draft.id);
 }
 
-/** A commit adds lines to one journal only, so the warning may have to wait for the next. */
-function withWarningLogged(step: JobStep): JobStep {
+/** Logs the job's `keyWarning`. A commit adds lines to one journal only, so that may have to wait for the next. */
+export function logKeyWarning(step: JobStep): JobStep {
   const { keyWarning } = step.state;
   if (!keyWarning) return step;
   const { stream, texts } = step.carries?.lines ?? { stream: LOG_STREAM, texts: [] };

@@ -9,6 +9,7 @@ import type { JobState } from "../state.ts";
 import { contextOf, jobIn, NOW_MS, runningOf, specOf, TOKEN } from "../testing/samples.ts";
 import { readRelayTask, RELAY_HANDLER, RELAYED_KEPT_MIN_MS } from "./relay.ts";
 import type { Submission } from "./submission.ts";
+import { PLAIN_TERMS } from "../testing/wiring.ts";
 
 const { runAtMs: _, traceId: __, fingerprint: ___, ...job } = specOf({ name: "mail" });
 const one: Submission = { id: actorId("job-1/~1"), job, runAtMs: null, delayMs: 50 };
@@ -16,7 +17,7 @@ const ENDED_MS = NOW_MS + 100;
 
 function end(submissions: readonly Submission[], running: JobState = jobIn("running")) {
   const outcome: AttemptOutcome = { kind: "ok", result: "1", submissions };
-  return ended(running, { token: TOKEN, outcome }, contextOf({ nowMs: ENDED_MS }));
+  return ended(running, { token: TOKEN, outcome }, contextOf({ nowMs: ENDED_MS }), PLAIN_TERMS);
 }
 
 function made(draft: Omit<Draft, "shard"> | undefined): JobState {

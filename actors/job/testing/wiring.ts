@@ -2,9 +2,12 @@
  * Wiring: what a node gives its jobs, for tests that are about something else.
  * @module
  */
-import { jobBehaviour, type JobOptions } from "../behaviour.ts";
+import { jobBehaviour } from "../behaviour.ts";
 import { JobEvents } from "../events.ts";
 import type { FanOutQuotas, QuotaAccount } from "../quota/quota_counter.ts";
+import type { NodeSettings } from "../../node_settings.ts";
+import type { JobTerms } from "../terms.ts";
+import { ARM_AHEAD_MS } from "../../../runtime/limits.ts";
 
 /** There is room for whatever comes. */
 export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
@@ -17,22 +20,41 @@ export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
   change: () => null,
 };
 
-/** Jobs on a node that has every handler, runs them all itself, and pauses none. */
-export function plainJobBehaviour(
-  options: Partial<JobOptions> = {},
-): ReturnType<typeof jobBehaviour> {
-  return jobBehaviour({
-    startOf: () => undefined,
-    hasHandler: () => true,
-    isPaused: () => false,
-    runsAtMostOnce: () => false,
-    maxPostponementsOf: () => undefined,
-    collects: () => false,
-    dropsRemovedRetry: false,
-    progress: { resetsPostponements: false, lastPassed: () => undefined },
-    isForWorkers: () => false,
-    claimSandbox: () => "ready",
-    events: new JobEvents(),
-    ...options,
-  });
+/** The settings of a node without a `cluster.json`. */
+export const PLAIN_SETTINGS: NodeSettings = {
+  jobs: { dropRemovedRetry: false, progressResetsPostponements: false },
+  inherit: { ordered: true, retry: false },
+  schedules: { flowDeadlinesFromFire: false },
+  workers: { probation: true, retryOnProbation: false },
+  alerts: { keepRequireTls: false },
+};
+
+/** A node that has every handler, runs them all itself, and pauses none. */
+export const PLAIN_TERMS: JobTerms = {
+  settings: PLAIN_SETTINGS,
+  armAheadMs: ARM_AHEAD_MS,
+  startOf: () => undefined,
+  hasHandler: () => true,
+  isPaused: () => false,
+  runsAtMostOnce: () => false,
+  maxPostponementsOf: () => undefined,
+  collects: () => false,
+  lastPassed: () => undefined,
+  failsOnMismatch: () => false,
+  beginTrace: undefined,
+  isForWorkers: () => false,
+  isOrdered: () => false,
+  keyRules: {
+    inherits: () => false,
+    isOrdered: () => false,
+    defaultKeyOf: () => undefined,
+    restraintOf: () => undefined,
+  },
+  claimSandbox: () => "ready",
+  events: new JobEvents(),
+};
+
+/** Jobs on such a node. */
+export function plainJobBehaviour(terms: Partial<JobTerms> = {}): ReturnType<typeof jobBehaviour> {
+  return jobBehaviour({ ...PLAIN_TERMS, events: new JobEvents(), ...terms });
 }

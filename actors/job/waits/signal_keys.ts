@@ -7,8 +7,8 @@
  */
 import { keyOf, withoutKey } from "../attempt/keys.ts";
 import { checkOf } from "../attempt/waits.ts";
-import { type JobState, LOG_STREAM } from "../state.ts";
-import { type JobStep, withState } from "../step.ts";
+import { LOG_STREAM } from "../state.ts";
+import { type JobChange, type JobStep, withState } from "../step.ts";
 import { awaitedOf, type JobWaits, type OpenWait, type Signal } from "./state.ts";
 
 /** Waits that a warning names. */
@@ -93,7 +93,7 @@ export function whyDoubtful(signal: Signal, wait: OpenWait): string | undefined 
 }
 
 /** Logs the job's `signalWarning`. A commit adds lines to one journal only, so that may have to wait for the next. */
-export function withSignalWarningLogged(step: JobStep, before: JobState): JobStep {
+export function logSignalWarning(step: JobStep, { before }: JobChange): JobStep {
   const { waits } = step.state;
   // Another run begins with new waits.
   const line = waits?.signalWarning ?? before.waits?.signalWarning;

@@ -25,6 +25,7 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
   ]);
   const submissions = new parser.SubmissionParser({ wallMs: Date.now }, {
     retention: spec.RETENTION_DEFAULT,
+    inheritsRetry: false,
     retryOf: () => undefined,
     valueBytesMax: limits.GATEWAY_LIMITS.valueBytesMax,
   });

@@ -1,0 +1,110 @@
+/**
+ * Decision: the way of a message through a job, from the check of its turn to everything that is committed with its
+ * change.
+ *
+ * Intuition: a reducer (receive.ts) does only what its message asks. What follows from a change, whichever message made
+ * it, is a stage. Each stage gets the step so far, and returns that same step if it has nothing to add.
+ * @module
+ */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
+import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
+import { settleList } from "./collect/additions.ts";
+import type { JobMessage } from "./messages.ts";
+import { receive } from "./receive.ts";
+import { keepRerunOrder } from "./rerun_order.ts";
+import type { JobState } from "./state.ts";
+import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
+import { discardChunks } from "./stream/discarding.ts";
+import { warnOfResumedStream } from "./stream/resuming.ts";
+import { logKeyWarning, passOnKey } from "./submitting/inherited_keys.ts";
+import type { JobTerms } from "./terms.ts";
+import { parkOrRelease } from "./upfront.ts";
+import { BY_PARENT } from "./waits/outbox.ts";
+import { logSignalWarning } from "./waits/signal_keys.ts";
+import { routed, withRoutedInserts } from "./worker_lanes.ts";
+
+type Stage = (step: JobStep, change: JobChange, terms: JobTerms) => JobStep;
+
+/** A stage has a comment where its place in the list matters. */
+const STAGES: readonly Stage[] = [
+  // These two come first, because later stages ask when the job is due, and whether it waits for its parents.
+  keepRerunOrder,
+  // This follows `keepRerunOrder`, which can mark the job as one to be parked.
+  parkOrRelease,
+  // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.
+  logSignalWarning,
+  warnOfResumedStream,
+  // This comes before `tellRelatives`, because a parent hears who has cancelled its child.
+  recordUser,
+  endHold,
+  tellRelatives,
+  logUnreadSignals,
+  // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
+  dropEarlierRun,
+  discardChunks,
+  settleList,
+  routeJob,
+  noteSkippedVersions,
+  // Alerts, webhooks and flows must hear of the job as all the stages above have left it.
+  tellSubscribers,
+  // The remaining stages look at the jobs that this commit creates, so they follow all that can create one.
+  passOnKey,
+  logKeyWarning,
+  // This follows `passOnKey`, which makes a job's draft anew.
+  routeNewJobs,
+  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these two come last.
+  joinOrLeaveKey,
+  // A new job needs its key from `passOnKey` to take a place.
+  holdNewJobs,
+];
+
+/** Everything that `message` does to the job `stored`. */
+export function decide(
+  stored: JobState,
+  message: JobMessage,
+  context: ReducerContext,
+  terms: JobTerms,
+): JobStep {
+  const outOfTurn = awaitTurn(stored, message, context, terms);
+  if (outOfTurn !== undefined) return outOfTurn;
+  const before = noteMissingPlace(stored, message, context, terms);
+  let step = receive(before, message, context, terms);
+  if (step.state === before) return step; // (job.J2)
+  const change = { before, message, context };
+  for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
+  return step;
+}
+
+/** Records the user behind a change. */
+function recordUser(step: JobStep, { message }: JobChange): JobStep {
+  const cancels = message.kind === "cancel" || message.kind === "revoke";
+  if (!("by" in message) || message.by === undefined) {
+    // Otherwise this would pass for a cancellation by the parent.
+    if (!cancels || step.state.cancelledBy !== BY_PARENT) return step;
+    const { cancelledBy: _earlier, ...state } = step.state;
+    return { ...step, state };
+  }
+  const { by } = message;
+  const name = cancels ? { cancelledBy: by } : { changedBy: by };
+  return { ...step, state: { ...step.state, ...name } };
+}
+
+/** Puts a job that waits for a worker into its handler's lane. */
+function routeJob(step: JobStep, _change: JobChange, { isForWorkers }: JobTerms): JobStep {
+  return withState(step, routed(step.state, isForWorkers));
+}
+
+/** Does the same with the jobs that this commit creates. */
+function routeNewJobs(step: JobStep, _change: JobChange, { isForWorkers }: JobTerms): JobStep {
+  return withRoutedInserts(step, isForWorkers);
+}
+
+/** Adds the outbox entries of the subscribers whom the change concerns. */
+function tellSubscribers(
+  step: JobStep,
+  { before, context: { id, nextVersion: version, nowMs: atMs } }: JobChange,
+  { events }: JobTerms,
+): JobStep {
+  return events.withMessages(step, { id, version, atMs, before, after: step.state });
+}

@@ -1,0 +1,22 @@
+/**
+ * JobTerms: everything that a job's decision needs of its node, as one value in which nothing is optional.
+ * @module
+ */
+import type { ActorId } from "../../runtime/ids.ts";
+import type { IsOrdered } from "../order/turns.ts";
+import type { EndTerms } from "./ending.ts";
+import type { JobEvents } from "./events.ts";
+import type { StartMessage } from "./messages.ts";
+import type { StartTerms } from "./start.ts";
+import type { KeyRules } from "./submitting/inherited_keys.ts";
+import type { IsForWorkers } from "./worker_lanes.ts";
+
+export interface JobTerms extends StartTerms, EndTerms {
+  /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
+  readonly startOf: (id: ActorId) => StartMessage | undefined;
+  readonly isForWorkers: IsForWorkers;
+  readonly isOrdered: IsOrdered;
+  readonly keyRules: KeyRules;
+  /** Who hears of its changes. */
+  readonly events: Pick<JobEvents, "withMessages">;
+}

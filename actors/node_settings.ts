@@ -1,0 +1,17 @@
+/**
+ * NodeSettings: the fields of `cluster.json` by which jobs, features and the API decide, under the same names.
+ *
+ * A node passes its configuration as this value, and tests take theirs from `actors/job/testing/wiring.ts`. The defaults
+ * are in `config/` alone: whoever needs a setting requires this value, so a forgotten one doesn't compile.
+ * @module
+ */
+export interface NodeSettings {
+  readonly jobs: {
+    readonly dropRemovedRetry: boolean;
+    readonly progressResetsPostponements: boolean;
+  };
+  readonly inherit: { readonly ordered: boolean; readonly retry: boolean };
+  readonly schedules: { readonly flowDeadlinesFromFire: boolean };
+  readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
+  readonly alerts: { readonly keepRequireTls: boolean };
+}
