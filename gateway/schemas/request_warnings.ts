@@ -76,8 +76,6 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
   };
 }
 
-const ANY_SENDER: Sender = { declaredRetry: () => undefined, inheritsRetry: false };
-
 /** A part that whoever resolves an address on its way takes for a step through folders. */
 const STEP = /(^|\/)\.\.?(\/|$)/;
 
@@ -95,7 +93,7 @@ function spanWarnings(path: string, value: unknown, unit = TIMEOUT_UNIT): readon
 }
 
 /** About `job`, whose fields are at `at` in the request. */
-export function jobWarnings(job: unknown, sender = ANY_SENDER, at = ""): readonly string[] {
+export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly string[] {
   const {
     id,
     name,

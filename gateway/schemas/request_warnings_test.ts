@@ -11,14 +11,17 @@ const DAYS = 'retention.completed: 1 is 1 millisecond; "1d" is 1 day';
 const JOB = { name: "mail", timeout: 30, retention: { completed: 1 } };
 const PLAIN = { name: "mail", timeout: "30ms", retention: { completed: 1_000, failed: 0 } };
 
+const SENDER = { declaredRetry: () => undefined, inheritsRetry: false };
+const warningsOf = (job: unknown) => jobWarnings(job, SENDER);
+
 Deno.test("jobWarnings() tells of numbers that hardly mean milliseconds, and of nothing else", () => {
-  assert.deepEqual(jobWarnings(JOB, undefined, "job."), [`job.${SECONDS}`, `job.${DAYS}`]);
-  assert.deepEqual(jobWarnings({ timeout: 99, retention: { failed: 999 } }).length, 2);
+  assert.deepEqual(jobWarnings(JOB, SENDER, "job."), [`job.${SECONDS}`, `job.${DAYS}`]);
+  assert.deepEqual(warningsOf({ timeout: 99, retention: { failed: 999 } }).length, 2);
   for (const job of [PLAIN, {}, null, 7, { timeout: 100 }, { timeout: null, retention: null }]) {
-    assert.deepEqual(jobWarnings(job), []);
+    assert.deepEqual(warningsOf(job), []);
   }
-  assert.match(jobWarnings({ id: "./a" }).join(), /^id: \.\/a contains a/);
-  for (const id of ["a/.b", "a../b", "a.b"]) assert.deepEqual(jobWarnings({ id }), []);
+  assert.match(warningsOf({ id: "./a" }).join(), /^id: \.\/a contains a/);
+  for (const id of ["a/.b", "a../b", "a.b"]) assert.deepEqual(warningsOf({ id }), []);
 });
 
 Deno.test("a bare number is taken in milliseconds as ever, and whoever sent it is told once", async () => {
@@ -90,11 +93,11 @@ Deno.test("schedules, their previews and flows tell it of their jobs", async () 
 });
 
 Deno.test("delays in seconds, and a number of attempts in retry.max, are told too", () => {
-  const [delay, wait, max] = jobWarnings({ delay: 60, debounce: { wait: 5 }, retry: { max: 5 } });
+  const [delay, wait, max] = warningsOf({ delay: 60, debounce: { wait: 5 }, retry: { max: 5 } });
   assert.equal(delay, 'delay: 60 is 60 milliseconds; "60s" is 60 seconds');
   assert.match(wait!, /^debounce\.wait: 5 is 5 milliseconds/);
   assert.match(max!, /^retry\.max: 5 is 5 milliseconds.*their number is retry\.attempts$/);
-  assert.deepEqual(jobWarnings({ delay: 0, retry: { max: "5ms", attempts: 5 } }), []);
+  assert.deepEqual(warningsOf({ delay: 0, retry: { max: "5ms", attempts: 5 } }), []);
 });
 
 Deno.test("a number that is round only as seconds gets a warning, and usual milliseconds don't", async () => {
@@ -103,13 +106,13 @@ Deno.test("a number that is round only as seconds gets a warning, and usual mill
     ...{ unique: { window: span }, schedule: { every: span } },
   });
   for (const span of [120, 300, 1_800, 3_600, 7_200, 86_400, 604_800]) {
-    assert.equal(jobWarnings(jobOf(span)).length, 6, String(span));
+    assert.equal(warningsOf(jobOf(span)).length, 6, String(span));
   }
   for (const span of [0, 100, 250, 500, 1_500, 3_000, 4_260, 60_000, 180_000, 3_600_000, "300ms"]) {
-    assert.deepEqual(jobWarnings(jobOf(span)), []);
+    assert.deepEqual(warningsOf(jobOf(span)), []);
   }
-  assert.deepEqual(jobWarnings({ debounce: { wait: 300 }, retry: { base: 300 } }), []);
-  assert.match(jobWarnings({ retention: { failed: 86_400 } }).join(), /"86400s"/);
+  assert.deepEqual(warningsOf({ debounce: { wait: 300 }, retry: { base: 300 } }), []);
+  assert.match(warningsOf({ retention: { failed: 86_400 } }).join(), /"86400s"/);
   const { json } = await setup().ask("POST /schedule", { body: { every: 3_600, job: PLAIN } });
   assert.deepEqual(json["warnings"], ['every: 3600 is 3600 milliseconds; "3600s" is 3600 seconds']);
 });

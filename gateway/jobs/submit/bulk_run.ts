@@ -61,7 +61,7 @@ export class BulkRun<Job> {
       /** Submits a list, and tells each job's fate once. */
       readonly submit: (jobs: readonly Job[], tell: TellFate) => void;
       readonly report: BulkReport;
-      readonly handlers?: KnownHandlers;
+      readonly handlers: KnownHandlers;
       readonly inFlightMax: number;
       /** Counts the submissions under way; absent: their source is counted as a whole. */
       readonly claim?: Claim | undefined;

@@ -38,7 +38,7 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
     });
     return {
       problems: submission instanceof problem.Problem ? problemsOf(submission) : [],
-      warnings: jobWarnings(sent.value),
+      warnings: jobWarnings(sent.value, { declaredRetry: () => undefined, inheritsRetry: false }),
     };
   };
 }
