@@ -21,6 +21,7 @@ import { WORK_PATH } from "./gateway/http/lifecycle.ts";
 import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/service.ts";
 import { submitOne } from "./services/jobs/submit/lists.ts";
 import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
+import { nodeFingerprint } from "./node/fingerprint.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
@@ -267,7 +268,11 @@ function gatewayOf(
   { url, options }: { readonly url: string; readonly options: NodeOptions },
 ): Gateway {
   const { config, services, guard: { security, audit } } = parts;
-  const node = { ...nodeServiceOf(parts, { url, options }), backup: parts.store.backup };
+  const node = {
+    ...nodeServiceOf(parts, { url, options }),
+    backup: parts.store.backup,
+    fingerprint: nodeFingerprint(config.store, parts.boot),
+  };
   const { names, publicUrl } = config.node.hosts;
   const hosts = servedHosts(config.node.http.host, names);
   return createGateway({ ...services, node, connections: parts.brokers?.status }, {

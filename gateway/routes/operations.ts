@@ -20,6 +20,9 @@ import type { NodeService } from "../../services/jobs/service.ts";
 
 type Services = Pick<GatewayServices, "node" | "replayWarnings">;
 
+/** The header in which `/healthz` sends the node's fingerprint. */
+export const FINGERPRINT_HEADER = "orrery-fingerprint";
+
 const nodeParams = z.strictObject({ id: z.string() });
 const healthSchema = z.strictObject({ status: z.string(), node: z.string() }).meta({
   id: "Health",
@@ -30,6 +33,7 @@ const drainSchema = z.strictObject({ id: z.string(), state: z.string() }).meta({
 
 /** `/healthz`, `/readyz`, `/metrics`: all that a node without an API answers. */
 export function healthRoutes(node: NodeService): Route[] {
+  const headers = node.fingerprint === undefined ? {} : { [FINGERPRINT_HEADER]: node.fingerprint };
   return [
     route({
       method: "GET",
@@ -39,7 +43,7 @@ export function healthRoutes(node: NodeService): Route[] {
       tag: "operations",
       summary: "Liveness check",
       responses: { 200: { description: "The process is alive", schema: healthSchema } },
-      handle: () => ({ status: "alive", node: node.node }),
+      handle: () => new Reply(200, { status: "alive", node: node.node }, headers),
     }),
     route({
       method: "GET",

@@ -4,9 +4,10 @@
  * Workers aren't stored, so it asks the node that runs at the configuration's address, if one does.
  * @module
  */
+import { hasRole } from "../../config/roles.ts";
 import type { Config } from "../../config/schema.ts";
 import { defaultsDifference } from "../../dispatch/workers/worker_defaults.ts";
-import { type Findings, ok, reasonOf, warning } from "../../runtime/finding.ts";
+import { type Findings, note, ok, reasonOf, warning } from "../../runtime/finding.ts";
 import type { WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { QueueSettings } from "../../services/jobs/service.ts";
 import { runningNode } from "./running_node.ts";
@@ -28,7 +29,8 @@ export async function* checkDefaults(config: Config, key: string | undefined): F
     yield* checkQueues(JSON.parse(await read("/queues", key)).queues, config);
   } catch (thrown) {
     if (config.defaults === null) return;
-    yield warning(
+    // Nothing is wrong with a node that has no API, or that asks for a key which it wasn't given.
+    yield (key && hasRole(config, "gateway") ? warning : note)(
       "defaults",
       `workers and queues were not checked (${
         reasonOf(thrown)

@@ -11,8 +11,10 @@ import type { Config } from "../../config/schema.ts";
 import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
+import type { AlertChannel, Webhooks } from "../../sdk/typescript/client/api_types.ts";
 import { everyActor } from "./every_actor.ts";
-import { error, type Findings, ok, reasonOf, warning } from "../../runtime/finding.ts";
+import { runningNode } from "./running_node.ts";
+import { error, type Findings, note, ok, reasonOf, warning } from "../../runtime/finding.ts";
 
 const FIELD = "security.encryption";
 
@@ -24,11 +26,12 @@ const NONE_YET = `no secrets are stored yet, but ${UNENCRYPTED}`;
 /**
  * The keys themselves. `checkCredentials` reports a file or variable that is missing. A set-up without a key only gets a
  * warning if its store has secrets (`checkStoredSecrets`) or can't be read: otherwise `--strict` would fail needlessly.
+ * A store that is `held` by its running node is left to `askForStoredSecrets`.
  */
 export function* checkEncryptionKeys(
   { security }: Config,
   env: ConfigSources["env"],
-  store: "absent" | "read" | "unread",
+  store: "absent" | "read" | "held" | "unread",
 ): Findings {
   if (security.encryption === null || security.encryption.decrypt) {
     if (store === "unread") yield warning(FIELD, UNENCRYPTED);
@@ -37,6 +40,34 @@ export function* checkEncryptionKeys(
   if (security.encryption === null) return;
   const ids = new Keyring(security.encryption.source, (name) => env[name]).ids();
   yield ok(FIELD, `has the keys ${ids.join(", ")}`);
+}
+
+/** For a set-up without a key whose node holds the store: asks that node whether it has anything to encrypt. */
+export async function* askForStoredSecrets(
+  { node, security: { encryption } }: Config,
+  key: string | undefined,
+): Findings {
+  if (encryption !== null && !encryption.decrypt) return;
+  const { read } = await runningNode(node);
+  try {
+    const { channels }: { channels: AlertChannel[] } = JSON.parse(
+      await read("/alerts/channels", key),
+    );
+    const { webhooks }: Webhooks = JSON.parse(await read("/webhooks", key));
+    const plain = [
+      ...channels.filter(({ source }) => source === "api").map(({ name }) => `channel ${name}`),
+      ...webhooks.map(({ id }) => `webhook ${id}`),
+    ];
+    yield plain.length === 0
+      ? ok(FIELD, NONE_YET)
+      : warning(FIELD, `${plain.join(", ")}: ${UNENCRYPTED}`);
+  } catch (thrown) {
+    yield note(
+      FIELD,
+      `the node didn't say whether it has secrets (${reasonOf(thrown)}): set ORRERY_KEY to a key ` +
+        `with the scopes read and admin. If it has any, ${UNENCRYPTED}`,
+    );
+  }
 }
 
 export async function* checkStoredSecrets(

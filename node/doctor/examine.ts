@@ -15,7 +15,7 @@ import { checkConnections } from "./connections.ts";
 import { checkCredentials } from "./credentials.ts";
 import { checkDefaults } from "./defaults.ts";
 import { checkEgress } from "./egress.ts";
-import { checkEncryptionKeys, checkStoredSecrets } from "./encryption.ts";
+import { askForStoredSecrets, checkEncryptionKeys, checkStoredSecrets } from "./encryption.ts";
 import {
   error,
   type Finding,
@@ -30,6 +30,7 @@ import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from
 import { checkMail, checkStoredMail } from "./mail.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
 import { checkNodes } from "./nodes.ts";
+import { findOwnNode } from "./own_node.ts";
 import { askForQueueOverrides, checkQueueOverrides } from "./queues.ts";
 import { checkRecords } from "./records.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
@@ -54,28 +55,37 @@ export async function* examine(
   const loaded = loadConfig(sources);
   if (loaded.kind === "problems") yield* loaded.problems.map((one) => error(one.path, one.message));
   if (loaded.kind !== "config") return;
-  const [{ config, warnings, notes }, { env }] = [loaded, sources];
+  const [{ config, isNamed, warnings, notes }, { env }] = [loaded, sources];
   yield ok("configuration", "valid");
   yield* warnings.map((message) => warning("configuration", message));
   yield* notes.map((message) => note("configuration", message));
+  // A shared store tells whose node runs, but must be examined before it is opened.
+  const holder = isShared(config.store) ? undefined : await findOwnNode(config, isNamed);
+  const isNodeRunning = holder !== undefined;
   const store = await Array.fromAsync(
-    about("store", examineStore({ store: config.store, shards: config.shards, wallMs })),
+    about(
+      "store",
+      examineStore({ store: config.store, shards: config.shards, wallMs, isNodeRunning }),
+    ),
   );
   yield* store;
   yield* about("security", checkCredentials(config, env));
   yield* about("alerts", checkMail(config.alerts.channels, env));
   const content = store.includes(NO_STORE) ? "absent" : canOpen(store) ? "read" : "unread";
-  yield* about("security.encryption", checkEncryptionKeys(config, env, content));
-  yield* about("node.http", checkApi(config));
-  yield* about("security.curve", checkPeer(config));
+  const own = isShared(config.store) && content === "read"
+    ? await findOwnNode(config, isNamed)
+    : holder;
+  const key = env["ORRERY_KEY"]?.trim();
+  yield* about("security.encryption", checkEncryptionKeys(config, env, holder ? "held" : content));
+  if (holder) yield* about("security.encryption", askForStoredSecrets(config, key));
+  yield* about("node.http", checkApi(config, own));
+  yield* about("security.curve", checkPeer(config, own));
   const { publicUrl } = config.node.hosts;
-  if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, env["ORRERY_KEY"]?.trim()));
-  yield* about("defaults", checkDefaults(config, env["ORRERY_KEY"]?.trim()));
-  if (content === "unread") {
-    yield* about("queues", askForQueueOverrides(config, env["ORRERY_KEY"]?.trim()));
-  }
+  if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, key));
+  yield* about("defaults", checkDefaults(config, key));
+  if (content === "unread") yield* about("queues", askForQueueOverrides(config, key));
   yield* about("machine", checkLimits(config, limits));
-  yield* about("machine", checkEnvironment(config, env));
+  yield* about("machine", checkEnvironment(config, env, own !== undefined));
   yield* about("egress", checkEgress(config, env));
   yield* about("connections", checkConnections(config));
   const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);

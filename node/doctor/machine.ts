@@ -5,7 +5,7 @@
 import { hasRole, processCount } from "../../config/roles.ts";
 import type { ConfigSources } from "../../config/load.ts";
 import type { Config } from "../../config/schema.ts";
-import { error, type Findings, mebibytes, ok, warning } from "../../runtime/finding.ts";
+import { error, type Findings, mebibytes, note, ok, warning } from "../../runtime/finding.ts";
 
 /** Files and sockets besides those of attempts: mostly clients and their streams. */
 const OPEN_FILES_BASE = 2_048;
@@ -49,10 +49,15 @@ export async function* checkLimits(config: Config, limits: () => Promise<Machine
 }
 
 /** The handlers' folder, and variables that change where requests go and whom they trust. */
-export async function* checkEnvironment({ handlers }: Config, env: ConfigSources["env"]): Findings {
+export async function* checkEnvironment(
+  { handlers }: Config,
+  env: ConfigSources["env"],
+  isNodeRunning: boolean,
+): Findings {
   const dir = handlers.dir ?? "handlers";
   if (!(await Deno.stat(dir).catch(() => null))?.isDirectory) {
-    const say = handlers.dir === null ? warning : error;
+    // A node that was started without the folder usually has workers instead.
+    const say = handlers.dir !== null ? error : isNodeRunning ? note : warning;
     yield say(
       "handlers.dir",
       `there is no folder ${dir}, so jobs will wait unless a worker runs them: set --handlers DIR`,

@@ -16,6 +16,7 @@ import {
   error,
   type Finding,
   type Findings,
+  note,
   ok,
   reasonOf,
   warning,
@@ -24,9 +25,15 @@ import {
 /** How long the public address may take to answer, and a stream to begin, ms. */
 const ANSWER_MS = 5_000;
 
+/** The running node of the configuration (own_node.ts). */
+export interface OwnNode {
+  /** The ports at which other nodes reach its processes. */
+  readonly peerPorts: readonly number[];
+}
+
 /** Who can reach the API, and how. */
-export function* checkApi({ node, security }: Config): Findings {
-  yield checkPort("node.http", node.http);
+export function* checkApi({ node, security }: Config, own: OwnNode | undefined): Findings {
+  yield checkPort("node.http", node.http, own !== undefined);
   if (isLoopback(node.http.host)) return;
   if (!requiresAuthentication(security)) {
     yield warning(
@@ -43,7 +50,7 @@ export function* checkApi({ node, security }: Config): Findings {
 }
 
 /** How other nodes reach this one. */
-export async function* checkPeer(config: Config): Findings {
+export async function* checkPeer(config: Config, own: OwnNode | undefined): Findings {
   const { node, store, security: { curve } } = config;
   const given = givenPeer(node);
   if (given === null) {
@@ -51,8 +58,9 @@ export async function* checkPeer(config: Config): Findings {
     if (isShared(store) && node.peer !== null) yield* checkClusterKey(curve);
     return;
   }
-  for (const { peer } of nodesOf(node, { count: processCount(node), freePort: () => 0 })) {
-    yield checkPort("node.peer", peer);
+  const processes = nodesOf(node, { count: processCount(node), freePort: () => 0 });
+  for (const { peer, advertise } of processes) {
+    yield checkPort("node.peer", peer, own?.peerPorts.includes((advertise ?? peer).port) ?? false);
   }
   try {
     const { host } = await advertisedBy(config) ?? given;
@@ -99,18 +107,21 @@ function checkUnsetPeer({ node, security }: Config): Finding {
 
 /** Tells whether a program of this machine listens there. */
 export function isInUse(endpoint: Endpoint): boolean {
-  return checkPort("", endpoint).level === "warning";
+  return checkPort("", endpoint, false).level === "warning";
 }
 
-function checkPort(field: string, endpoint: Endpoint): Finding {
+function checkPort(field: string, endpoint: Endpoint, isOwn: boolean): Finding {
   const address = formatEndpoint(endpoint);
   try {
     Deno.listen({ hostname: endpoint.host, port: endpoint.port }).close();
     return ok(field, `${address} is free`);
   } catch (thrown) {
-    return thrown instanceof Deno.errors.AddrInUse
-      ? warning(field, `${address} is in use: unless that is this node, choose another port`)
-      : error(field, `can't listen on ${address}: ${reasonOf(thrown)}`);
+    if (!(thrown instanceof Deno.errors.AddrInUse)) {
+      return error(field, `can't listen on ${address}: ${reasonOf(thrown)}`);
+    }
+    return isOwn
+      ? ok(field, `this node is running, and listens on ${address}`)
+      : warning(field, `${address} is in use: unless that is this node, choose another port`);
   }
 }
 
@@ -142,9 +153,10 @@ export async function* checkProxy(url: string, key: string | undefined): Finding
   try {
     const stream = await ask("/events", { headers: key ? { authorization: `Bearer ${key}` } : {} });
     for await (const _ of stream.body ?? []) break;
+    const say = stream.status === 401 && !key ? note : warning;
     yield stream.ok
       ? ok("proxy", "event streams pass through")
-      : warning("proxy", `streams were not checked (status ${stream.status}): set ORRERY_KEY`);
+      : say("proxy", `streams were not checked (status ${stream.status}): set ORRERY_KEY`);
   } catch {
     yield warning(
       "proxy",

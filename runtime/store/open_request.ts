@@ -42,4 +42,6 @@ export interface OpenRequest extends OpenStoreOptions, StoreParameters {
 export interface ExamineRequest extends StoreParameters {
   readonly store: StoreSettings;
   readonly wallMs: () => number;
+  /** The node of this configuration is running, so an embedded store is rightly in use. */
+  readonly isNodeRunning?: boolean;
 }

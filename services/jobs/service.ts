@@ -360,6 +360,8 @@ export interface NodeService {
     | (() => Promise<{ readonly contentType: string; readonly text: string }>)
     | undefined;
   readonly backup?: Store["backup"];
+  /** By which `doctor` recognises it (node/fingerprint.ts); absent: its store is in memory. */
+  readonly fingerprint?: string | undefined;
   /** The handlers of this node, and what is wrong with the others. */
   handlers(): HandlersStatus;
   /** Reads the handlers folder again; resolves when its new code is in use. */

@@ -16,6 +16,7 @@ import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { APP_PASSWORD, HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
+import { assertStrictBesideNode } from "../support/strict_doctor.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application } from "./application.ts";
 import { openPostgres } from "./postgres_store.ts";
@@ -299,4 +300,11 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
       });
     }
   });
+});
+
+Deno.test("beside its node on PostgreSQL, doctor warns only of strangers", {
+  ignore: !HAS_POSTGRES,
+}, async () => {
+  await using server = await PostgresProcess.start({ settings: { fsync: "on" } });
+  await assertStrictBesideNode(server.newStoreUrl());
 });

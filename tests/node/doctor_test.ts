@@ -181,7 +181,7 @@ Deno.test("doctor names the queues whose stored settings override the file", asy
   await client.queue("paused", { paused: true });
   const store = { url: `sqlite:${workspace.path("orrery.db")}` };
   const named = async (sections: Sections) =>
-    (await complaints({ store, ...sections })).match(/(?<=^note queues: ).*?(?=\. To)/gm);
+    (await complaints({ store, ...sections })).match(/(?<=^note queues: ).*?(?=\. A reset)/gm);
   const said = "the stored settings of the queue a override cluster.json: concurrency is 3, not";
   assert.deepEqual(await named({ queues, node: { http: new URL(node.url).host } }), [`${said} 10`]);
   await node.end("SIGTERM");

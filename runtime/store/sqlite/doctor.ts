@@ -12,6 +12,7 @@ import {
   type Findings,
   mebibytes,
   NO_STORE,
+  note,
   ok,
   reasonOf,
   warning,
@@ -35,7 +36,7 @@ const FREE_BYTES_MIN = 2 ** 30;
 const AHEAD_MS_MAX = 60_000;
 
 /** Creates nothing. */
-export function* examine({ store, shards }: ExamineRequest): Findings {
+export function* examine({ store, shards, isNodeRunning }: ExamineRequest): Findings {
   const path = pathOf(store.url);
   if (path === ":memory:") {
     return yield warning("store.url", "jobs are lost when the node stops: use sqlite:PATH");
@@ -58,7 +59,9 @@ export function* examine({ store, shards }: ExamineRequest): Findings {
   yield bavail * bsize >= FREE_BYTES_MIN
     ? ok("disk", free)
     : warning("disk", `only ${free}, and jobs are rejected when the disk is full: free some space`);
-  if (existsSync(path) && Deno.statSync(path).size > 0) yield* checkFile(path, shards);
+  if (isNodeRunning) {
+    yield note("store", `this node has ${path} open: to check the file and its records, stop it`);
+  } else if (existsSync(path) && Deno.statSync(path).size > 0) yield* checkFile(path, shards);
   else yield NO_STORE;
 }
 
