@@ -14,6 +14,7 @@ import { SINCE_0_5 } from "./since_0_5.ts";
 import { SINCE_0_6 } from "./since_0_6.ts";
 import { SINCE_0_7 } from "./since_0_7.ts";
 import { SINCE_0_8 } from "./since_0_8.ts";
+import { SINCE_0_9 } from "./since_0_9.ts";
 import type { StoreKind, Texts } from "./stores.ts";
 import { type Addition, type Answers, configOf, type Message } from "./world.ts";
 
@@ -34,9 +35,8 @@ export function kindsOf(version: Release): StoreKind[] {
 
 /** What its stores have besides the data of `world.ts`, the oldest first. */
 export function additionsOf(version: Release): Addition[] {
-  return [SINCE_0_2, SINCE_0_3, SINCE_0_4, SINCE_0_5, SINCE_0_6, SINCE_0_7, SINCE_0_8].filter((
-    { since },
-  ) => !isOlder(version, since));
+  return [SINCE_0_2, SINCE_0_3, SINCE_0_4, SINCE_0_5, SINCE_0_6, SINCE_0_7, SINCE_0_8, SINCE_0_9]
+    .filter(({ since }) => !isOlder(version, since));
 }
 
 export function fileOf(version: Release, kind: StoreKind): URL {

@@ -16,6 +16,7 @@ const LONG_MS = 3650 * 86_400_000;
 
 const HANDLERS = `import { existsSync } from "node:fs";
 const note = (id, text) => Deno.writeTextFileSync("ledger", id + " " + text + "\\n", { append: true });
+const turns = {};
 const handlers = {
   async embedding(ctx, queue) {
     const items = [..."aBcDe"].map((text) => ({ of: ctx.jobId, text }));
@@ -43,11 +44,11 @@ const handlers = {
     return await ctx.waitFor("vote", options);
   },
   async insisting(ctx) {
-    const turn = (ctx.lastCheckpoint ?? 0) + 1;
-    // A new checkpoint is progress, which would reset the stored count of cooldowns.
-    if (turn <= 4) await ctx.checkpoint(turn);
-    note(ctx.jobId, turn);
-    if (turn === 4) ctx.postpone("${LONG}");
+    // A new checkpoint is progress, which resets the count of cooldowns. So the turns are counted in memory.
+    if (!ctx.lastCheckpoint) await ctx.checkpoint(4);
+    note(ctx.jobId, ctx.lastCheckpoint);
+    turns[ctx.jobId] = (turns[ctx.jobId] ?? 0) + 1;
+    if (turns[ctx.jobId] === 4) ctx.postpone("${LONG}");
     else ctx.postpone(1, { pause: "key" });
   },
   repeating: (_ctx, [text, times]) => text.repeat(times),
@@ -247,7 +248,7 @@ async function assertPostponementsCount(opened: Opened): Promise<void> {
   assert.doesNotMatch(await logOf(client, "insisting"), /cooldowns/);
   await ask(client, "POST /job/insisting/run");
   assert.equal((await client.reach("insisting", "failed")).error?.name, "TooManyPostponements");
-  assert.deepEqual(await workOf(opened, "insisting"), ["5", "5"]);
+  assert.deepEqual(await workOf(opened, "insisting"), ["4", "4"]);
   assert.match(await logOf(client, "insisting"), /has asked for 4 cooldowns/);
 }
 

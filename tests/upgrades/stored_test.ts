@@ -19,6 +19,7 @@ const NEW_FEATURES = [
   ["0.6.0", ["from-step", "signal-keys", "inherited-keys", "inherited-retry", "large-values"]],
   ["0.7.0", ["timed-pauses", "upfront-flows", "from-step-2", "skip-unstarted"]],
   ["0.8.0", ["only-failed", "fresh-idempotency-keys", "strict-signal-keys", "max-postponements"]],
+  ["0.9.0", ["collect", "streams", "keep-place", "rerun-in-order"]],
 ] as const;
 
 for (const [version, features] of NEW_FEATURES) {
