@@ -14,12 +14,13 @@ from .._client.sync_client import Client
 from .._errors import JobNotCompletedError
 from .._protocol.http import Response
 from .._protocol.value_limit import BYTES_MAX
-from .._tasks.job_rules import Refusal, check
+from .._tasks.job_rules import Refusal
 from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
 from ._flows import Flows, RetryWish
+from ._frozen import check_job, refuse_new_retry_options
 from ._jobs import Jobs
 from ._replays import replay_page, replay_verdict
 from ._requests import not_modelled, parts_of, read_body
@@ -145,11 +146,11 @@ class Api:
                 warnings = self._retry(job := self._find(job_id), body if request.body else "{}")
                 touched[job.agenda] = None
                 return parse(job.text()) | ({"warnings": warnings} if warnings else {})
-            case ["DELETE", "job", job_id, "signal", name]:
+            case ["DELETE", "job", job_id, "signal", name] if query.keys() <= {"key", "olderThan"}:
                 job, age_ms = self._find(job_id), int(query.get("olderThan", 0))
                 until_ms = job.agenda.now_ms - age_ms
                 return {"dropped": job.history.drop_signals(name, query.get("key"), until_ms)}
-            case ["POST", "job", job_id, "signal", name]:
+            case ["POST", "job", job_id, "signal", name] if query.keys() <= {"key"}:
                 if len(request.body or b"") > _SIGNAL_BYTES_MAX:
                     raise Refusal(413, f"a signal's body can have {_SIGNAL_BYTES_MAX} bytes")
                 warning = jobs.signal(job := self._find(job_id), name, body, key, query.get("key"))
@@ -169,8 +170,7 @@ class Api:
         fields, payload = read_body(body)
         if "fromStep" in fields:
             raise not_modelled("retry from a step")
-        if fields.get("keepTime"):
-            raise not_modelled("a retry with keep_time")
+        refuse_new_retry_options(fields)
         flags = fields.get("fromStart", False), fields.get("acceptChange", False)
         wish = RetryWish(
             retry_alone=lambda: self._jobs.retry(job, payload, *flags),
@@ -185,7 +185,7 @@ class Api:
         request, payload = read_body(body)
         if "schedule" in request:
             raise not_modelled("option schedule in a job")
-        check(request, payload or "null", key)
+        check_job(request, payload or "null", key)
         return submit(self._jobs, request, payload or "null", key, agenda)
 
     def _submit_many(self, body: str, agenda: Agenda[StoredJob]) -> dict[str, Any]:

@@ -7,7 +7,8 @@ from typing import Any
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler, allows_retries
 from .._protocol.value_limit import BYTES_MAX
-from .._tasks.job_rules import OF_CALLER, Refusal, check, moment_ms
+from .._tasks.job_rules import OF_CALLER, Refusal, moment_ms
+from ._frozen import check_handlers_job
 from ._jobs import derived_id, outcome_of
 from ._lists import has_list
 from ._stored_job import StoredJob
@@ -80,7 +81,7 @@ def read_call(job: StoredJob, call: Mapping[str, Any]) -> tuple[str, dict[str, A
     """The id and the request of a job that the handler submits."""
     request = json.loads(call["request"])
     key = request.pop("key", None)
-    check(request, call["payload"])
+    check_handlers_job(request, call["payload"])
     for name in {"debounce", "throttle", "onConflict"} & {*request, *request.get("unique", ())}:
         raise Refusal(422, "is not available in ctx.submit", name)
     place = ["key", key] if key is not None else call.get("step", call.get("number"))

@@ -13,6 +13,7 @@ from .._protocol.ids import new_id
 from .._tasks.flow_plan import FLOW_EDGES_MAX, FLOW_JOBS_MAX
 from .._tasks.job_rules import SHARED_KEYS, Refusal, check
 from ._agenda import Agenda
+from ._frozen import check_job
 from ._jobs import FINISHED_KEPT_MAX, Jobs
 from ._lists import refuse_item
 from ._requests import not_modelled, parts_of, read_body
@@ -333,7 +334,7 @@ def _job_of(text: str) -> tuple[dict[str, Any], str]:
     request, payload = read_body(text)
     for name in request.keys() & {"id", *SHARED_KEYS}:
         raise Refusal(400, "can't be set in a flow", name)
-    check(request, payload or "null")
+    check_job(request, payload or "null")
     refuse_item(request, "a flow")
     return request, payload or "null"
 

@@ -20,12 +20,14 @@ from .._protocol.keys import BACKOFF_SUFFIX
 from .._protocol.outbox import Report, Verdict, pending_verdict
 from .._protocol.step_starts import begun_report
 from .._protocol.value_limit import why_too_large
-from .._tasks.job_rules import Refusal, check, moment_ms, retry_policy
+from .._tasks.job_rules import Refusal, moment_ms, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._default_advice import strict_advice, timeout_advice, with_advice
+from ._frozen import check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
 from ._lists import refuse_item
+from ._requests import not_modelled
 from ._stored_job import StoredJob
 from ._submissions import submit
 
@@ -175,6 +177,8 @@ class Host:
                 if report["page"] == 0:
                     history.items[key] = []
                 history.items[key] += report["payloads"]
+            case kind:
+                raise not_modelled(f'reports of the kind "{kind}"')
         return {}
 
     def _report_waits(self, report: dict[str, Any]) -> dict[str, Any]:
@@ -325,7 +329,7 @@ class Host:
 
 def _check_child(terms: Mapping[str, Any]) -> None:
     request = json.loads(terms["request"])
-    check(request, terms["payload"])
+    check_handlers_job(request, terms["payload"])
     refuse_item(request, "a call or an undo")
     for name in request.keys() & {"id", "unique", "debounce", "throttle"}:
         raise Refusal(422, "is not available for a child job", name)

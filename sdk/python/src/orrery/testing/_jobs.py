@@ -19,6 +19,7 @@ from .._job import JobState
 from .._protocol.options import with_defaults
 from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
 from ._agenda import Agenda
+from ._frozen import refuse_new_options
 from ._history import History, OpenWait
 from ._postponements import Passages, Postponements
 from ._requests import not_modelled
@@ -54,6 +55,7 @@ class Jobs:
             self.agenda.move_by(real_ms() - self.agenda.now_ms)
 
     def learn(self, handler: Handler[Any, Any]) -> None:
+        refuse_new_options(handler.declaration)
         self.prepare(handler)
         is_new = handler.name not in self.handlers
         self.handlers[handler.name] = handler

@@ -12,7 +12,10 @@ _BETWEEN = re.compile(r"[\s,:]*")
 
 
 def not_modelled(what: str) -> NotImplementedError:
-    return NotImplementedError(f"orrery.testing has no {what}: test that against a real node")
+    return NotImplementedError(
+        f"orrery.testing has no {what}: test that against a real node, with the fixture"
+        " orrery_server (docs/python/reference/testing.md#a-real-node-in-tests)"
+    )
 
 
 def parts_of(text: str) -> Iterator[str]:

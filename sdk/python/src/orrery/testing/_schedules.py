@@ -4,8 +4,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._protocol.ids import new_id
-from .._tasks.job_rules import Refusal, check
+from .._tasks.job_rules import Refusal
 from .._values.json_text import to_text
+from ._frozen import check_job
 from ._lists import refuse_item
 from ._requests import not_modelled, read_body
 
@@ -48,7 +49,7 @@ class Schedules:
         if len(body.keys() & {"cron", "every", "rrule"}) != 1 or "name" not in body.get("job", ()):
             raise Refusal(400, "a schedule needs one of cron, every and rrule, and a job's name")
         request, payload = read_body(to_text(body["job"], "the job"))
-        check(request, payload or "null")
+        check_job(request, payload or "null")
         refuse_item(request, "a schedule")
         before = self._by_id.get(schedule_id, {})
         self._by_id[schedule_id] = body | {

@@ -1,0 +1,62 @@
+"""The options that the test node knows. It is frozen, so it refuses those that the library gains.
+
+Add no name to these lists: a new option is tested against a real node (CONTRIBUTING.md).
+"""
+
+from collections.abc import Mapping
+from typing import Any
+
+from .._protocol import options
+from .._protocol.options import camel_case
+from .._tasks.job_rules import Refusal, check, snake_case
+from ._requests import not_modelled
+
+_OF_JOBS = (
+    "queue priority run_at delay retry timeout expires tags concurrency_key id sla delivery"
+    " retention unique metadata max_postponements collect debounce throttle keep_place"
+)
+_KNOWN: list[tuple[str | None, type, str]] = [
+    (None, options.SubmitOptions, _OF_JOBS),
+    (None, options.JobDefaults, _OF_JOBS),
+    ("retry", options.Retry, "attempts backoff base factor max jitter on not_on inherit"),
+    ("unique", options.Unique, "key window on_conflict"),
+    ("debounce", options.Debounce, "key wait max_wait"),
+    ("throttle", options.Throttle, "key every"),
+    ("collect", options.Collect, "key wait size"),
+    ("collect", options.DeclaredCollect, "wait size"),
+    ("sla", options.Sla, "start_within finish_within succeed_within"),
+    ("retention", options.Retention, "completed failed"),
+]
+"""The option that holds some fields, the library's type for them, and those that are known here."""
+
+_OF_RETRIES = {"fromStart", "acceptChange", "resumeFlow"}
+
+
+def refuse_new_options(fields: Mapping[str, Any]) -> None:
+    """`fields`: a submission, or a handler's declaration."""
+    for within, kind, known in _KNOWN:
+        given = fields if within is None else fields.get(within)
+        for name in kind.__annotations__.keys() - known.split():
+            if isinstance(given, Mapping) and camel_case(name) in given:
+                raise not_modelled(f"option {name}" + (f" in {within}" if within else ""))
+
+
+def refuse_new_retry_options(fields: Mapping[str, Any]) -> None:
+    """`fields`: the body of a retry by hand."""
+    for name in fields.keys() - _OF_RETRIES:
+        if fields[name] is not False:
+            raise not_modelled(f"retry with {snake_case(name)}")
+
+
+def check_job(request: Mapping[str, Any], payload: str, idempotency_key: str | None = None) -> None:
+    """For a job that a client submits."""
+    refuse_new_options(request)
+    check(request, payload, idempotency_key)
+
+
+def check_handlers_job(request: Mapping[str, Any], payload: str) -> None:
+    """For a job that a handler creates. An attempt can take only refusals from its node."""
+    try:
+        check_job(request, payload)
+    except NotImplementedError as error:
+        raise Refusal(422, str(error)) from None
