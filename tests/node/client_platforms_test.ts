@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
+import { gzipSync } from "node:zlib";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 
+/** Of the minified bundle after gzip, which is what a page downloads. */
+const DOWNLOAD_BYTES_MAX = 25_000;
+
 /** Bundles the client as a page would, into the workspace, once. */
-async function bundle({ workspace }: SuiteContext): Promise<string> {
-  const path = workspace.path("client.mjs");
+async function bundle({ workspace }: SuiteContext, { minify = false } = {}): Promise<string> {
+  const path = workspace.path(minify ? "client.min.mjs" : "client.mjs");
+  const flags = ["--quiet", "--platform", "browser", ...minify ? ["--minify"] : []];
   if (await Deno.stat(path).catch(() => false)) return path;
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["bundle", "--quiet", "--platform", "browser", "gateway/client.ts", "-o", path],
+    args: ["bundle", ...flags, "gateway/client.ts", "-o", path],
   }).output();
   assert.ok(success, new TextDecoder().decode(stderr));
   return path;
@@ -105,6 +110,7 @@ nodeSuite("the typed client on other platforms", { handlers: ["greet"] }, {
   "is one small file without anything of a platform's own": async (context) => {
     const text = await Deno.readTextFile(await bundle(context));
     assert.doesNotMatch(text, /\bDeno\.|\bprocess\.|\brequire\(|\bBuffer\b|^import /m);
-    assert.ok(text.length < 128 * 1024, `${text.length} characters`);
+    const { length } = gzipSync(await Deno.readFile(await bundle(context, { minify: true })));
+    assert.ok(length <= DOWNLOAD_BYTES_MAX, `${length} bytes, minified and compressed`);
   },
 });
