@@ -58,3 +58,13 @@ Deno.test("unknown defaults are refused", () => {
   assert.throws(() => load({}, [], { ORRERY_DEFAULTS: "9.9" }), /ORRERY_DEFAULTS: must be/);
   assert.throws(() => load({ handlers: { timeout: 0 } }), /handlers.timeout: must be/);
 });
+
+Deno.test("0.10 stays a text in a flag or a variable, and as a number it is explained", () => {
+  const written = load({ defaults: "0.10" });
+  assert.deepEqual(load({}, ["--defaults", "0.10"]), written);
+  assert.deepEqual(load({}, [], { ORRERY_DEFAULTS: "0.10" }), written);
+  const hint = /If you wrote 0\.10, put it in quotes \("0\.10"\)/;
+  assert.throws(() => load({ defaults: 0.10 }), hint);
+  assert.throws(() => load({}, [], { ORRERY_DEFAULTS: "0.1" }), hint);
+  assert.throws(() => load({ defaults: "latest" }), ({ message }) => !hint.test(message));
+});

@@ -21,12 +21,13 @@ import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
 import { duration, endpoint, field, name, peer, rate, storeUrl, traceUrl } from "./values.ts";
-import { DEFAULTS_NAMES, DEFAULTS_RULE, NO_TIMEOUT } from "../runtime/defaults.ts";
+import { DEFAULTS_NAMES, defaultsRule, NO_TIMEOUT } from "../runtime/defaults.ts";
 
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
 
-const defaults = field(z.enum(DEFAULTS_NAMES, DEFAULTS_RULE).nullable().default(null), {
+const defaultsName = z.enum(DEFAULTS_NAMES, { error: ({ input }) => defaultsRule(input) });
+const defaults = field(defaultsName.nullable().default(null), {
   description:
     "Turns on the settings that the named release recommends, except where you set a field " +
     "yourself; see docs/new-project.md.",

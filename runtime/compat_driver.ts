@@ -5,7 +5,7 @@
  * an option instead.
  * @module
  */
-import { isOlder, NUMBER_HINT } from "./version_order.ts";
+import { isOlder, numberHint } from "./version_order.ts";
 
 export const COMPAT_VARIABLE = "ORRERY_COMPAT";
 export type CompatVersion = "0.3" | "0.4" | "0.5";
@@ -35,7 +35,7 @@ export function readCompat(value = fixed ?? readVariable(COMPAT_VARIABLE)): stri
 
 export function compatProblem(value = ""): string | undefined {
   if (value.trim() === "" || !versionsIn(value).includes("")) return undefined;
-  const hint = value.trim() === "0.1" ? NUMBER_HINT : "";
+  const hint = numberHint(value.trim());
   return `${COMPAT_VARIABLE} is ${
     JSON.stringify(value)
   }: set it to 0.3 or 0.4 or 0.5 or 0.6, or to a list such as 0.5,0.6, or remove it${hint}`;

@@ -8,6 +8,8 @@
  * code decides by the options, and never by a table's name.
  * @module
  */
+import { numberHint } from "./version_order.ts";
+
 const TABLES = {
   "0.8": {
     handlers: { strict: true, timeout: "10m" },
@@ -46,9 +48,12 @@ export type DefaultsName = keyof typeof TABLES;
 
 /** The oldest comes first. */
 export const DEFAULTS_NAMES = Object.keys(TABLES) as DefaultsName[];
-export const DEFAULTS_RULE = `must be the text ${
-  DEFAULTS_NAMES.map((name) => `"${name}"`).join(" or ")
-}`;
+
+/** The rule that `given`, which names no table, has broken. */
+export function defaultsRule(given: unknown): string {
+  const names = DEFAULTS_NAMES.map((name) => `"${name}"`).join(" or ");
+  return `must be the text ${names}${numberHint(given)}`;
+}
 
 /** The `timeout` of a handler that declines the default one. */
 export const NO_TIMEOUT = "none";

@@ -4,7 +4,10 @@
  */
 
 /** Ends the refusal of the version 0.1, which is what YAML, JSON and programs make of 0.10 without quotes. */
-export const NUMBER_HINT = '. If you wrote 0.10, put it in quotes ("0.10"): as a number, it is 0.1';
+export function numberHint(version: unknown): string {
+  const hint = '. If you wrote 0.10, put it in quotes ("0.10"): as a number, it is 0.1';
+  return version === 0.1 || version === "0.1" ? hint : "";
+}
 
 /** Compares major, minor and patch numbers. What is not a version is older than any. */
 export function isOlder(version: string, than: string): boolean {

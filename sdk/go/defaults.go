@@ -22,7 +22,8 @@ var defaultsTables = map[string]WorkerOptions{
 func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	table, isKnown := defaultsTables[o.Defaults]
 	if !isKnown && o.Defaults != "" {
-		return o, fmt.Errorf(`orrery: Defaults must be "0.8", "0.9", "0.10" or empty, but is %q`, o.Defaults)
+		return o, fmt.Errorf(`orrery: Defaults must be "0.8", "0.9", "0.10" or empty, but is %q%s`,
+			o.Defaults, numberHint(o.Defaults))
 	}
 	if o.Strict && o.NotStrict {
 		return o, errors.New("orrery: the worker has both Strict and NotStrict; set only one")

@@ -3,6 +3,7 @@ package orrery
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -35,6 +36,9 @@ func TestDefaultsGiveWayToExplicitOptions(t *testing.T) {
 		if _, err := wrong.withDefaults(); err == nil {
 			t.Errorf("%+v was accepted", wrong)
 		}
+	}
+	if _, err := (WorkerOptions{Defaults: "0.1"}).withDefaults(); !strings.Contains(fmt.Sprint(err), "put it in quotes") {
+		t.Errorf("0.1 got %v", err)
 	}
 	if got := (&Retry{NoInherit: true}).fields()["inherit"]; got != false {
 		t.Errorf("NoInherit sends %v", got)

@@ -1,6 +1,8 @@
 /** Where a node's `defaults` reach, and what they leave alone. */
 import assert from "node:assert/strict";
 import { templateOf } from "../../sdk/typescript/bullmq/job_fields.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
+import { createTestNode } from "../../testing.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const NOW = "2027-01-10T12:00:00Z";
@@ -88,4 +90,11 @@ Deno.test("the jobs of a declared schedule inherit retry rules", async () => {
   const { ask } = virtualNode(NOW, ON, { handlers: [{ name: "report", schedule, run() {} }] });
   const { job } = await ask<{ job: Shown }>("GET /schedule/report");
   assert.ok(job.retry.inherit?.includes("notOn"));
+});
+
+Deno.test("a worker and a test node explain defaults of 0.10 that were written as a number", () => {
+  const options = { handlers: [{ name: "idle", run() {} }], defaults: 0.10 as never };
+  const hint = /If you wrote 0\.10, put it in quotes/;
+  assert.throws(() => createWorker({ ...options, url: "http://127.0.0.1:9" }), hint);
+  assert.throws(() => createTestNode(options), hint);
 });

@@ -214,6 +214,12 @@ def test_the_settings_that_keep_celerys_behaviour(orrery_node: TestNode) -> None
             call_command("check")
 
 
+def test_defaults_that_are_a_number_are_explained() -> None:
+    hint = r"If you wrote 0\.10, put it in quotes"
+    with override_settings(ORRERY={"DEFAULTS": 0.10}), pytest.raises(CommandError, match=hint):
+        call_command("check")
+
+
 def test_a_wait_that_would_roll_back_a_step_is_refused() -> None:
     """Django's `TestCase` has a transaction around the test."""
     answers: list[str] = []

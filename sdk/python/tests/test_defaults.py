@@ -1,7 +1,10 @@
 """`defaults` stands for ordinary options, and explicit ones win."""
 
 import asyncio
+import os
 import re
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -42,6 +45,23 @@ def test_a_worker_declares_the_default_timeout(monkeypatch: pytest.MonkeyPatch) 
 def test_unknown_defaults_are_refused(name: object) -> None:
     with pytest.raises(ValueError, match="defaults must be the text"):
         timeouts_of(defaults=name)
+
+
+def test_defaults_that_are_a_number_are_explained() -> None:
+    with pytest.raises(ValueError, match=r"If you wrote 0\.10, put it in quotes"):
+        timeouts_of(defaults=0.10)
+
+
+@pytest.mark.parametrize(("written", "said"), [('"0.10"', "1 passed"), ("0.10", "in quotes")])
+def test_the_defaults_in_pyproject(tmp_path: Path, written: str, said: str) -> None:
+    source = Path(orrery.__file__).parents[1]
+    options = f"[tool.pytest.ini_options]\norrery_defaults = {written}\n"
+    (tmp_path / "pyproject.toml").write_text(options)
+    (tmp_path / "test_it.py").write_text("def test_it(orrery_node): pass")
+    command = [sys.executable, "-m", "pytest", "--tb=line", "-p", "orrery._pytest_plugin"]
+    env = os.environ | {"PYTHONPATH": str(source), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    ran = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, check=False)
+    assert said in ran.stdout.decode()
 
 
 @orrery.handler(retry={"attempts": 7}, timeout="none")

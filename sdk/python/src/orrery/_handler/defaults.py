@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from .._compat import number_hint
 from .._protocol.task_settings import OnCommit
 from .._values.durations import Duration, milliseconds
 
@@ -93,7 +94,7 @@ def defaults_of(name: str | None, **explicit: Any) -> Defaults:
     """Returns the table `name`, overridden by the options that aren't `None`."""
     if name not in (None, *TABLES):
         names = " or ".join(f'"{one}"' for one in TABLES)
-        raise ValueError(f"defaults must be the text {names}, not {name!r}")
+        raise ValueError(f"defaults must be the text {names}, not {name!r}{number_hint(name)}")
     given = {option: value for option, value in explicit.items() if value is not None}
     options = replace(NO_DEFAULTS if name is None else TABLES[name], **given)
     if options.timeout != NO_TIMEOUT and milliseconds(options.timeout, "timeout") <= 0:

@@ -16,6 +16,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.utils.module_loading import import_string
 
 from .._client.default_client import configure, configured
+from .._compat import number_hint
 from .._handler.defaults import NO_TIMEOUT, TABLES
 from .._handler.definition import Handler, allows_retries
 from .._handler.middleware import Middleware, hooks_of
@@ -92,6 +93,11 @@ def _one_of(choices: tuple[str, ...]) -> Rule:
     return lambda value: None if value in choices else " or ".join(f'"{one}"' for one in choices)
 
 
+def _defaults(value: Any) -> str | None:
+    wanted = _one_of(tuple(TABLES))(value)
+    return wanted and wanted + number_hint(value)
+
+
 _WORKER: dict[str, Rule] = {
     "URL": _url,
     "KEY": _text,
@@ -105,7 +111,7 @@ _WORKER: dict[str, Rule] = {
     "NAME": _text,
     "LEASE": _duration,
     "STOP_TIMEOUT": _duration,
-    "DEFAULTS": _one_of(tuple(TABLES)),
+    "DEFAULTS": _defaults,
     "STRICT": _flag,
     "STEPS_RESTART_TIMEOUT": _flag,
     "RESERVE_STEP_KEYWORDS": _flag,
