@@ -26,7 +26,8 @@ const DECODER = new TextDecoder();
 const STRICT_DECODER = new TextDecoder("utf-8", { fatal: true });
 const TOO_SLOW = new Problem("too-slow", "the whole body must arrive within the time limit");
 const BROKEN = new Problem("body-broken", "the body ended before its announced length");
-const MISSING = new Problem("not-json", "a JSON body is required", {
+/** What a read gives for a request whose body is absent or empty. */
+export const MISSING = new Problem("not-json", "a JSON body is required", {
   errors: [{ path: "", message: "a body is required" }],
 });
 

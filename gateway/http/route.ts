@@ -10,7 +10,7 @@ import type { Context, z } from "../../deps.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { AccessRequirement, Caller } from "../auth/access_requirements.ts";
 import { check, refused } from "../schemas/validate.ts";
-import type { BodyReader, ReadNumbers } from "./body.ts";
+import { type BodyReader, MISSING, type ReadNumbers } from "./body.ts";
 import type { LateAnswer } from "./late_answer.ts";
 import { asksForDryRun, dryRunRefusal, MisplacedFields, type WarnsOf } from "./misplaced_fields.ts";
 import { invalid, Problem } from "./problem.ts";
@@ -193,10 +193,9 @@ export function callHandler(route: Route, incoming: Incoming): unknown {
   const request = (body === undefined && misplaced?.refusal()) || readHead(route, incoming);
   if (request instanceof Problem) return request;
   if (body?.readsOnlyDryRun) {
-    const bytes = request.raw.body === null ? undefined : bodies.bytes(request, SMALL_BYTES);
-    return Promise.resolve(bytes).then((read) => {
-      if (read instanceof Problem) return read;
-      const dryRun = asksForDryRun(new TextDecoder().decode(read));
+    return bodies.bytes(request, SMALL_BYTES).then((read) => {
+      if (read instanceof Problem && read !== MISSING) return read;
+      const dryRun = asksForDryRun(read instanceof Problem ? "" : new TextDecoder().decode(read));
       const whole = withBody(request, body.schema, { dryRun });
       return whole instanceof Problem ? whole : route.handle(whole, caller);
     });
