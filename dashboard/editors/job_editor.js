@@ -3,50 +3,16 @@
  * @module
  */
 import { call, get, part } from "../api.js";
-import { durationField, fieldRow, momentField, textField } from "../forms/fields.js";
+import { checkField, durationField, fieldRow, momentField, textField } from "../forms/fields.js";
+import { bind, readFields } from "../forms/form.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
-import { card, el, show } from "../parts/dom.js";
-import { hasList } from "../parts/job_items.js";
+import { card, el, mustFind, show } from "../parts/dom.js";
+import { hasList } from "../parts/list_payload.js";
 import { editorPage, randomKey, section } from "./editor.js";
+import { copyOf, losesDeadlines } from "./job_copy.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
-
-/**
- * What a copy does with each field of a request. The compiler asks for each field of the schema, and allows "copied" only
- * for one that jobs show under its name.
- * @type {{ [Name in keyof api.JobRequest]-?: (Name extends keyof api.Job ? "copied" : never) | "converted" | "left out" }}
- */
-const REQUEST_FIELDS = {
-  name: "copied",
-  payload: "copied",
-  queue: "copied",
-  priority: "copied",
-  retry: "copied",
-  timeout: "copied",
-  tags: "copied",
-  concurrencyKey: "copied",
-  delivery: "copied",
-  retention: "copied",
-  metadata: "copied",
-  maxPostponements: "copied",
-  collect: "converted",
-  expires: "converted",
-  sla: "converted",
-  // A copy is a new job, with its own id, time, key and trace.
-  id: "left out",
-  runAt: "left out",
-  delay: "left out",
-  keepPlace: "left out",
-  schedule: "left out",
-  unique: "left out",
-  debounce: "left out",
-  throttle: "left out",
-  traceContext: "left out",
-};
-const COPIED = new Set(
-  Object.entries(REQUEST_FIELDS).flatMap(([name, how]) => how === "copied" ? name : []),
-);
 
 /** @param {import("../app.js").Page} page */
 export function newJobPage(page) {
@@ -72,13 +38,7 @@ export function newJobPage(page) {
             textField("Id", "id", { hint: "Generated if left empty." }),
           ),
         ),
-        section(
-          "Start later (optional)",
-          fieldRow(
-            durationField("After a delay", "delay", { hint: "Such as 30s, 10m or 2d." }),
-            momentField("Or at a time", "runAt"),
-          ),
-        ),
+        section("Start later (optional)", startFields()),
       ],
       preview: requestPreview(),
       confirm: "Submit the job",
@@ -99,38 +59,32 @@ export function newJobPage(page) {
   });
 }
 
-/**
- * Deadlines count from the time that was asked for. `runAt` is another after a retry or an early run.
- * @param {api.Job} job
- */
-function isDueAsAsked({ state, attempts, runAt, createdAt }) {
-  return runAt === createdAt || (state === "scheduled" && attempts.length === 0);
-}
-
 /** @param {api.Job} job */
 function notCopied(job) {
-  const { startBy, finishBy, succeedBy } = job.sla;
-  return (job.expiresAt ?? startBy ?? finishBy ?? succeedBy) !== null && !isDueAsAsked(job) &&
-    el("p", { class: "note" }, "Deadlines and expiry are not copied: set them under More options.");
+  return losesDeadlines(job) &&
+    el(
+      "p",
+      { class: "note" },
+      "A deadline or the expiry is not copied: set it under More job options.",
+    );
 }
 
-/** @param {api.Job} job */
-function copyOf(job) {
-  /** @type {Partial<api.Writable<api.JobRequest>>} */
-  const copy = Object.fromEntries(
-    Object.entries(job).filter(([name, value]) => COPIED.has(name) && value !== null),
+/** The fields for a later start. A job without a time has no place to keep, so `keepPlace` is left out then. */
+function startFields() {
+  const times = fieldRow(
+    durationField("After a delay", "delay", { hint: "Such as 30s, 10m or 2d." }),
+    momentField("Or at a time", "runAt"),
   );
-  // Its payload is a list already, and must not become an item of another.
-  if (hasList(job)) copy.collect = false;
-  if (!isDueAsAsked(job)) return copy;
-  /** @param {string} iso */
-  const after = (iso) => Date.parse(iso) - Date.parse(job.runAt);
-  if (job.expiresAt !== null) copy.expires = after(job.expiresAt);
-  for (const what of /** @type {const} */ (["start", "finish", "succeed"])) {
-    const by = job.sla[`${what}By`];
-    if (by !== null) copy.sla = { ...copy.sla, [`${what}Within`]: after(by) };
-  }
-  return copy;
+  const place = checkField("Keep its place", "keepPlace", {
+    hint:
+      "With a delay or a time: once it is due, it goes before jobs that were submitted after it.",
+  });
+  const box = /** @type {HTMLInputElement} */ (mustFind("input", place));
+  bind(place, "keepPlace", {
+    read: () => box.checked && Object.keys(readFields(times)).length > 0 || undefined,
+    write: (on) => box.checked = on === true,
+  });
+  return [times, place];
 }
 
 /** @returns {import("./editor.js").Editor["preview"]} */

@@ -8,14 +8,6 @@ import { count, many, moment } from "./format.js";
 /** @import * as api from "../api_types.ts" */
 
 /**
- * Tells whether the job's payload is a list of items. A user may have replaced it with something else.
- * @param {api.Job} job
- */
-export function hasList({ collected, collect, payload }) {
-  return (collected ?? collect) !== undefined && Array.isArray(payload);
-}
-
-/**
  * Such as `3 of 100 items for "user-7"`; null for a job that wasn't collected.
  * @param {api.Job} job
  */

@@ -4,8 +4,8 @@
  * Intuition: payload, result, checkpoint and status are JSON text in the store and are spliced into the
  * answer as they are: they are never parsed on the way out, however large.
  *
- * Invariants: gateway.V1. Every documented field is always present, except `maxPostponements`, `collect`, `collected` and
- * `stream` if the job has none.
+ * Invariants: gateway.V1. Every documented field is always present, except `collected`, `stream`, and the options that
+ * the schema marks as optional, if the job has none.
  * gateway.V2. The text is valid JSON if the stored texts are.
  * gateway.V3. A scheduled job whose time has come shows as pending.
  * @module
@@ -110,6 +110,8 @@ export const termsShape = {
   retention: z.strictObject({ completed: ms, failed: ms }),
   concurrencyKey: z.string().nullable(),
   metadata: z.record(z.string(), z.string()).nullable(),
+  traceContext: z.record(z.string(), z.string()).optional(),
+  expires: ms.optional().meta({ description: "Only if it was given as a duration." }),
   maxPostponements: z.int().optional(),
   collect: z.boolean().optional().meta({
     description: "Only ever false: its payload was submitted as a whole list.",
@@ -136,8 +138,26 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
     retention: { completed: job.retention.completedMs, failed: job.retention.failedMs },
     concurrencyKey: job.concurrencyKey,
     metadata: job.metadata ?? null,
+    ...(job.traceContext && { traceContext: job.traceContext }),
+    ...(job.expiry && "afterMs" in job.expiry && { expires: job.expiry.afterMs }),
     ...(job.maxPostponements !== undefined && { maxPostponements: job.maxPostponements }),
     ...(job.collect === false && { collect: false }),
+  };
+}
+
+/** The option `sla`, as it was asked for. */
+export const slaTermsShape = {
+  startWithin: ms.optional(),
+  finishWithin: ms.optional(),
+  succeedWithin: ms.optional(),
+};
+
+/** The option `sla` of `job`, without the deadlines that it doesn't have. */
+export function slaTermsView({ sla }: JobTemplate): z.output<z.ZodObject<typeof slaTermsShape>> {
+  return {
+    ...(sla.startWithinMs !== null && { startWithin: sla.startWithinMs }),
+    ...(sla.finishWithinMs !== null && { finishWithin: sla.finishWithinMs }),
+    ...(sla.succeedWithinMs !== undefined && { succeedWithin: sla.succeedWithinMs }),
   };
 }
 
@@ -169,6 +189,10 @@ export const jobResponseSchema = z.strictObject({
   runAt: moment.meta({
     description: "When it is due. While it waits without a time limit: when it last began to run.",
   }),
+  keepPlace: z.boolean().optional().meta({
+    description:
+      "Only ever true: once it is due, it goes before jobs that were submitted after it.",
+  }),
   expiresAt: moment.nullable().meta({
     description: "The job is cancelled if it has not started by this time.",
   }),
@@ -192,6 +216,7 @@ export const jobResponseSchema = z.strictObject({
     finishBy: moment.nullable(),
     succeedBy: moment.nullable(),
     breached: z.array(z.enum(["start", "finish", "success"])),
+    ...slaTermsShape,
   }),
   tags: z.array(z.string()),
   uniqueKey: z.string().nullable().meta({
@@ -349,6 +374,7 @@ function remainder(record: JobRecord) {
     progress: job.progress,
     createdAt: iso(job.createdAtMs),
     runAt: iso(isUntimed(job) ? job.startedAtMs ?? job.createdAtMs : job.runAtMs),
+    keepPlace: spec.keepsPlace,
     expiresAt: isoOrNull(expiresAtMs(spec)),
     firstStartedAt: isoOrNull(firstStartOf(job)),
     startedAt: isoOrNull(job.startedAtMs),
@@ -421,6 +447,7 @@ function slaView({ spec, breached }: JobState) {
     finishBy: isoOrNull(finishByMs),
     succeedBy: isoOrNull(succeedByMs),
     breached,
+    ...slaTermsView(spec),
   };
 }
 

@@ -38,6 +38,8 @@ function view(...parts: Parameters<typeof record>) {
 Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerprint to itself", () => {
   // Warnings are of answers, not of jobs.
   const optional = ["warnings", "maxPostponements", "collect", "collected", "stream"];
+  // tests/virtual/read_back_test.ts finds these in a job that has them.
+  optional.push("keepPlace", "expires", "traceContext");
   const fields = [...Object.keys(view()), ...optional];
   assert.match(jobText(record({}, { collect: false }), NOW_MS), /"collect":false,/);
   const collect = { key: "k", waitMs: 1, size: 2, bytesMax: 9, count: 1 };
@@ -95,6 +97,7 @@ Deno.test("jobText() counts service levels from the time that was asked for", ()
     startBy: "2026-01-01T00:00:10.000Z",
     finishBy: null,
     succeedBy: null,
+    startWithin: 10_000,
     breached: ["start"],
   });
 });

@@ -7,7 +7,7 @@ import { PROBLEM_KINDS } from "../../actors/schedule/problems.ts";
 import { SCHEDULE_STATES } from "../../actors/schedule/state.ts";
 import { z } from "../../deps.ts";
 import { cursorResponseSchema, moment, ms, warnings } from "../schemas/responses.ts";
-import { jobResponseSchema, termsShape } from "../jobs/job_view.ts";
+import { jobResponseSchema, slaTermsShape, termsShape } from "../jobs/job_view.ts";
 import { scheduleId } from "./schedule_request.ts";
 import { jobId } from "../schemas/fields.ts";
 
@@ -34,12 +34,7 @@ const template = z.strictObject({
   priority,
   tags,
   ...terms,
-  expires: ms.optional(),
-  sla: z.strictObject({
-    startWithin: ms.optional(),
-    finishWithin: ms.optional(),
-    succeedWithin: ms.optional(),
-  }),
+  sla: z.strictObject(slaTermsShape),
 }).meta({ id: "JobTemplate" });
 
 const bound = z.iso.datetime({ precision: 3, offset: true }).meta({

@@ -29,7 +29,7 @@ import {
 } from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
-import { termsView } from "../jobs/job_view.ts";
+import { slaTermsView, termsView } from "../jobs/job_view.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
@@ -59,7 +59,11 @@ export function askedText(spec: ScheduleSpec): string {
 /** A flow's JSON text, in the words of the request (gateway.V4). */
 function flowText({ nodes, onFailure, callback }: FlowPlan): string {
   const jobText = ({ job, runAtMs, delayMs }: FlowJobPlan) => {
-    const time = { runAt: isoOrNull(runAtMs), delay: delayMs === 0 ? null : delayMs };
+    const time = {
+      runAt: isoOrNull(runAtMs),
+      delay: delayMs === 0 ? null : delayMs,
+      expires: job.expiry && "atMs" in job.expiry ? iso(job.expiry.atMs) : null,
+    };
     const more = JSON.stringify(given(time)).slice(1, -1);
     return more === "" ? templateText(job) : `${templateText(job).slice(0, -1)},${more}}`;
   };
@@ -128,24 +132,14 @@ function ruleView(rule: ScheduleRule) {
 
 /** The job's JSON text, in the words of the request (gateway.V4). */
 function templateText(job: JobTemplate): string {
-  const { startWithinMs, finishWithinMs, succeedWithinMs = null } = job.sla;
   const remainder = JSON.stringify({
     queue: job.queue,
     priority: job.priority,
     tags: job.tags,
-    ...given({ ...termsView(job), expires: expiresOf(job) }),
-    sla: given({
-      startWithin: startWithinMs,
-      finishWithin: finishWithinMs,
-      succeedWithin: succeedWithinMs,
-    }),
+    ...given(termsView(job)),
+    sla: slaTermsView(job),
   });
   return `{"name":${JSON.stringify(job.name)},"payload":${job.payload},${remainder.slice(1)}`;
-}
-
-/** A schedule's job expires so long after each of its times. */
-function expiresOf({ expiry }: JobTemplate): number | null {
-  return expiry !== undefined && "afterMs" in expiry ? expiry.afterMs : null;
 }
 
 /** The fields that have a value. */

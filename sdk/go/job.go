@@ -60,6 +60,54 @@ type Job struct {
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
+
+	// The other options that it was submitted with. Each is zero if the job doesn't have it.
+	Retry            JobRetry          `json:"retry"`
+	Timeout          Milliseconds      `json:"timeout"`
+	Expires          Milliseconds      `json:"expires"` // only if it was given as a duration
+	ExpiresAt        time.Time         `json:"expiresAt"`
+	SLA              JobSLA            `json:"sla"`
+	Delivery         string            `json:"delivery"`
+	Retention        JobRetention      `json:"retention"`
+	ConcurrencyKey   string            `json:"concurrencyKey"`
+	MaxPostponements *int              `json:"maxPostponements"`
+	KeepPlace        bool              `json:"keepPlace"`
+	Collect          *bool             `json:"collect"` // false if its payload was submitted as a whole list
+	TraceContext     map[string]string `json:"traceContext"`
+}
+
+// Milliseconds is a duration as a node shows it.
+type Milliseconds float64
+
+// Duration converts it.
+func (m Milliseconds) Duration() time.Duration {
+	return time.Duration(m * Milliseconds(time.Millisecond))
+}
+
+// JobRetry is the [Retry] of a [Job], with its defaults filled in.
+type JobRetry struct {
+	Attempts int          `json:"attempts"`
+	Backoff  string       `json:"backoff"`
+	Base     Milliseconds `json:"base"`
+	Factor   float64      `json:"factor"`
+	Max      Milliseconds `json:"max"`
+	Jitter   float64      `json:"jitter"`
+	On       []string     `json:"on"`
+	NotOn    []string     `json:"notOn"`
+	Inherit  []string     `json:"inherit"` // the rules that follow its handler
+}
+
+// JobSLA is the [SLA] of a [Job].
+type JobSLA struct {
+	StartWithin   Milliseconds `json:"startWithin"`
+	FinishWithin  Milliseconds `json:"finishWithin"`
+	SucceedWithin Milliseconds `json:"succeedWithin"`
+}
+
+// JobRetention is the [Retention] of a [Job].
+type JobRetention struct {
+	Completed Milliseconds `json:"completed"`
+	Failed    Milliseconds `json:"failed"`
 }
 
 // Waiting says why a job that is due hasn't started.

@@ -94,7 +94,7 @@ export type {
 } from "./client/api_types.ts";
 export type { Backup } from "./client/backup.ts";
 export type { ItemProblem } from "./client/bulk.ts";
-export type { FieldError, ProblemDocument } from "./client/failures.ts";
+export type { ProblemDocument } from "./client/failures.ts";
 export type { ActionCounts } from "./client/action_counts.ts";
 export type { Alerts, AlertSettings, FailureInbox } from "./client/inbox.ts";
 export type { JobCommand, MatchingJobs } from "./client/matching.ts";

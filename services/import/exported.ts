@@ -43,6 +43,8 @@ const REQUEST_FIELDS: {
   queue: "copied",
   priority: "copied",
   runAt: "copied",
+  keepPlace: "copied",
+  traceContext: "copied",
   retry: "copied",
   delivery: "copied",
   tags: "copied",
@@ -55,13 +57,11 @@ const REQUEST_FIELDS: {
   expires: "converted",
   sla: "converted",
   delay: "not shown",
-  keepPlace: "not shown",
   // A job shows its unique key, but not the window and the rules that belong to it.
   unique: "not shown",
   debounce: "not shown",
   throttle: "not shown",
   schedule: "not shown",
-  traceContext: "not shown",
 };
 const COPIED = Object.entries(REQUEST_FIELDS).flatMap(([name, how]) =>
   how === "copied" ? name : []
@@ -81,7 +81,7 @@ const SCHEDULE =
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
-  const { state, createdAt, maxAttempts, runAt, expiresAt, sla } = job;
+  const { state, createdAt, maxAttempts, runAt, expires, expiresAt, sla } = job;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
@@ -95,7 +95,7 @@ export function jobRequestOf(job: Document): Document | string {
     ...withUnits(job),
     // Its payload is a list already, and must not become an item of another.
     ...(isList && { collect: false }),
-    ...(expiresAt !== null && { expires: expiresAt }),
+    ...(expiresAt !== null && { expires: expires === undefined ? expiresAt : `${expires}ms` }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };
 }
@@ -169,11 +169,12 @@ function withUnits({ timeout, retention }: Document): Document {
   };
 }
 
-/** Moments, as spans from the job's time on. */
-function spansOf({ startBy, finishBy, succeedBy }: Document, fromMs: number): Document {
-  const moments = { startWithin: startBy, finishWithin: finishBy, succeedWithin: succeedBy };
-  return Object.fromEntries(
-    Object.entries(moments).filter(([, moment]) => typeof moment === "string")
-      .map(([name, moment]) => [name, `${Math.max(0, Date.parse(String(moment)) - fromMs)}ms`]),
-  );
+/** The option `sla`. Nodes before 0.10.0 show only its moments, which count from the job's time. */
+function spansOf(sla: Document, fromMs: number): Document {
+  return Object.fromEntries(["start", "finish", "succeed"].flatMap((what) => {
+    const moment = sla[`${what}By`];
+    if (typeof moment !== "string") return [];
+    const ms = sla[`${what}Within`] ?? Math.max(0, Date.parse(moment) - fromMs);
+    return [[`${what}Within`, `${ms}ms`]];
+  }));
 }

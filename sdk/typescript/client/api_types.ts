@@ -2140,6 +2140,8 @@ export interface components {
              * @description When it is due. While it waits without a time limit: when it last began to run.
              */
             readonly runAt: string;
+            /** @description Only ever true: once it is due, it goes before jobs that were submitted after it. */
+            readonly keepPlace?: boolean;
             /** @description The job is cancelled if it has not started by this time. */
             readonly expiresAt: string | null;
             /** @description Its first start. Only a retry with `fromStart` and continuing as new reset it. It may be null for a job that began before 0.7.0: see its timeline. */
@@ -2160,6 +2162,21 @@ export interface components {
                 readonly finishBy: string | null;
                 readonly succeedBy: string | null;
                 readonly breached: readonly ("start" | "finish" | "success")[];
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly startWithin?: number;
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly finishWithin?: number;
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly succeedWithin?: number;
             };
             readonly tags: readonly string[];
             /** @description Its `unique.key`. Null also for jobs that were submitted before 0.6.0. */
@@ -2256,6 +2273,14 @@ export interface components {
             readonly metadata: {
                 readonly [key: string]: string;
             } | null;
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description Only if it was given as a duration.
+             */
+            readonly expires?: number;
             readonly maxPostponements?: number;
             /** @description Only ever false: its payload was submitted as a whole list. */
             readonly collect?: boolean;
@@ -2503,14 +2528,17 @@ export interface components {
             readonly metadata?: {
                 readonly [key: string]: string;
             };
+            readonly traceContext?: {
+                readonly [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description Only if it was given as a duration.
+             */
+            readonly expires?: number;
             readonly maxPostponements?: number;
             /** @description Only ever false: its payload was submitted as a whole list. */
             readonly collect?: boolean;
-            /**
-             * Format: int64
-             * @description Milliseconds.
-             */
-            readonly expires?: number;
             readonly sla: {
                 /**
                  * Format: int64

@@ -6,24 +6,21 @@ import type { Problem } from "./api_types.ts";
 import type { ErrorReport, Job } from "./shapes.ts";
 import type { ResponseHead } from "./transport.ts";
 
-/** What is wrong with one field of a request. */
-export interface FieldError {
-  readonly path: string;
-  /** For people; its words may change. */
-  readonly message: string;
-  /** For programs. Nodes before 0.10.0 give none. */
-  readonly code?: NonNullable<NonNullable<Problem["errors"]>[number]["code"]>;
-  /** The allowed values, if the field must be one of a few. */
-  readonly choices?: readonly string[];
-}
-
 /** A problem document (RFC 9457) as the API sends it; `type` is `urn:orrery:problem:<kind>`. */
 export interface ProblemDocument {
   readonly type: string;
   readonly title: string;
   readonly status: number;
   readonly detail: string;
-  readonly errors?: readonly FieldError[];
+  readonly errors?: readonly {
+    readonly path: string;
+    /** For people; its words may change. */
+    readonly message: string;
+    /** For programs. Nodes before 0.10.0 give none. */
+    readonly code?: NonNullable<NonNullable<Problem["errors"]>[number]["code"]>;
+    /** The allowed values, if the field must be one of a few. */
+    readonly choices?: readonly string[];
+  }[];
   /** The request needs this version on every node, and a node is older or hasn't told its version yet. */
   readonly needsVersion?: string;
   /** Of an unknown outcome: repeating the request can't settle it, and may make a second job. */

@@ -327,6 +327,17 @@ async function readsInPlace({ page, url, client }: Visit): Promise<void> {
   const copy = await (await fetch(page.url().replace("#/jobs", "job"))).json();
   const minutes = (iso: string) => (Date.parse(iso) - Date.parse(copy.runAt)) / 60_000;
   assert.deepEqual([copy.expiresAt, copy.sla.startBy].map(minutes), [120, 5]);
+  await send(client, "POST /job", { id: "placed", name: "echo", delay: "1h", keepPlace: true });
+  for (const [delay, keepPlace] of [["", undefined], ["2h", true]] as const) {
+    await page.goto(`${url}/#/new/job?from=placed`);
+    assert.ok(await page.getByLabel("Keep its place").isChecked());
+    await page.getByLabel("After a delay").fill(delay);
+    await picture(page, "job-copy-keeps-place");
+    await page.getByRole("button", { name: "Submit the job" }).click();
+    await page.waitForURL(/#\/jobs\//);
+    const placed = await (await fetch(page.url().replace("#/jobs", "job"))).json();
+    assert.equal(placed.keepPlace, keepPlace);
+  }
 }
 
 /** A drag that begins on a job pans; a click opens it. */

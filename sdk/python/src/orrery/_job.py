@@ -1,13 +1,21 @@
 """A job as the API shows it."""
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Literal
 
 JobState = Literal[
     "scheduled", "pending", "running", "retrying", "completed", "failed", "cancelled"
 ]
+
+_OPTIONS = (
+    *("queue", "priority", "keepPlace", "retry", "timeout", "expires", "sla", "delivery", "tags"),
+    *("retention", "concurrencyKey", "metadata", "maxPostponements", "collect"),
+)
+_DEADLINES = ("startWithin", "finishWithin", "succeedWithin")
+_DURATIONS = ("timeout", "expires", "base", "max", "completed", "failed", *_DEADLINES)
 
 
 @dataclass(frozen=True)
@@ -73,6 +81,32 @@ class Job:
         """The id of the job that blocks this one's ordered key, if it waits for its turn."""
         blocker: str | None = (self.raw.get("waiting") or {}).get("blockedBy")
         return blocker
+
+    @property
+    def options(self) -> dict[str, Any]:
+        """The options that it has, as `submit` takes them, without its id and its unique key."""
+        shown = {name: self.raw.get(name) for name in _OPTIONS}
+        shown["sla"] = {k: v for k, v in (shown["sla"] or {}).items() if k in _DEADLINES} or None
+        options = {**_as_options(shown), "run_at": self.run_at}
+        if self.raw.get("expiresAt"):
+            options.setdefault("expires", _time(self.raw["expiresAt"]))
+        if self.collected:  # Its payload is a list already, and must not become an item of another.
+            options["collect"] = False
+        return options
+
+
+def _as_options(shown: Mapping[str, Any]) -> dict[str, Any]:
+    """Fields of the API with Python's names and durations."""
+    options = {}
+    for name, value in shown.items():
+        if value is None:
+            continue
+        if name in _DURATIONS:
+            value = timedelta(milliseconds=value)
+        elif isinstance(value, Mapping) and name != "metadata":
+            value = _as_options(value)
+        options[re.sub("(?=[A-Z])", "_", name).lower()] = value
+    return options
 
 
 def _time(text: str) -> datetime:

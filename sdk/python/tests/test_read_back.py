@@ -1,0 +1,37 @@
+"""A job's options are read back as `submit` takes them."""
+
+import json
+import re
+from datetime import timedelta
+
+from orrery._job import read_job
+from orrery._protocol.options import job_request
+
+
+def test_a_jobs_options_make_the_same_request_again() -> None:
+    options = {
+        "queue": "mail",
+        "keepPlace": True,
+        "retry": {"attempts": 9, "base": 4_000, "notOn": ["Declined"], "inherit": ["notOn"]},
+        "expires": 62_000,
+        "sla": {"startWithin": 63_000},
+        "retention": {"completed": 5_000, "failed": 6_000},
+        "metadata": {"max": "1", "requestId": "r"},
+        "maxPostponements": 0,
+        "collect": False,
+    }
+    at = "2027-01-01T00:00:00.000Z"
+    job = read_job(
+        {
+            **dict.fromkeys(("progress", "startedAt", "finishedAt", "error", "timeout")),
+            **{"id": "a", "name": "far", "state": "scheduled", "attempt": 0},
+            **{"createdAt": at, "runAt": at, "expiresAt": at},
+            **options,
+            "sla": {"startWithin": 63_000, "startBy": at, "breached": []},
+        }
+    )
+    assert job.options["sla"] == {"start_within": timedelta(seconds=63)}
+    request = job_request("far", job.options)
+    assert request.pop("runAt").startswith("2027-01-01T00:00:00")
+    in_numbers = re.sub(r'"(\d+)ms"', r"\1", json.dumps(request))
+    assert json.loads(in_numbers) == {"name": "far", **options}
