@@ -95,7 +95,7 @@ class Calendars implements CalendarService {
   async #ask(name: string, message: CalendarMessage): Promise<CalendarOutcome> {
     const id = calendarActorId(name);
     const ref = this.deps.system.ref<CalendarMessage, CalendarReply>(CALENDAR_KIND, id);
-    const outcome = await ref.ask(message);
+    const outcome = await ref.ask(message, { needsRoom: message.kind === "set" });
     if (outcome.kind !== "replied") return unanswered(outcome);
     return this.#done(outcome.snapshot);
   }

@@ -135,7 +135,8 @@ function countAnew(turn: ScheduleTransition): void {
 function decided(turn: ScheduleTransition, { looked }: { readonly looked: boolean }): ScheduleStep {
   if (!looked && (turn.mustCheck || turn.mustCount)) turn.check();
   else turn.decide();
-  return turn.step();
+  // Refused by a full store, it stays due, and its misfire policy applies when there is room again.
+  return turn.makesJobs ? { ...turn.step(), needsRoom: true } : turn.step();
 }
 
 /**

@@ -128,7 +128,10 @@ export function faultProblem(fault: Fault): Problem {
     case "unavailable":
       return new Problem("unavailable", "the store is unreachable; nothing was accepted");
     case "full":
-      return new Problem("unavailable", "the store has no space left; nothing was accepted");
+      return new Problem(
+        "unavailable",
+        "the store has no space left; nothing was accepted. Run orrery doctor to see what fills it",
+      );
     case "read-only":
       return new Problem("unavailable", "the store is read-only; nothing was accepted");
     case "overloaded":

@@ -74,7 +74,10 @@ export function submissionsOf(
       return submission;
     },
     check: readSubmission(defaults),
-    handlers: new Map([[RELAY_HANDLER, relayHandlerWithQuotas({ ...deps, quotas, versions })]]),
+    handlers: new Map([[
+      RELAY_HANDLER,
+      relayHandlerWithQuotas({ ...deps, quotas, versions, areAccepted: true }),
+    ]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.
       if (submitter !== undefined && quotas.holds(submitter)) {

@@ -45,6 +45,8 @@ export interface Step<State, Reply, Effect> {
   readonly repliedBody?: string;
   /** What is committed together with `state` (store.S8); ignored when `state` does not change. */
   readonly carries?: AtomicWrites;
+  /** As in `AskOptions`, for a step that makes new work by itself. If it is refused, its message is dropped. */
+  readonly needsRoom?: true;
 }
 
 /** What a reducer wants committed together with its state. */
@@ -153,11 +155,21 @@ export type AskOutcome<Reply> =
   /** The actor crashed on the message; supervision has it. `unreadable`: the actor, if its record can't be read. */
   | { readonly kind: "crashed"; readonly unreadable?: ActorId };
 
+export interface AskOptions {
+  /** How long to wait for the answer; absent: `ASK_DEADLINE_MS`. */
+  readonly deadlineMs?: number;
+  /**
+   * The message brings new work or data. If the store is full, and would hold more afterwards, nothing happens, and the
+   * call rejects with a `full` fault (store.S9). Owners before 0.10.0 ignore this.
+   */
+  readonly needsRoom?: boolean;
+}
+
 /** A typed handle on one actor, wherever it lives. */
 export interface ActorRef<Message, Reply> {
   readonly id: ActorId;
   /** Sends and forgets. */
   tell(message: Message): TellOutcome;
-  /** Sends and waits for the committed answer, `deadlineMs` at most (default `ASK_DEADLINE_MS`). */
-  ask(message: Message, options?: { deadlineMs?: number }): Promise<AskOutcome<Reply>>;
+  /** Sends and waits for the committed answer. */
+  ask(message: Message, options?: AskOptions): Promise<AskOutcome<Reply>>;
 }

@@ -11,8 +11,8 @@ export type MessageOutcome<Reply> =
   /** Handled, and committed where it changed anything. */
   | { readonly kind: "handled"; readonly reply: Reply | undefined; readonly snapshot: Snapshot }
   | { readonly kind: "missing" }
-  /** Nothing happened. */
-  | { readonly kind: "busy" }
+  /** Nothing happened. `isFull`: it needs room, and the store has none. */
+  | { readonly kind: "busy"; readonly isFull?: true }
   /** The shard was lost during the commit: the message may have been handled, but its effects were not performed. */
   | { readonly kind: "unknown" }
   /** `unreadable`: the actor, if its record can't be read; then nothing happened. */
@@ -22,6 +22,8 @@ export type MessageOutcome<Reply> =
 export interface Envelope<Message, Reply> {
   readonly lane: MessagePriority;
   readonly message: Message;
+  /** As in `AskOptions`. */
+  readonly needsRoom?: boolean | undefined;
   /** Called once, with the outcome. */
   readonly settle: (settled: MessageOutcome<Reply>) => void;
   /** How often an actor crashed on this message. */

@@ -14,8 +14,10 @@ const LARGE_HEAD_CHARS = 4_096;
 
 /** The write of what a step made of `snapshot`, under `epoch`. */
 export function transitionOf(
-  { id, shard, version, head: before }: Snapshot,
-  { epoch, nextVersion = version + 1, stored, step: { carries } }: {
+  { id, shard, version, head: before, body: bodyBefore }: Snapshot,
+  { epoch, nextVersion = version + 1, stored, step: { carries }, needsRoom }: {
+    /** As in `AskOptions`. */
+    readonly needsRoom?: boolean | undefined;
     readonly nextVersion?: number;
     readonly epoch: number;
     readonly stored: Stored;
@@ -34,12 +36,23 @@ export function transitionOf(
   };
   if (nextVersion > version + 1) write.skippedVersions = nextVersion - version - 1;
   if (before.length > LARGE_HEAD_CHARS) write.replacedBytes = utf8Bytes(before);
-  if (carries === undefined) return write;
-  const { inserts, bodyInMemory: _, ...rest } = carries;
-  write.carries = inserts === undefined
-    ? rest
-    : { ...rest, inserts: inserts.map((draft) => ({ ...draft, shard })) };
+  if (carries !== undefined) {
+    const { inserts, bodyInMemory: _, ...rest } = carries;
+    write.carries = inserts === undefined
+      ? rest
+      : { ...rest, inserts: inserts.map((draft) => ({ ...draft, shard })) };
+  }
+  if (needsRoom && storesMore(write, { head: before, body: bodyBefore })) write.needsRoom = true;
   return write;
+}
+
+function storesMore(
+  { head, carries = {} }: Transition,
+  before: Pick<Snapshot, "head" | "body">,
+): boolean {
+  const { body = before.body, inserts = [], lines } = carries;
+  return inserts.length > 0 || (lines?.texts.length ?? 0) > 0 ||
+    head.length + body.length > before.head.length + before.body.length;
 }
 
 /** What is known of a message whose actor was dropped before its commit was answered. */

@@ -122,10 +122,12 @@ export class RemoteDelivery {
     return answer;
   }
 
-  #takeMessage({ kind, id, lane, message }: ActorLocation & ActorMessage): Promise<DeliveryAnswer> {
+  #takeMessage(
+    { kind, id, lane, message, needsRoom }: ActorLocation & ActorMessage,
+  ): Promise<DeliveryAnswer> {
     return new Promise((resolve) => {
       if (!this.#options.local.hosts(id)) return resolve(this.#notMine(id));
-      this.#options.local.router.deliver({ kind, id }, { lane, message }, resolve);
+      this.#options.local.router.deliver({ kind, id }, { lane, message, needsRoom }, resolve);
     });
   }
 

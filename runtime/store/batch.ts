@@ -104,6 +104,11 @@ export function insertedBy(insert: Insert): Pick<Insert, "draft" | "version"> {
   return { draft: { ...insert.draft, head, index }, version: 2 };
 }
 
+/** Tells whether a store whose memory is full refuses `write` (store.S9). */
+export function needsRoom(write: Write): boolean {
+  return write.kind !== "append" && (write.needsRoom ?? write.kind === "insert");
+}
+
 /** Actors that `write` may insert. */
 export function insertsOf(write: Write): number {
   if (write.kind === "insert") return 1;

@@ -30,7 +30,7 @@ import {
   WRITES_PENDING_MAX,
 } from "../limits.ts";
 import { pushed } from "../memory/short_lists.ts";
-import { bytesOf, writesOf } from "./batch.ts";
+import { bytesOf, needsRoom, writesOf } from "./batch.ts";
 import type { Store, Write, WriteOutcome } from "./port.ts";
 
 /** Takes the outcome of one write. It is called once, must not throw, and may submit more. */
@@ -90,6 +90,8 @@ export interface CommitTiming {
 export interface CommitOptions extends CommitTiming {
   /** Called for every batch that has changed something; it must not throw. */
   readonly committed: () => void;
+  /** Called in place of `faulted` if a full store has refused only transitions that need room; it must not throw. */
+  readonly heldBack?: (fault: Fault) => void;
 }
 
 /** The one way in which a node's writes reach its store. */
@@ -255,7 +257,7 @@ export class GroupCommit {
   }
 
   /**
-   * A fault applies to the whole batch (store.G2), except that a full store refuses only new actors: the other writes
+   * A fault applies to the whole batch (store.G2), except that a full store refuses only what needs room: the other writes
    * are sent again (store.S9). A bug, or data that the store can't read, is the fault of one write: see {@link
    * #search}.
    */
@@ -263,17 +265,20 @@ export class GroupCommit {
     const isFault = error instanceof Fault;
     if ((!isFault || error.code === "corrupt") && batch.length > 1) return this.#search(batch);
     const fault = asFault(error);
-    this.#faulted(fault);
-    const others = fault.code === "full"
-      ? batch.filter(({ write }) => write.kind !== "insert")
-      : [];
+    const isFull = fault.code === "full";
+    const others = isFull ? batch.filter(({ write }) => !needsRoom(write)) : [];
+    const refused = isFull ? batch.filter(({ write }) => needsRoom(write)) : [];
+    // A schedule tries for as long as the store is full, and must not keep workers and purges from its node.
+    const isHeldBack = refused.length > 0 && refused.every(({ write }) => write.kind !== "insert");
+    if (isHeldBack) this.options.heldBack?.(fault);
+    else this.#faulted(fault);
     if (others.length === 0 || others.length === batch.length) {
       return this.#settle(batch, () => fault);
     }
     this.#inFlight++;
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     const again = this.#apply(others);
-    this.#settle(batch.filter(({ write }) => write.kind === "insert"), () => fault);
+    this.#settle(refused, () => fault);
     return again;
   }
 

@@ -16,8 +16,8 @@
  *   store.S7. Every read, list and sweep is bounded by its limit, whatever the store holds; a page of a search also by
  *       `PAGE_BYTES_MAX`.
  *   store.S8. What a transition carries is applied with it or not at all.
- *   store.S9. A store whose memory is full refuses new actors, and lets sessions, sweeps and batches without inserts
- *       in: what it has accepted can end, and make room. (A full disk takes nothing.)
+ *   store.S9. A store whose memory is full refuses batches with a write that needs room, and lets sessions, sweeps and
+ *       other batches in: what it has accepted can end, and make room. (A full disk takes nothing.)
  *
  * Every method rejects with a `Fault` (`store.<method>`) and nothing else. A fault other than `timeout`
  * means: nothing of the call was applied. `timeout` means: unknown; re-acquire the shard, then read.
@@ -38,6 +38,8 @@ export interface Insert {
   readonly receipt?: number;
   /** Its first change: it is stored with that, as version 2, or not at all (store.S1). Not with `version`. */
   readonly transition?: Pick<Transition, "epoch" | "head" | "index">;
+  /** False: even a store whose memory is full takes it (store.S9); absent: it doesn't. */
+  readonly needsRoom?: false;
 }
 
 /** What is applied together with a transition, in the same commit (store.S8). */
@@ -71,6 +73,8 @@ export interface Transition {
   readonly carries?: TransitionWrites;
   /** The size of the head that it replaces, if that is large: stores read it, so it counts for the size of a batch. */
   readonly replacedBytes?: number;
+  /** It brings new work or data, so a store whose memory is full refuses it (store.S9); absent: it takes it. */
+  readonly needsRoom?: true;
 }
 
 /** Adds lines to one of an actor's journals (store.S1); the oldest beyond `JOURNAL_LINES_MAX` are dropped. */

@@ -15,8 +15,11 @@ export type CreateOutcome =
   | { readonly kind: "created"; readonly snapshot: Snapshot }
   | { readonly kind: "exists" };
 
-/** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). */
-export type NewActor = Omit<Draft, "shard"> & { readonly receipt?: number | undefined };
+/** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). `needsRoom`: as in `Insert`. */
+export type NewActor = Omit<Draft, "shard"> & {
+  readonly receipt?: number | undefined;
+  readonly needsRoom?: false | undefined;
+};
 
 /** Called once for each actor of a batch, with its place there, and before its wake-up has any effect. It must not throw. */
 export type OnCreated = (at: number, outcome: CreateOutcome | Error) => void;

@@ -10,7 +10,8 @@
  * Invariants: actor.B1–actor.B3 (behaviour.ts), supervision.V1–supervision.V3 (supervision), and
  *   system.C1. Every envelope gets exactly one outcome, whatever happens to the cell.
  *   system.C2. A definite fault changes nothing: a user's message is answered `busy`, a system message is tried again
- *     until the store takes it, whatever the fault; only a write that is itself a bug counts as a crash.
+ *     until the store takes it, whatever the fault; only a write that is itself a bug counts as a crash. A step that
+ *     needs room in a full store is given up, so that the actor can still be paused or deleted.
  *   system.C3. After an unknown outcome nothing is handled before the shard was re-acquired and the store read. If the
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
@@ -280,6 +281,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       nextVersion: this.#nextVersion,
       stored,
       step,
+      needsRoom: envelope.needsRoom || step.needsRoom,
     });
     if (this.#blank === "assumed") this.host.insert(before);
     const carried = this.behaviour.insertsNewIds?.(envelope.message)
@@ -358,9 +360,9 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   }
 
   /** Nothing has happened to the message under way, and nothing will. */
-  #refuse(): void {
+  #refuse(outcome: MessageOutcome<Reply> = { kind: "busy" }): void {
     if (this.#status !== "gone") this.#status = "ready";
-    this.#envelope!.settle({ kind: "busy" });
+    this.#envelope!.settle(outcome);
     this.#goOn();
   }
 
@@ -420,6 +422,9 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   #faulted(envelope: Envelope<Message, Reply>, fault: Fault): void {
     if (fault.ambiguous) return this.#recover(envelope);
     if (fault.cause instanceof InvariantError) return this.#crashed(envelope, fault);
+    if (fault.code === "full" && this.#transition!.needsRoom) {
+      return this.#refuse({ kind: "busy", isFull: true }); // (system.C2)
+    }
     if (envelope.lane === "user") return this.#refuse();
     const again = () => {
       const epoch = this.host.epochOf(this.shard);

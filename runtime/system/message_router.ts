@@ -9,7 +9,7 @@
  * that a read of the journal settles it.
  * @module
  */
-import type { ActorRef, AskOutcome } from "../actor/behaviour.ts";
+import type { ActorRef, AskOptions, AskOutcome } from "../actor/behaviour.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
@@ -58,7 +58,7 @@ export class MessageRouter {
         this.send(to, { lane: "user", message }, ({ kind }) => refused = kind === "busy");
         return refused ? "busy" : "accepted";
       },
-      ask: (message, options) => this.#ask(to, message, options?.deadlineMs),
+      ask: (message, options) => this.#ask(to, message, options),
     };
   }
 
@@ -79,10 +79,10 @@ export class MessageRouter {
 
   #deliver(
     to: ActorIdentity & { readonly shard: ShardId },
-    { lane, message }: ActorMessage,
+    { lane, message, needsRoom }: ActorMessage,
     settle: OnOutcome,
   ): void {
-    this.options.directory.deliver(to, { lane, message, settle, crashes: 0 });
+    this.options.directory.deliver(to, { lane, message, needsRoom, settle, crashes: 0 });
   }
 
   /** Adds lines to an actor's journal through its owner; false when there is none, or no such actor. */
@@ -120,19 +120,28 @@ export class MessageRouter {
   #ask<Message, Reply>(
     to: ActorIdentity,
     message: Message,
-    deadlineMs = ASK_DEADLINE_MS,
+    { deadlineMs = ASK_DEADLINE_MS, needsRoom }: AskOptions = {},
   ): Promise<AskOutcome<Reply>> {
-    return new Promise((resolve) => {
+    return new Promise((resolve, reject) => {
       const giveUp = () => resolve({ kind: "deadline" });
       const timer = deadlineMs === ASK_DEADLINE_MS
         ? this.#deadlines.set(giveUp)
         : this.options.clock.after(deadlineMs, giveUp);
-      this.send(to, { lane: "user", message, deadlineMs }, (settled) => {
-        timer.cancel();
-        if (settled.kind === "unknown") return resolve({ kind: "deadline" });
-        if (settled.kind !== "handled") return resolve(settled);
-        resolve({ kind: "replied", reply: settled.reply as Reply, snapshot: settled.snapshot });
-      });
+      this.send(
+        to,
+        { lane: "user", message, deadlineMs, ...(needsRoom && { needsRoom }) },
+        (settled) => {
+          timer.cancel();
+          if (needsRoom && settled.kind === "busy" && settled.isFull) {
+            return reject(
+              new Fault("store.apply", "full", { message: "the store has no space left" }),
+            );
+          }
+          if (settled.kind === "unknown") return resolve({ kind: "deadline" });
+          if (settled.kind !== "handled") return resolve(settled);
+          resolve({ kind: "replied", reply: settled.reply as Reply, snapshot: settled.snapshot });
+        },
+      );
     });
   }
 }

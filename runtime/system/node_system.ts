@@ -97,6 +97,7 @@ export interface SystemOptions
 
 /** The owner of this shard deletes expired actors even while it is idle. */
 const SWEEPERS_SHARD = 0 as ShardId;
+const FULL_LOG_EVERY_MS = 60_000;
 
 export class NodeSystem implements ActorSystem {
   readonly deadLetters: DeadLetters;
@@ -115,6 +116,7 @@ export class NodeSystem implements ActorSystem {
   readonly #marks: ReindexMarks | undefined;
   readonly #unreadable: UnreadableRecords;
   #notices = 0;
+  #fullLoggedMs = -Infinity;
   readonly #wakeMessages: WakeMessages;
   /** Until when missing shards make a new member unready (monotonic, ms); undefined: it has not joined. */
   #firstShardsByMs: number | undefined;
@@ -129,6 +131,7 @@ export class NodeSystem implements ActorSystem {
     this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), {
       ...options,
       committed: () => this.#health.committed(),
+      heldBack: (fault) => this.#logFull(fault),
     });
     this.participation = this.#makeParticipation();
     this.#marks = options.reindexMarks && new ReindexMarks({
@@ -602,6 +605,15 @@ export class NodeSystem implements ActorSystem {
     if (fault) log("warn", "store fault", { event: "store.fault", error: fault });
     else log("info", "the store is reachable again", { event: "store.back" });
     this.#options.storeHealth(fault);
+  }
+
+  #logFull(error: Fault): void {
+    const { clock, log } = this.#options;
+    if (clock.monotonicMs() < this.#fullLoggedMs + FULL_LOG_EVERY_MS) return;
+    this.#fullLoggedMs = clock.monotonicMs();
+    const message = "the store has no space left, so requests that store more are refused, and " +
+      "schedules make no jobs. Run orrery doctor to see what fills it";
+    log("warn", message, { event: "store.full", error });
   }
 
   #logDeadLetter(letter: DeadLetter): void {

@@ -25,6 +25,8 @@ export interface ActorMessage {
   readonly message: unknown;
   /** How long its sender waits for the outcome, ms. */
   readonly deadlineMs?: number;
+  /** As in `AskOptions`. */
+  readonly needsRoom?: boolean | undefined;
 }
 
 /** Lines for one of an actor's journals. */

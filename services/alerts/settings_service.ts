@@ -206,10 +206,11 @@ export class AlertSettingsService {
     const { system, clock, prepare } = this.deps;
     await prepare();
     const ref = system.ref<SettingsMessage, SettingsReply>(SETTINGS_KIND, SETTINGS_ID);
-    let outcome = await ref.ask(message);
+    const needsRoom = message.kind === "put-rule" || message.kind === "put-channel";
+    let outcome = await ref.ask(message, { needsRoom });
     if (outcome.kind === "missing") {
-      await system.create(draftOfSettings(clock.wallMs()));
-      outcome = await ref.ask(message);
+      await system.create({ ...draftOfSettings(clock.wallMs()), needsRoom: false });
+      outcome = await ref.ask(message, { needsRoom });
     }
     if (outcome.kind !== "replied") {
       return outcome.kind === "missing" ? { kind: "unknown" } : unanswered(outcome);

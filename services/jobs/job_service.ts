@@ -10,7 +10,7 @@
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import type { AwaitedParents, JobMessage, JobReply } from "../../actors/job/messages.ts";
+import type { AwaitedParents, JobMessage } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
@@ -46,6 +46,7 @@ import type { StreamReader, StreamWish } from "../streams/events.ts";
 import { Streams } from "../streams/streams_driver.ts";
 import { dropSignals, sendSignal } from "./signal.ts";
 import { readTimeline, type Timeline } from "./timeline.ts";
+import { askJob } from "./ask_job.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf, warningsOfTime } from "./bulk/choice.ts";
@@ -448,7 +449,7 @@ class Jobs implements JobService {
 
   async #ask(id: string, message: JobMessage): Promise<CommandOutcome> {
     if (!isJobId(id)) return { kind: "missing" };
-    const outcome = await this.#system.ref<JobMessage, JobReply>(JOB_KIND, id).ask(message);
+    const outcome = await askJob(this.#system, id, message);
     if (outcome.kind !== "replied") return unanswered(outcome);
     const { reply } = outcome;
     if (reply.kind === "refused" || reply.kind === "missing") return reply;
@@ -478,7 +479,7 @@ class Jobs implements JobService {
     let outcome = await ref.ask(set);
     if (outcome.kind === "missing") {
       const draft = draftOfQueue(updatedQueue(settings), this.#deps.clock.wallMs());
-      const created = await this.#system.create(draft);
+      const created = await this.#system.create({ ...draft, needsRoom: false });
       // Someone else was first: theirs is there to be set now.
       if (created.kind === "exists") outcome = await ref.ask(set);
       else outcome = { kind: "replied", reply: { kind: "set" }, snapshot: created.snapshot };

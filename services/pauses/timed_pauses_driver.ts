@@ -226,7 +226,14 @@ export class TimedPauses {
     if (outcome.kind === "missing") {
       const nowMs = clock.wallMs();
       const first = timedPauseBehaviour.encode(changed(undefined, { change, nowMs }));
-      const created = await system.create({ id, kind, createdAtMs: nowMs, body: "{}", ...first });
+      const created = await system.create({
+        id,
+        kind,
+        createdAtMs: nowMs,
+        body: "{}",
+        ...first,
+        needsRoom: false,
+      });
       if (created.kind !== "exists") return created.snapshot;
       outcome = await ask();
     }

@@ -15,18 +15,19 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 /** What a schedule answers in the end. */
 export type CommandReply = Exclude<ScheduleReply, { kind: "look-first" }>;
 
-/** Asks the schedule `id`, and once more when it wants its jobs looked at first. Rejects with a `Fault` of that look. */
+/** Asks the schedule `id`, and once more when it wants its jobs looked at first. Rejects with a `Fault` of that look, or of a full store. */
 export async function askSchedule(
   system: Pick<ActorSystem, "ref" | "readAll">,
   id: string,
   command: ScheduleCommand,
 ): Promise<AskOutcome<CommandReply>> {
   const ref = system.ref<ScheduleCommand, ScheduleReply>(SCHEDULE_KIND, scheduleActorId(id));
-  const first = await ref.ask(command);
+  const needsRoom = ["replace", "trigger", "backfill"].includes(command.kind);
+  const first = await ref.ask(command, { needsRoom });
   if (first.kind !== "replied") return first;
   if (first.reply.kind !== "look-first") return { ...first, reply: first.reply };
   const over = await runsOver(system, first.snapshot, first.reply.jobIds);
-  const second = await ref.ask({ ...command, over });
+  const second = await ref.ask({ ...command, over }, { needsRoom });
   if (second.kind !== "replied") return second;
   invariant(second.reply.kind !== "look-first", `${id} was told, and asks again`);
   return { ...second, reply: second.reply };

@@ -36,6 +36,7 @@ import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX, JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -234,7 +235,10 @@ class Schedules implements ScheduleService {
       });
       for (let left = look.missingMs; left.length > 0;) {
         const nominalAtMs = left.slice(0, ATOMIC_INSERTS_MAX);
-        const outcome = await this.#ask(id, { kind: "backfill", nominalAtMs });
+        const outcome = await this.#ask(id, { kind: "backfill", nominalAtMs }).catch((error) => {
+          if (jobIds.length === 0 || !(error instanceof Fault)) throw error;
+          return { kind: "busy" } as const;
+        });
         const reply = outcome.kind === "replied" ? outcome.reply : unanswered(outcome);
         if (reply.kind !== "fired") {
           // What was made stays made: whoever asks again goes on where this ended.

@@ -156,7 +156,7 @@ export class Webhooks {
   async #ask(name: string, message: WebhookMessage): Promise<WebhookOutcome> {
     const id = webhookActorId(name);
     const ref = this.deps.system.ref<WebhookMessage, WebhookReply>(WEBHOOK_KIND, id);
-    const outcome = await ref.ask(message);
+    const outcome = await ref.ask(message, { needsRoom: message.kind === "put" });
     if (outcome.kind !== "replied") return unanswered(outcome);
     this.deps.cache.publish(outcome.snapshot);
     return outcome.reply.kind === "missing"

@@ -307,6 +307,17 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.equal(all.filter((id) => id.startsWith("refused-")).length, 2);
   },
 
+  async "items beyond a quota are failed jobs too"(scene) {
+    await scene.app.run(
+      `select orrery.submit('nobody', to_json(repeat('x', 100000)), queue => 'lists',
+        options => '{"collect": {"wait": "1h"}}') from generate_series(1, 30)`,
+    );
+    await untilInboxIsEmpty(scene);
+    const failed = await failedJobs(scene, "lists");
+    assert.ok(failed.length > 0 && failed.length < 30, `${failed.length}`);
+    assert.match(failed[0]?.error?.message ?? "", /storage quota/);
+  },
+
   async "a full quota refuses a call with a unique key, unless that adds no job"(scene) {
     const { app, client } = scene;
     const call = (key: string, chars: number) =>
@@ -461,7 +472,7 @@ Deno.test("jobs from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
   await using workspace = await Workspace.create({
     inline: ["ledger"],
     config: {
-      namespaces: { tiny: { storageMiB: 1 }, small: { storageMiB: 1 } },
+      namespaces: { tiny: { storageMiB: 1 }, small: { storageMiB: 1 }, lists: { storageMiB: 1 } },
       alerts,
       webhooks: { allowPrivate: true },
     },

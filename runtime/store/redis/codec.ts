@@ -8,7 +8,7 @@ import type { ActorId, InstanceId, NodeName, ShardId } from "../../ids.ts";
 import { JOURNAL_LINES_MAX } from "../../limits.ts";
 import { pushed } from "../../memory/short_lists.ts";
 import type { Draft, Indexing, Snapshot } from "../../snapshot.ts";
-import { claimOf, haveSameShape, insertedBy } from "../batch.ts";
+import { claimOf, haveSameShape, insertedBy, needsRoom } from "../batch.ts";
 import type {
   AcquireOutcome,
   Fence,
@@ -54,9 +54,9 @@ export function packWrites(batch: readonly NumberedWrite[]): Uint8Array {
   const shapes = new Shapes();
   const writes = new WriteList(shapes);
   for (const { write, serial } of batch) writes.add(write, serial);
-  const hasInserts = batch.some(({ write }) => write.kind === "insert");
+  const mayBeRefused = batch.some(({ write }) => needsRoom(write));
   const fenced = writes.fenced.map(String);
-  return pack([shapes.list, writes.ids, writes.fields, hasInserts, fenced]);
+  return pack([shapes.list, writes.ids, writes.fields, mayBeRefused, fenced]);
 }
 
 /** So many shapes of a batch are found by comparing them, which is cheaper than making a key. */

@@ -57,6 +57,7 @@ interface Pending {
   readonly receipt: number | undefined;
   /** Its place in its batch. */
   readonly at: number;
+  readonly needsRoom: false | undefined;
   readonly done: OnCreated;
   /** Its provisional entry among the wake-ups. */
   proposed: DueEntry | undefined;
@@ -82,7 +83,7 @@ export class Inserter {
   insert(drafts: readonly NewActor[], done: OnCreated): void {
     const { shards, unreadable } = this.options;
     drafts.forEach((actor, at) => {
-      const { id, kind, createdAtMs, head, body, index, receipt } = actor;
+      const { id, kind, createdAtMs, head, body, index, receipt, needsRoom } = actor;
       const shard = shardOf(id, shards);
       try {
         unreadable.assertInsertable(actor, shard);
@@ -90,7 +91,15 @@ export class Inserter {
         return done(at, error as Error);
       }
       const snapshot: Snapshot = { id, shard, kind, version: 1, createdAtMs, index, head, body };
-      const pending = { snapshot, receipt, at, done, proposed: undefined, firstWrite: undefined };
+      const pending = {
+        snapshot,
+        receipt,
+        needsRoom,
+        at,
+        done,
+        proposed: undefined,
+        firstWrite: undefined,
+      };
       this.#unsent = pushed(this.#unsent, pending);
       if (this.#unsent.length === 1) queueMicrotask(() => this.#flush({ mayWake: true }));
     });
@@ -220,6 +229,7 @@ function writeOf(pending: Pending): Insert {
   const write: Mutable<Insert> = { kind: "insert", draft: pending.snapshot };
   const transition = transitionIn(pending);
   if (pending.receipt !== undefined) write.receipt = pending.receipt;
+  if (pending.needsRoom === false) write.needsRoom = false;
   if (transition !== undefined) write.transition = transition;
   return write;
 }

@@ -24,11 +24,12 @@ const WITHOUT_REPLY = {
   "unknown": "no answer came in time, so the change may or may not have happened",
   "unreadable-record": "its stored record can't be read: orrery doctor says what to do",
 } as const;
+const NO_ROOM = "the store has no space left: orrery doctor says what fills it";
 
 /** The outcome of a command that has met a `Fault` on its way (services.BK1). Throws any other error. */
 export function unknownAfter(error: unknown): Unmet {
-  if (error instanceof Fault) return { kind: "unknown" };
-  throw error;
+  if (!(error instanceof Fault)) throw error;
+  return error.code === "full" ? { kind: "busy", isFull: true } : { kind: "unknown" };
 }
 
 export class Refusals {
@@ -37,7 +38,11 @@ export class Refusals {
   constructor(private readonly isOfRerun = false) {}
 
   add(id: string, unmet: Unmet): void {
-    const own = unmet.kind === "refused" ? unmet.why : WITHOUT_REPLY[unmet.kind];
+    const own = unmet.kind === "refused"
+      ? unmet.why
+      : unmet.kind === "busy" && unmet.isFull
+      ? NO_ROOM
+      : WITHOUT_REPLY[unmet.kind];
     const reason = unmet.kind === "refused" && unmet.general || own;
     const unanswered = unmet.kind === "busy" || unmet.kind === "unknown";
     const group: RefusalGroup = this.#groups.get(reason) ??

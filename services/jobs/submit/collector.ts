@@ -253,7 +253,7 @@ class ListsOfKey {
       kind: "collect",
       items: items.map(({ id, payload }) => ({ id, payload })),
       receipts: this.#receipts(items, { jobId, nowMs: clock.wallMs() }),
-    });
+    }, { needsRoom: !deps.areAccepted });
     const isGone = asked.kind === "missing" || asked.kind === "crashed" && asked.unreadable;
     if (asked.kind !== "replied" && !isGone) return unreplied(asked.kind);
     const record = asked.kind === "replied"

@@ -238,7 +238,7 @@ function admittedRecord(
 
 /** The holder's job gets the spec, unless it has started meanwhile. */
 async function merge(
-  { system, clock, queues }: SubmissionDeps,
+  { system, clock, queues, areAccepted }: SubmissionDeps,
   { gate, spec, hash, onBehalfOf, tried }: DedupSubmission,
   { found, job, dueAtMs }: {
     readonly found: SharedKeyState;
@@ -260,7 +260,9 @@ async function merge(
     ...(isOverdue && expiry && "afterMs" in expiry && { expiry: { atMs: nowMs + expiry.afterMs } }),
   };
   const condition = hasOwnId && { ifKey: gate.key };
-  const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf, ...condition });
+  const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf, ...condition }, {
+    needsRoom: !areAccepted,
+  });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
   const record = recordOf(outcome.snapshot, { nowMs: clock.wallMs(), queues });

@@ -34,6 +34,8 @@ export interface SubmissionDeps {
   readonly versions?: VersionGate | undefined;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
+  /** The submissions were accepted earlier, and waited in relays. A full store still adds them to their keys. */
+  readonly areAccepted?: true;
   /** Tells whether remote workers run such a job: it enters their lane at once. */
   readonly isForWorkers: IsForWorkers;
   /** As in `JobSettings` (node/job_settings.ts). */

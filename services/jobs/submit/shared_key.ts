@@ -58,6 +58,8 @@ export const NEW_KEY: SharedKeyState = {
 export interface SharedKeyDeps {
   readonly system: Pick<ActorSystem, "create" | "mayRefuseActors" | "read" | "ref">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
+  /** As in `SubmissionDeps`. */
+  readonly areAccepted?: true;
 }
 
 export interface KeyQuery {
@@ -127,17 +129,18 @@ export async function storedKey(
 
 /** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */
 export async function askForKey(
-  { system, clock }: SharedKeyDeps,
+  { system, clock, areAccepted }: SharedKeyDeps,
   { hash, found }: { readonly hash: string; readonly found: Pick<SharedKeyState, "exists"> },
   message: Extract<UniqueKeyMessage, ReadHolder>,
 ): Promise<AskOutcome<UniqueKeyReply>> {
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
-  if (found.exists) return await key.ask(message);
-  const first = system.mayRefuseActors ? undefined : await key.ask(message);
+  const ask = () => key.ask(message, { needsRoom: message.kind === "admit" && !areAccepted });
+  if (found.exists) return await ask();
+  const first = system.mayRefuseActors ? undefined : await ask();
   if (first !== undefined && first.kind !== "missing" && first.kind !== "busy") return first;
   // Its owner is an older node, or something refuses new records: then this rejects with the reason.
   await system.create(draftOfUniqueKey(key.id, clock.wallMs()));
-  return first?.kind === "busy" ? first : await key.ask(message);
+  return first?.kind === "busy" ? first : await ask();
 }
 
 /** The latest job of a unique key, while it is unfinished or holds the key. Rejects with `Fault`. */

@@ -1,5 +1,5 @@
 -- Apply: one batch of writes, each on its own (store.S1 to store.S6), what a transition carries with it (store.S8).
--- ARGV[1]: packed {shapes, ids, fields, whether there are inserts, the shards of fenced writes as texts}. `fields` has
+-- ARGV[1]: packed {shapes, ids, fields, whether a write needs room, the shards of fenced writes as texts}. `fields` has
 -- FIELDS values for each id, in one list because every table costs; codec.ts has their order. A write names its shape
 -- by its place. ARGV[2]: 1 if a WAIT follows.
 -- Answers the highest serial, then three numbers for each write that was not applied: its place, why, and a detail.
@@ -12,7 +12,7 @@ local SHAPE_USES_MIN, SHAPE_CHANCE = 8, 16
 local pack, packHeader, unpackHeader, sub = cmsgpack.pack, struct.pack, struct.unpack, string.sub
 -- In MessagePack: the beginning of a list of six values, and false.
 local SIX_VALUES, BODY_APART = '\150', '\194'
-local shapes, ids, fields, hasInserts, fenced = unpack(cmsgpack.unpack(ARGV[1]))
+local shapes, ids, fields, needsRoom, fenced = unpack(cmsgpack.unpack(ARGV[1]))
 
 local ACTOR, keys = G .. 'a:', {}
 for at = 1, #ids do keys[at] = ACTOR .. ids[at] end
@@ -207,10 +207,16 @@ local function append(id, _, record, shard, epoch, stream, lines, linesMax)
   addLines(id, stream, lines, linesMax)
 end
 
-if not hasInserts then letIn() end
+if not needsRoom then letIn() end
+local isUndecided = needsRoom
 local kinds, answers = { insert, transition, append }, { 0 }
 for at = 1, #ids do
   local key, from = keys[at], (at - 1) * FIELDS + 1
+  -- A transition may begin by deleting something, which would let the whole batch in.
+  if isUndecided and kinds[fields[from]] == transition then
+    refuseIfFull()
+    isUndecided = false
+  end
   local why, detail = kinds[fields[from]](ids[at], key, written[key] or found[at], unpack(fields, from + 1, at * FIELDS))
   if why then
     local told = #answers

@@ -40,6 +40,8 @@ end
 -- Lets what follows write though memory is full (store.S9): Redis stops no script that has written, and this needs no
 -- room.
 local function letIn() call('DEL', KEYS[2]) end
+-- Ends a script that has not written yet if memory is full. It changes nothing, because the key is absent.
+local function refuseIfFull() call('SET', KEYS[2], '', 'XX') end
 
 -- A whole number as text. Lua and Redis would format it as a float, which takes several times as long.
 local format, formatted = string.format, { [0] = '0', [1] = '1', [-1] = '-1' }

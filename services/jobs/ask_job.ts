@@ -1,0 +1,46 @@
+/**
+ * AskJob: sends a job a user's command, which a full store refuses if it brings new data (store.S9).
+ * @module
+ */
+import { JOB_KIND, label } from "../../actors/job/codec.ts";
+import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
+import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
+import { Fault } from "../../runtime/fault.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+
+/** Rejects with a `Fault`. */
+export async function askJob(
+  system: Pick<ActorSystem, "ref" | "readAll">,
+  id: ActorId,
+  message: JobMessage,
+): Promise<AskOutcome<JobReply>> {
+  const job = system.ref<JobMessage, JobReply>(JOB_KIND, id);
+  try {
+    return await job.ask(message, { needsRoom: bringsData(message) });
+  } catch (error) {
+    if (message.kind !== "amend" || !(error instanceof Fault && error.code === "full")) throw error;
+    // Handlers amend their own jobs, as BullMQ's processors do, and would fail if that were refused.
+    const [stored] = await system.readAll([id], { indexOnly: true });
+    if (!stored?.index.labels.includes(label.state("running"))) throw error;
+    return await job.ask(message);
+  }
+}
+
+function bringsData(message: JobMessage): boolean {
+  switch (message.kind) {
+    case "update":
+      return (message.changes.payload ?? message.changes.tags) !== undefined;
+    case "amend": {
+      const { payload, status, checkpoint, log } = message.amendment;
+      return (payload ?? status ?? checkpoint ?? log) !== undefined;
+    }
+    case "retry":
+      return message.payload !== undefined;
+    case "rerun":
+    case "copy-history":
+      return true;
+    default:
+      return false;
+  }
+}
