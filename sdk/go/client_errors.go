@@ -24,9 +24,14 @@ type RefusedError struct {
 
 	// UniqueKey is set with a 404 that says that no job has this key.
 	UniqueKey string `json:"uniqueKey"`
+
+	// Codes has the code of each of the Fields, such as [CodeUnknownField]. A node that is older
+	// than 0.10.0 sends none.
+	Codes map[FieldError]string `json:"-"`
 }
 
-// FieldError says what is wrong with one field of a request. [RefusedError.Code] returns its code.
+// FieldError says what is wrong with one field of a request. [RefusedError].Codes has its code, so
+// that programs can go on comparing a FieldError with a literal.
 type FieldError struct {
 	Path    string `json:"path"`
 	Message string `json:"message"`
@@ -46,7 +51,7 @@ func refusalOf(status int, body []byte) *RefusedError {
 	var refusal RefusedError
 	_ = json.Unmarshal(body, &refusal) // a proxy's error page isn't JSON; its status says enough
 	if len(refusal.Fields) > 0 {
-		refusal.Fields = readFields(body)
+		refusal.Codes = readCodes(body)
 	}
 	refusal.Status = status
 	refusal.Title = cmp.Or(refusal.Title, http.StatusText(status))

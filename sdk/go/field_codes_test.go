@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"encoding/json"
-	"runtime"
 	"strings"
 	"testing"
 )
@@ -16,17 +15,16 @@ func TestFieldErrorsHaveCodesAndKeepTheirShape(t *testing.T) {
 		t.Fatal(item, err)
 	}
 	for _, refusal := range []RefusedError{*refusalOf(400, body), *item.RefusedError} {
-		runtime.GC()
-		if refusal.Code(refusal.Fields[0]) != CodeUnknownField || refusal.Code(refusal.Fields[1]) != "" {
+		if refusal.Codes[refusal.Fields[0]] != CodeUnknownField || refusal.Codes[refusal.Fields[1]] != "" {
 			t.Errorf("wrong codes for %v", refusal.Fields)
 		}
 		if advice := withUpgradeAdvice(&refusal).Error(); !strings.Contains(advice, "0.9.0") {
 			t.Errorf("no advice in %q", advice)
 		}
 	}
-	// Programs may write both types without keys, and compare fields.
-	own := RefusedError{400, "", "", []FieldError{{"id", "of an older node"}}, "", "", nil, ""}
-	if own.Fields[0] != item.Fields[1] || own.Code(own.Fields[0]) != "" {
+	// Programs may write a field error without keys, and compare it.
+	own := RefusedError{Fields: []FieldError{{"id", "of an older node"}}}
+	if own.Fields[0] != item.Fields[1] || own.Codes[own.Fields[0]] != "" {
 		t.Errorf("%v differs from %v", own.Fields[0], item.Fields[1])
 	}
 }

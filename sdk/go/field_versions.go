@@ -37,7 +37,7 @@ func withUpgradeAdvice(err error) error {
 	var needed []int
 	for _, field := range refusal.Fields {
 		match := optionPath.FindStringSubmatch(field.Path)
-		code := refusal.Code(field)
+		code := refusal.Codes[field]
 		isUnknown := code == CodeUnknownField || code == "" && strings.HasPrefix(field.Message, "unknown field")
 		if match == nil || !isUnknown {
 			continue
