@@ -23,6 +23,8 @@ const SCAFFOLDING: readonly string[] = [
   // Keys, and ids that belong to a certain node.
   ...["services/keys/key_ring.ts", "runtime/transport/zmq/key_file.ts"],
   ...["runtime/ids.ts", "runtime/ring/placement.ts"],
+  // What a node of an earlier release needs at its start.
+  "runtime/version_order.ts",
   // Readers of answers.
   ...["sdk/typescript/client/json_text.ts", "runtime/telemetry/testing/exposition_reader.ts"],
 ];
