@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { findProgram } from "../../tools/programs.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/node_process.ts";
@@ -37,7 +38,7 @@ export class NewMachine implements AsyncDisposable {
       npm_config_audit: "false",
       npm_config_fund: "false",
       npm_config_prefer_offline: "true",
-      PATH: [`${dir}/bin`, ...others].join(":"),
+      PATH: [`${dir}/bin`, ...others, `${dir}/system`].join(":"),
     };
   }
 
@@ -48,6 +49,7 @@ export class NewMachine implements AsyncDisposable {
     for (const name of ["node", "npm", "npx", "git"]) {
       await Deno.symlink(findProgram(name)!, `${machine.dir}/bin/${name}`);
     }
+    await linkSystemPrograms(`${machine.dir}/system`);
     await assert.rejects(machine.run(ROOT, "sh", "-c", "command -v deno"));
     return machine;
   }
@@ -94,6 +96,15 @@ export class NewMachine implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Deno.remove(this.dir, { recursive: true });
+  }
+}
+
+/** `npm install --global deno` can put Deno beside `sh`, whose folder then leaves the path. This takes its place. */
+async function linkSystemPrograms(folder: string): Promise<void> {
+  const system = dirname(findProgram("sh")!);
+  await Deno.mkdir(folder);
+  for await (const { name } of Deno.readDir(system)) {
+    if (name !== "deno") await Deno.symlink(`${system}/${name}`, `${folder}/${name}`);
   }
 }
 
