@@ -244,6 +244,7 @@ function partsOf(
     inbox: store.inbox,
     submit: (submission) => submitOne(inboxJobs, submission),
     defaults: submissions.defaults,
+    receipts: node.receipts,
   });
   const executor = executorOf({
     ...node,
@@ -259,7 +260,13 @@ function partsOf(
   });
   if (brokers !== undefined) alerts.monitorConnections(brokers.status);
   const { queueOf, optionsOf } = node.declarations;
-  brokers?.join({ jobs: services.jobs, retries: node.retries, queueOf, optionsOf });
+  brokers?.join({
+    jobs: services.jobs,
+    receipts: node.receipts,
+    retries: node.retries,
+    queueOf,
+    optionsOf,
+  });
   return { ...node, clock, brokers, executor, services, guard, intake: sqlJobs.intake };
 }
 

@@ -43,6 +43,7 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 import { warnOfOtherDefaults } from "./other_defaults.ts";
+import { Receipts } from "../services/jobs/submit/receipts.ts";
 
 export interface AssemblyOptions extends
   Partial<Pick<ActorsOptions, "failsOnMismatch">>,
@@ -87,6 +88,7 @@ export interface Assembly extends AssemblyOptions, NodeActors, JobSettings {
   readonly webhooks: NodeWebhooks;
   readonly declarations: NodeDeclarations;
   readonly submissions: ReturnType<typeof submissionsOf>;
+  readonly receipts: Receipts;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
 }
@@ -204,6 +206,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     webhooks,
     declarations,
     submissions,
+    receipts: new Receipts({ system, clock, versions }),
   };
 }
 

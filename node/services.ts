@@ -68,6 +68,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       feed,
       queues,
       quotas,
+      receipts: options.receipts,
       handlers,
       missing,
       declaredRetry: options.declarations.declaredRetry,

@@ -10,6 +10,7 @@ import { kindOfObserver } from "../schedule/ids.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
 import { ITEMS_STREAM } from "./collect/additions.ts";
 import { isOpen } from "./collect/list.ts";
+import { endsOfRelays, receiptBehaviour } from "./collect/receipt_life_driver.ts";
 import { decodeReceipt, RECEIPT_KIND } from "./collect/receipts_driver.ts";
 import { journalsOfRun } from "./continuing.ts";
 import { observersBy } from "./events.ts";
@@ -34,6 +35,10 @@ export const jobFeature = {
   install({ host, quotas }) {
     const { system } = host;
     host.outbox(new ChildNewsDriver({ system, quotas }).route, NEWS_AWAKE_MAX);
+    host.register({ behaviour: receiptBehaviour });
+    host.events.subscribe(
+      endsOfRelays((id, message) => system.ref(RECEIPT_KIND, id).tell(message)),
+    );
     host.events.subscribe(
       observersBy((id, message) => system.signal({ kind: kindOfObserver(id), id }, message)),
     );

@@ -24,6 +24,7 @@ import { TARGET_RETRY, targetHandler, targetHosts } from "../../services/brokers
 import type { JobService } from "../../services/jobs/service.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
 import type { NodeTraces } from "../traces/node_traces.ts";
+import type { Receipts } from "../../services/jobs/submit/receipts.ts";
 
 export interface NodeBrokersOptions {
   readonly config: Config;
@@ -35,6 +36,7 @@ export interface NodeBrokersOptions {
 /** What sources need to create jobs. */
 interface JobMaker {
   readonly jobs: JobService;
+  readonly receipts: Receipts;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
@@ -156,6 +158,7 @@ export class NodeBrokers {
       waitingMax: settings.waitingMax,
       template,
       afterLargeBatch: this.#boundHeap,
+      receipts: maker.receipts,
       counts: () => maker.jobs.counts(),
       submit: traces === undefined
         ? (spec, naming) => submitOne(maker.jobs, { spec, naming })

@@ -32,6 +32,7 @@ import { checkApi, checkPeer, checkProxy } from "./network.ts";
 import { checkNodes } from "./nodes.ts";
 import { findOwnNode } from "./own_node.ts";
 import { askForQueueOverrides, checkQueueOverrides } from "./queues.ts";
+import { checkReceipts } from "./receipts.ts";
 import { checkRecords } from "./records.ts";
 import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
@@ -117,6 +118,7 @@ async function* checkContent(
   try {
     if (listsNodes) yield* about("nodes", checkNodes(store, Deno.hostname()));
     yield* about("cluster.name", checkName(store, config));
+    yield* checkReceipts(store);
     yield* checkRecords(store);
     yield* checkQueueOverrides(store, config);
     yield* checkStoredSecrets(store, config, env);

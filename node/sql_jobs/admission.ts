@@ -12,6 +12,7 @@
 import { RELAYED_KEPT_MIN_MS, relayJob } from "../../actors/job/submitting/relay.ts";
 import { callOrderOf } from "../../actors/job/call_order.ts";
 import { isItem } from "../../actors/job/collect/list.ts";
+import { receiptIdOfOwn } from "../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobDefaults } from "../../gateway/jobs/job_request.ts";
@@ -19,21 +20,25 @@ import { allOf, insertRefused, type RefusalDeps, refusedSpec } from "./refusal.t
 import { readSqlRow, refusalIdsOf, type SqlSubmission } from "./sql_submission.ts";
 import { submissionProblem } from "../../gateway/jobs/submit/submission_parser.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { isActorId } from "../../runtime/ids.ts";
+import { type ActorId, isActorId } from "../../runtime/ids.ts";
 import type { InboxRow } from "../../runtime/store/inbox.ts";
 import type { Submission, SubmitOutcome } from "../../services/jobs/service.ts";
+import type { Receipts } from "../../services/jobs/submit/receipts.ts";
 import { Refused } from "../../services/refused.ts";
 
 /** What admission needs of the node. */
 export interface AdmissionDeps extends RefusalDeps {
   readonly submit: (submission: Submission) => Promise<SubmitOutcome>;
   readonly defaults: JobDefaults;
+  readonly receipts: Pick<Receipts, "tell">;
 }
 
 /** One per node. */
 export class Admission {
   readonly #reader = crypto.randomUUID();
   #queueOneCalls = 0;
+  /** Of the items that only their rows can repeat. */
+  readonly #receipts = new WeakMap<InboxRow, ActorId>();
 
   constructor(private readonly deps: AdmissionDeps) {}
 
@@ -43,11 +48,21 @@ export class Admission {
    */
   async admit(rows: readonly InboxRow[]): Promise<number[]> {
     const all = rows.map((row) => this.#read(row));
+    for (const one of all) {
+      if (one.kind !== "job" || !one.isOnlyOfRow || !isItem(one.spec)) continue;
+      this.#receipts.set(one.row, receiptIdOfOwn(one.spec, one.id));
+    }
     const made = await allOf(
       all.map((one) => one.row.taken ? this.#repeat(one, one.row.n) : this.#admit(one, one.row.n)),
     );
     return all.filter(({ spec }, at) => !made[at] || spec.concurrencyKey !== null)
       .map(({ row }) => row.n);
+  }
+
+  /** These admitted rows are no longer in the inbox. */
+  discarded(rows: readonly InboxRow[]): Promise<void> {
+    const ids = rows.flatMap((row) => this.#receipts.get(row) ?? []);
+    return this.deps.receipts.tell(ids, { kind: "sender-ended" });
   }
 
   /**

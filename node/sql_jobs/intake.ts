@@ -27,7 +27,7 @@ const IDLE_PAUSE_MS = 200;
 /** What the intake needs of the node. */
 export interface IntakeDeps {
   readonly inbox: Omit<Inbox, "has">;
-  readonly admission: Pick<Admission, "admit">;
+  readonly admission: Pick<Admission, "admit" | "discarded">;
   readonly system: Pick<NodeSystem, "ownsShardOf" | "mayWork">;
   readonly clock: Pick<Clock, "after" | "monotonicMs">;
   readonly log: Log;
@@ -68,7 +68,10 @@ export class Intake {
     try {
       const rows = await inbox.read(0);
       const leftOver = await admission.admit(rows);
-      if (leftOver.length > 0) await inbox.discard(leftOver);
+      if (leftOver.length > 0) {
+        await inbox.discard(leftOver);
+        await admission.discarded(rows);
+      }
       this.#failing = false;
       if (rows.length > 0) this.#lastRowMs = clock.monotonicMs();
       return pauseAfter(clock.monotonicMs() - this.#lastRowMs);

@@ -9,7 +9,7 @@ Deno.test("an empty inbox is read ever less often, and often again after a row",
   let pauseMs = 0;
   const intake = new Intake({
     inbox: { read: () => Promise.resolve(rows.splice(0)), discard: () => Promise.resolve() },
-    admission: { admit: () => Promise.resolve([]) },
+    admission: { admit: () => Promise.resolve([]), discarded: () => Promise.resolve() },
     system: { mayWork: true, ownsShardOf: () => true },
     clock: {
       monotonicMs: () => clock.monotonicMs(),

@@ -35,6 +35,8 @@ export type SqlSubmission =
       readonly kind: "job";
       readonly id: ActorId;
       readonly naming: Exclude<Naming, { readonly kind: "generated" }>;
+      /** The database has made its id for this call, so nothing but the row can repeat it. */
+      readonly isOnlyOfRow?: boolean;
     }
     | {
       readonly kind: "unique";
@@ -86,7 +88,12 @@ export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   }
   const spec = { ...parsed.spec, ...callerOf(row), ...traceIn(fields) };
   const naming = namespaces === null ? parsed.naming : namespaceKey(parsed.naming, [queue]);
-  if (naming.kind === "own") return { kind: "job", row, spec, naming, id: actorId(naming.id) };
+  if (naming.kind === "own") {
+    // Whatever its id looks like, it is not a client's: the row can be read again after any time.
+    const { id } = naming;
+    const isOnlyOfRow = fields["id"] === undefined;
+    return { kind: "job", row, spec, naming: { kind: "own", id }, id: actorId(id), isOnlyOfRow };
+  }
   if (naming.kind === "idempotent") {
     return { kind: "job", row, spec, naming, id: idempotentJobId(naming.key) };
   }

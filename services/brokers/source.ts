@@ -8,11 +8,14 @@
  * and again would use up its deliveries, and then RabbitMQ drops it.
  * @module
  */
+import { isItem } from "../../actors/job/collect/list.ts";
+import { receiptIdOfOwn } from "../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec, JobTemplate } from "../../actors/job/spec.ts";
 import { deadline, delay, retry } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import type { JobService, Naming, SubmitOutcome } from "../jobs/service.ts";
+import type { Receipts } from "../jobs/submit/receipts.ts";
 import { Backlog } from "./backlog.ts";
 import type { Broker } from "./broker.ts";
 import { Health } from "./health.ts";
@@ -31,6 +34,7 @@ export interface SourceOptions {
   readonly template: () => JobTemplate;
   readonly counts: JobService["counts"];
   readonly submit: (spec: JobSpec, naming: Naming, traceparent?: string) => Promise<SubmitOutcome>;
+  readonly receipts: Pick<Receipts, "tell">;
   /** Called after each batch that is large enough to mean a backlog in the broker. */
   readonly afterLargeBatch: () => void;
   readonly clock: Clock;
@@ -127,19 +131,32 @@ export class Source {
       signal,
     );
     if (messages.length > 0) {
-      await this.#store(messages, this.#stopping.signal); // (broker.B8)
+      const jobs = await this.#store(messages, this.#stopping.signal); // (broker.B8)
       // If the topic was created again, the batch's offsets would skip its new messages.
       broken.throwIfAborted();
       await deadline(consumer.acknowledge(messages), CONSUMER_MS_MAX, { clock }); // (broker.B6)
+      await this.#acknowledged(jobs);
     }
     if (messages.length >= LARGE_BATCH_MESSAGES) this.options.afterLargeBatch();
     if (room <= 0) await delay(COUNT_EVERY_MS, { clock, signal });
   }
 
-  async #store(messages: readonly Incoming[], signal: AbortSignal): Promise<void> {
+  /** From now on, a purge of their lists forgets these items, as it does other jobs. */
+  async #acknowledged(jobs: readonly MessageJob[]): Promise<void> {
+    const { rules, receipts } = this.options;
+    // RabbitMQ's ids are the publisher's own, and so count as idempotency keys.
+    if (rules.type === "amqp") return;
+    const ids = jobs.flatMap(({ spec, naming }) =>
+      isItem(spec) && naming.kind === "own" ? receiptIdOfOwn(spec, naming.id) : []
+    );
+    await receipts.tell(ids, { kind: "acknowledged" });
+  }
+
+  async #store(messages: readonly Incoming[], signal: AbortSignal): Promise<readonly MessageJob[]> {
     const { rules, template, clock, submit } = this.options;
     const context = { rules, template: template(), nowMs: clock.wallMs() };
-    let left: readonly MessageJob[] = messages.map((one) => jobOfMessage(one, context));
+    const jobs = messages.map((one) => jobOfMessage(one, context));
+    let left = jobs;
     let isFirstTry = true;
     await this.#persistently(async () => {
       const errors = new Map<MessageJob, unknown>();
@@ -158,6 +175,7 @@ export class Source {
       left = left.filter((job) => errors.has(job));
       if (left[0] !== undefined) throw errors.get(left[0]);
     }, signal);
+    return jobs;
   }
 
   #count({ isUnreadable }: MessageJob, outcome: SubmitOutcome): void {

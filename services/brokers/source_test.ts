@@ -56,6 +56,7 @@ function setup(names: readonly string[], { waitingMax = 100, isFirstDelivery = f
     });
   };
   const source = new Source({
+    receipts: { tell: () => Promise.resolve() },
     broker: { name: "main", openConsumer, describe: (error) => (error as Error).message },
     subscription: { from: "t", group: "g", startAt: "earliest" },
     rules: { name: "s", type: "kafka", format: "json", payload: "body", keyAsConcurrencyKey: true },

@@ -345,12 +345,13 @@ class Jobs implements JobService {
   }
 
   bulk(request: BulkRequest): Promise<BulkResult> {
-    const { system, clock, versions } = this.#deps;
-    if (request.descendants) return purgeWithDescendants({ system, clock }, request);
+    const { system, clock, versions, receipts } = this.#deps;
+    if (request.descendants) return purgeWithDescendants({ system, clock, receipts }, request);
     return applyToAll({
       system,
       clock,
       versions,
+      receipts,
       act: (jobs, warn) => this.#commandEach(jobs, request, warn),
     }, request);
   }

@@ -43,6 +43,10 @@ export type Naming =
     readonly mayBeDeleted?: boolean;
     /** For an item: the client that has generated its id sends it for the first time. */
     readonly isFirstTry?: true;
+    /** For an item: its id came in a request. An item can't have an id of the user's own, so that is a client's. */
+    readonly isOfClient?: true;
+    /** With `isOfClient`, for a repetition: no earlier try was before this time, ms. */
+    readonly triedAtMs?: number;
   };
 
 /** A job may also share a key with others. */

@@ -377,6 +377,7 @@ const TABLE = {
     // Older nodes would count its delay as the age of its queue's backlog.
     passing: { job: isInKeptPlace, advice: "let these jobs start" },
   },
+  "purged-receipts": { since: "0.10.0", title: "deleting the receipts of a purged list" },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "metadata": {
     since: "0.5.0",

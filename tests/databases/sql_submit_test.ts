@@ -2,6 +2,9 @@
  * `orrery.submit` as an application calls it: with a real PostgreSQL, and one node behind PgBouncer.
  */
 import assert from "node:assert/strict";
+import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
+import { openStore } from "../../runtime/store/open_driver.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
 import { jobRequestSchema } from "../../gateway/jobs/job_request.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import type { Client, JobView } from "../support/client.ts";
@@ -305,6 +308,21 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const all = (await failedJobs(scene, "tiny")).map(({ id }) => id);
     assert.deepEqual(all.filter((id) => ids.includes(id)), []);
     assert.equal(all.filter((id) => id.startsWith("refused-")).length, 2);
+  },
+
+  async "the receipt of an item stays for minutes after its row, and for days with a key"(scene) {
+    const item = `'nobody', '1', queue => 'receipts', options => '{"collect": {"wait": "1h"}}'`;
+    await scene.app.submit(item);
+    await scene.app.submit(`${item}, idempotency_key => 'mine'`);
+    const store = await openStore(scene.server.url, { shards: 256 }, { clock: systemClock });
+    const kept = async () =>
+      (await store.find({ kind: RECEIPT_KIND, labels: [], order: "oldest", limit: 100 })).snapshots
+        .filter(({ index }) => index.tally === "items:receipts")
+        .map(({ index, createdAtMs }) => index.expireAtMs! - createdAtMs >= 3 * 86_400_000)
+        .map((isLong) => isLong ? "days" : "less").sort().join();
+    await eventually(async () => await kept() === "days,less" || undefined, {
+      what: "the end of the first item's receipt",
+    }).finally(() => store.close());
   },
 
   async "items beyond a quota are failed jobs too"(scene) {

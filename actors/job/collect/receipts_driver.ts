@@ -1,6 +1,7 @@
 /**
  * Receipts: one small record for each item that has a name, which says what job has it. It outlasts that job, so a
- * repetition is recognised whenever it comes, and however short the job's retention is.
+ * repetition is recognised however short the job's retention is. It goes earlier when its sender is known to be done, or
+ * its list is purged (receipt_life_driver.ts).
  *
  * Lists, their key and their receipts share a shard: their ids begin with the hash of the key.
  * @module
@@ -11,11 +12,13 @@ import { type Draft, passiveIndexing, type Snapshot } from "../../../runtime/sna
 import { decoded, withFields } from "../../../runtime/unreadable.ts";
 import { RELAYED_KEPT_MIN_MS } from "../submitting/relay.ts";
 import type { OpenSpec } from "./list.ts";
+import { tallyOfReceipts } from "./receipt_tally.ts";
 
 export const RECEIPT_KIND = "item";
 
-/** Longer than our clients repeat a call, ms. */
-const CLIENTS_KEPT_MIN_MS = 600_000;
+/** Longer than our clients repeat a call with their default settings, ms. */
+export const RECEIPT_KEPT_MIN_MS = 600_000;
+const LIST_ID = /^(c[\w-]{43})@/;
 /** Of an item's id, in base64url: 96 bits. */
 const ID_CHARS = 16;
 /** The form of the ids that our clients give to jobs, so that they can repeat them. */
@@ -59,23 +62,49 @@ export function receiptId(hash: string, itemId: string): ActorId {
   return actorId(`${hash}@${itemId}@unique`);
 }
 
-/** How long the receipt of an item is kept, ms. `id`: the one that it was submitted with, if any. */
-export function receiptKeptMs({ collect, retention }: OpenSpec, id: string | undefined): number {
-  const minMs = id !== undefined && isClientsId(id) ? CLIENTS_KEPT_MIN_MS : RELAYED_KEPT_MIN_MS;
+/** Of an item that was submitted with this id. */
+export function receiptIdOfOwn(spec: OpenSpec, id: string): ActorId {
+  return receiptId(listKeyHash(spec), itemIdOf(`id ${id}`));
+}
+
+/** The hash of the key of a list or a receipt; undefined: the id is of neither. */
+export function listHashOf(id: string): string | undefined {
+  return LIST_ID.exec(id)?.[1];
+}
+
+/** The receipts that go with a purge of this list carry it. */
+export function listLabelOf(jobId: string): string {
+  return jobId.slice(jobId.indexOf("@"));
+}
+
+/** How long the receipt of an item is kept at most, ms. `isOfClient`: as in `Naming`. */
+export function receiptKeptMs(
+  { collect, retention }: OpenSpec,
+  { isOfClient }: { readonly isOfClient?: boolean | undefined },
+): number {
+  const minMs = isOfClient ? RECEIPT_KEPT_MIN_MS : RELAYED_KEPT_MIN_MS;
   return collect.waitMs + Math.max(retention.completedMs, minMs);
 }
 
 export function draftOfReceipt(
   { jobId, fingerprint }: Receipt,
-  { id, nowMs, keptMs }: { readonly id: ActorId; readonly nowMs: number; readonly keptMs: number },
+  { id, nowMs, keptMs, queue, goesWithList }: {
+    readonly id: ActorId;
+    readonly nowMs: number;
+    readonly keptMs: number;
+    readonly queue: string;
+    readonly goesWithList?: boolean | undefined;
+  },
 ): Omit<Draft, "shard"> {
+  const labels = goesWithList ? [listLabelOf(jobId)] : [];
+  const index = passiveIndexing(RECEIPT_KIND, { expireAtMs: nowMs + keptMs, labels });
   return {
     id,
     kind: RECEIPT_KIND,
     createdAtMs: nowMs,
     head: JSON.stringify({ j: jobId.slice(jobId.indexOf("@")), f: fingerprint }),
     body: "null",
-    index: passiveIndexing(RECEIPT_KIND, { expireAtMs: nowMs + keptMs }),
+    index: { ...index, tally: tallyOfReceipts(queue) },
   };
 }
 

@@ -8,6 +8,7 @@
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import {
+  type Asker,
   type FanOutQuotas,
   type QuotaAccount,
   QuotaCounter,
@@ -53,10 +54,10 @@ export class Quotas implements QuotaAccount, FanOutQuotas {
     return this.#counting;
   }
 
-  take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
+  take(jobs: readonly RequestedJob[], asker?: Asker): QuotaExceeded | null {
     // A handler's submission can't wait for a count, but the next one must see the room that was freed.
     if (jobs.some((job) => this.holds(job))) void this.count().catch(reportIfBug);
-    return this.#counter.take(jobs);
+    return this.#counter.take(jobs, asker);
   }
 
   takeItems(queue: string, bytes: number): QuotaExceeded | null {

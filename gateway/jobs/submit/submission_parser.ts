@@ -24,7 +24,7 @@ import {
   type Submitter,
   templateProblem,
 } from "../job_request.ts";
-import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
+import type { Naming, Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 
 const ONE_AT_A_TIME = invalid([{
   path: "schedule",
@@ -105,13 +105,17 @@ export class SubmissionParser {
       const errors = errorsOfItem(request);
       if (errors.length > 0) return invalid(errors);
       const naming = namingOf(id, idempotencyKey, prints);
-      if (ageS === 0 && id !== undefined && isClientsId(id)) {
-        return { spec, naming: { ...naming, isFirstTry: true } };
-      }
-      const keptMs = receiptKeptMs(spec, id);
+      const isOfClient = id !== undefined && isClientsId(id);
+      const named: Naming = !isOfClient ? naming : {
+        ...naming,
+        isOfClient,
+        ...(ageS === 0 && { isFirstTry: true }),
+        ...(ageS && { triedAtMs: nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX }),
+      };
+      const keptMs = receiptKeptMs(spec, named);
       return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
-        ? { spec, naming: { ...naming, mayBeDeleted: true } }
-        : { spec, naming };
+        ? { spec, naming: { ...named, mayBeDeleted: true } }
+        : { spec, naming: named };
     }
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {

@@ -22,7 +22,7 @@ import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
 import { FLOW_WARNINGS } from "../in_flow/warnings.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
-import { Removal } from "../removal/removal.ts";
+import { Removal, type RemovalDeps } from "../removal/removal.ts";
 import type { SideEffects } from "../removal/side_effects.ts";
 import { type KnownJob, selectedJob } from "../removal/surroundings.ts";
 import type { BulkRequest, Needless, Unmet } from "../requests.ts";
@@ -87,7 +87,7 @@ export interface ChosenJob extends Pick<Snapshot, "id" | "version"> {
   readonly wave: number;
 }
 
-export interface BulkDeps extends Pick<InOrderDeps, "versions"> {
+export interface BulkDeps extends Pick<InOrderDeps, "versions">, Pick<RemovalDeps, "receipts"> {
   readonly system: Pick<
     ActorSystem,
     "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal" | "ref" | "sweep"

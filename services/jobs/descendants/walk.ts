@@ -34,7 +34,7 @@ const TRAIL_MAX = 40;
 const KEEPS_DESCENDANT = refusal("a descendant stays, and is found only through this job");
 const TOO_DEEP = refusal("its descendants lie too deep for one purge: purge it by its id first");
 
-export interface WalkDeps extends Pick<BulkDeps, "clock"> {
+export interface WalkDeps extends Pick<BulkDeps, "clock" | "receipts"> {
   readonly system:
     & BulkDeps["system"]
     & Parameters<typeof offspringOf>[0];

@@ -9,6 +9,7 @@ import { JOB_KIND } from "../../../actors/job/codec.ts";
 import { isUndoing } from "../../../actors/job/waits/state.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isDoneByParent } from "../bulk/choice.ts";
 import { groupsOf } from "../bulk/groups.ts";
@@ -50,7 +51,8 @@ export class Execution {
     }
   }
 
-  async purge(steps: readonly Step[]): Promise<void> {
+  /** Returns the jobs that are gone. */
+  async purge(steps: readonly Step[]): Promise<ActorId[]> {
     const { filter, onBehalfOf } = this.request;
     const ready = steps.filter((step) => !this.unmet.has(step) && !wouldUndo(step.known));
     for (const group of groupsOf(ready, ({ known }) => known.chars)) {
@@ -63,6 +65,7 @@ export class Execution {
         this.unmet.set(group[at]!, filter.queued ? { kind: "unknown" } : outcome);
       }
     }
+    return ready.filter((step) => !this.unmet.has(step)).map(({ known }) => known.id);
   }
 
   async #cancel({ known: { id, job }, action, needs }: Step): Promise<Unmet | undefined> {

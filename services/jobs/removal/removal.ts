@@ -22,6 +22,7 @@ import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { eraseInFlow } from "./erasure.ts";
 import { BY_PURGE, Execution, wouldUndo } from "./execution.ts";
 import { awaitEnds, wouldEnd } from "./flow_ends.ts";
+import type { Receipts } from "../submit/receipts.ts";
 import { Passes } from "./passes.ts";
 import { keysOf, Plan, refused, type Step } from "./plan.ts";
 import {
@@ -45,6 +46,8 @@ const STILL_AWAITED =
 export interface RemovalDeps {
   readonly system: Pick<ActorSystem, "read" | "readAll" | "journal" | "ref" | "sweep">;
   readonly clock: Pick<Clock, "wallMs">;
+  /** As in `SubmissionDeps`. */
+  readonly receipts?: Pick<Receipts, "purged"> | undefined;
 }
 
 /** What a step will do to others if it succeeds. */
@@ -61,7 +64,11 @@ export async function purgeOne(
 ): Promise<PurgeOutcome> {
   const job = ownJob(await deps.system.read(id), asked.onBehalfOf ?? {});
   // Only an upfront flow lets other jobs wait for a finished one.
-  if (job?.upfront === undefined) return await purgeJob(deps.system, id, asked.onBehalfOf);
+  if (job?.upfront === undefined) {
+    const outcome = await purgeJob(deps.system, id, asked.onBehalfOf);
+    if (outcome.kind === "purged") await deps.receipts?.purged([id]);
+    return outcome;
+  }
   const removal = new Removal(deps, {
     command: "purge",
     filter: {},
@@ -219,7 +226,10 @@ export class Removal {
       for (const flowId of late) this.#keepers.add(flowId);
       if (late.size > 0) this.#log.warnings.add("keptByFlow");
       const mayDelete = ({ known }: Step) => this.#whyKept(known) !== "keptByFlow";
-      if (command === "purge") await execution.purge(going.filter(mayDelete));
+      if (command === "purge") {
+        const purged = await execution.purge(going.filter(mayDelete));
+        await this.deps.receipts?.purged(purged);
+      }
     }
     for (const { known } of dependents.filter(isDone)) this.#log.cancels.add(known.id);
     for (const [step, { starts, warnings }] of forecasts) {

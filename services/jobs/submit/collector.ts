@@ -134,6 +134,16 @@ function plainIdOf({ naming }: Request): ActorId | undefined {
   return id !== undefined && isActorId(id) ? id : undefined;
 }
 
+function receiptsIn(items: readonly Item[]): number {
+  return items.filter(({ id }) => id !== undefined).length;
+}
+
+async function mayBePurged({ deps: { receipts }, spec, naming }: Request): Promise<boolean> {
+  if (naming.kind !== "own" || naming.triedAtMs === undefined) return false;
+  const tried = { triedAtMs: naming.triedAtMs, keptMs: receiptKeptMs(spec, naming) };
+  return await receipts?.mayBePurged(tried) ?? false;
+}
+
 /** One that can't be read fails only the repetitions of its own item. */
 function receiptIn(stored: Snapshot): Receipt | Error {
   try {
@@ -227,7 +237,7 @@ class ListsOfKey {
           await shownRecord(item, actorId(receipt.jobId));
         records.set(receipt.jobId, record);
         outcomes.set(item, repeatedOutcome(item, receipt, record));
-      } else if (item.naming.mayBeDeleted) {
+      } else if (item.naming.mayBeDeleted || await mayBePurged(item)) {
         outcomes.set(item, { kind: "untraceable", id: this.hash, hasKey: true });
       }
     }
@@ -247,7 +257,10 @@ class ListsOfKey {
     const { spec } = items[0]!;
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
-      await reserveChange(quotas, { before: { ...after, payload: "" }, after });
+      await reserveChange(quotas, {
+        before: { ...after, payload: "" },
+        after: { ...after, receipts: receiptsIn(items) },
+      });
     }
     const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId).ask({
       kind: "collect",
@@ -280,7 +293,7 @@ class ListsOfKey {
     const runAtMs = isFull ? nowMs : nowMs + first.collect.waitMs;
     const spec: JobSpec = { ...isFull ? closed(list) : list, runAtMs };
     const asked = await createWithinQuota(deps.quotas, {
-      jobs: [spec],
+      jobs: [{ ...spec, receipts: receiptsIn(taken) }],
       create: async () => {
         const asked = await askForKey(deps, { hash: this.hash, found: latest }, {
           kind: "admit",
@@ -318,9 +331,10 @@ class ListsOfKey {
   ): Omit<Draft, "shard">[] {
     return items.flatMap(({ receipt: id, spec, naming }) => {
       if (id === undefined) return [];
-      const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming.id : undefined);
+      const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming : {});
+      const goesWithList = naming.kind === "own" && naming.isOfClient;
       const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined };
-      return draftOfReceipt(receipt, { id, nowMs, keptMs });
+      return draftOfReceipt(receipt, { id, nowMs, keptMs, queue: spec.queue, goesWithList });
     });
   }
 

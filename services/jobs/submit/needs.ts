@@ -10,6 +10,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { WritableJobFeed } from "../../events/buffered_feed.ts";
 import type { VersionGate } from "../../versions/version_gate.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
+import type { Receipts } from "./receipts.ts";
 
 /** What submissions need of the node. */
 export interface SubmissionDeps {
@@ -34,6 +35,8 @@ export interface SubmissionDeps {
   readonly versions?: VersionGate | undefined;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
+  /** Absent: receipts stay for their full time. */
+  readonly receipts?: Pick<Receipts, "mayBePurged" | "purged"> | undefined;
   /** The submissions were accepted earlier, and waited in relays. A full store still adds them to their keys. */
   readonly areAccepted?: true;
   /** Tells whether remote workers run such a job: it enters their lane at once. */

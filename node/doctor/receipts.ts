@@ -1,0 +1,26 @@
+/**
+ * Receipts: says how much of the store the receipts of items take, because no list of jobs shows them.
+ * @module
+ */
+import { queueOfReceipts, RECEIPT_BYTES } from "../../actors/job/collect/receipt_tally.ts";
+import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
+import { type Findings, mebibytes, note } from "../../runtime/finding.ts";
+import type { Store } from "../../runtime/store/port.ts";
+
+/** Fewer take less than a MiB. */
+const WORTH_TELLING_MIN = 2_500;
+
+export async function* checkReceipts(store: Pick<Store, "tallies">): Findings {
+  const tallies = [...await store.tallies(RECEIPT_KIND)].sort(([, one], [, other]) => other - one);
+  const count = tallies.reduce((sum, [, count]) => sum + count, 0);
+  if (count < WORTH_TELLING_MIN) return;
+  const queue = queueOfReceipts(tallies[0]![0]);
+  yield note(
+    "receipts",
+    `${count} receipts of collected items take about ${mebibytes(count * RECEIPT_BYTES)}` +
+      (queue === undefined ? "" : `, and the queue ${queue} has the most`) +
+      ". They keep a repeated item from being added twice. Those of clients' ids go when their " +
+      "lists are purged or pass their retention, and those of idempotency keys stay for at least " +
+      "three days: see docs/capacity.md",
+  );
+}
