@@ -6,7 +6,16 @@
  * @module
  */
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
-import { countsOf, type FlowState, type NodeCounts, type NodeStatus } from "./state.ts";
+import {
+  admits,
+  countsOf,
+  type FlowState,
+  isSettled,
+  type JobEnd,
+  type NodeCounts,
+  type NodeStatus,
+  outcomeOf,
+} from "./state.ts";
 
 /** Keys of failed jobs in a summary; the counts include all. */
 const FAILED_LISTED_MAX = 100;
@@ -46,6 +55,50 @@ export function callbackPayload(
   const given = parseAsWritten(payload) as Record<string, unknown> | null;
   if (name === "http") return JSON.stringify({ method: "POST", body: flow, ...given });
   return JSON.stringify({ ...given, flow });
+}
+
+/** The summary in the payload of a callback; undefined: it has none, such as an `http` job with a body of its own. */
+export function summaryIn(
+  { name, payload }: { readonly name: string; readonly payload: string },
+  flowId: string,
+): FlowSummary | undefined {
+  const found: Partial<FlowSummary> | undefined = JSON.parse(payload)?.[memberOf(name)];
+  return found?.id === flowId && found.counts ? found as FlowSummary : undefined;
+}
+
+/** The payload of a callback that has a summary, with another one. */
+export function withSummary(
+  { name, payload }: { readonly name: string; readonly payload: string },
+  summary: FlowSummary,
+): string {
+  return JSON.stringify({ ...parseAsWritten(payload) as object, [memberOf(name)]: summary });
+}
+
+/**
+ * An ended flow as it would be if it had followed the reruns of its jobs. `ends` has theirs by node, as far as they
+ * are still stored. It is no success while a job stays skipped that could run by now.
+ */
+export function afterReruns(flow: FlowState, ends: ReadonlyMap<number, JobEnd>): FlowState {
+  const { graph } = flow;
+  const nodes = [...flow.nodes] as NodeStatus[];
+  let isIncomplete = false;
+  for (const node of graph.order) {
+    const mayRun = graph.edgesOf(node).every(({ parent, policy }) => {
+      const status = nodes[parent]!;
+      return isSettled(status) && admits(policy, status);
+    });
+    const status = ends.get(node) ?? nodes[node]!;
+    // A compensation that has become needless is cancelled in a rerun, where the flow would have skipped it.
+    nodes[node] = status === "x" && !mayRun ? "s" : status;
+    isIncomplete ||= status === "s" && mayRun;
+  }
+  const rerun = { ...flow, nodes: nodes.join("") };
+  const state = outcomeOf(flow.state === "cancelled" ? { ...rerun, state: "cancelling" } : rerun);
+  return { ...rerun, state: state === "completed" && isIncomplete ? "failed" : state };
+}
+
+function memberOf(handler: string): string {
+  return handler === "http" ? "body" : "flow";
 }
 
 function statusOf({ nodes }: FlowState, node: number): NodeStatus | undefined {

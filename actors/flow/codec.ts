@@ -93,6 +93,13 @@ export function readFlowJob(
   return decodeBody(text, relative ? nowMs : createdAtMs);
 }
 
+/** How long after its parents' end the flow's job is due, ms. */
+export function delayOf(job: FlowJob, { createdAtMs }: Pick<FlowState, "createdAtMs">): number {
+  return job.relative
+    ? readFlowJob(job, { createdAtMs, nowMs: createdAtMs }).runAtMs - createdAtMs
+    : 0;
+}
+
 /** The flow's first job, which has its schedule's id and stands for it in lists and alerts. */
 export function firstJobOf(
   { spec, createdAtMs }: Pick<FlowState, "spec" | "createdAtMs">,

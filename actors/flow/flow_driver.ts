@@ -25,6 +25,7 @@ import type { JobState } from "../job/state.ts";
 import { ReadPace } from "../../runtime/memory/read_pace.ts";
 import { LARGE_RECIPIENTS_MAX } from "../outbox/outbox.ts";
 import { flowAsMaker } from "./ids.ts";
+import { LatenessDriver } from "./lateness_driver.ts";
 import type {
   ChildQuery,
   FlowEffect,
@@ -87,7 +88,11 @@ export class FlowDriver {
   >();
   #cancelling = 0;
 
-  constructor(private readonly options: FlowDriverOptions) {}
+  readonly #lateness: LatenessDriver;
+
+  constructor(private readonly options: FlowDriverOptions) {
+    this.#lateness = new LatenessDriver(options);
+  }
 
   /** Performs an effect of a flow (actor.B2). */
   perform(effect: FlowEffect, snapshot: Snapshot): void {
@@ -119,6 +124,8 @@ export class FlowDriver {
         return this.options.upfront.release(snapshot.id, effect.jobs);
       case "notify-schedule":
         return this.options.notifySchedule(effect.scheduleId, snapshot.id);
+      case "check-late":
+        return void this.#lateness.check(effect, snapshot);
       case "warn-late":
         return this.options.log(
           "warn",

@@ -128,6 +128,7 @@ export type FlowEffect =
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
   /** Log that this job was created after a deadline that would have counted from the fire. */
   | { readonly kind: "warn-late"; readonly jobId: ActorId }
+  | LatenessCheck
   /** Cancel these jobs. */
   | {
     readonly kind: "cancel";
@@ -164,4 +165,14 @@ export interface ParentQuery {
   readonly jobId: ActorId;
   /** How it ended; null: to be read. */
   readonly end: NodeEnd | null;
+}
+
+/** Warn if some jobs before this one have lost more time than its `expires` (lateness_driver.ts). */
+export interface LatenessCheck {
+  readonly kind: "check-late";
+  readonly jobId: ActorId;
+  readonly expiresMs: number;
+  /** A job without parents, and when it was to start, ms. */
+  readonly first: { readonly jobId: ActorId; readonly dueAtMs: number };
+  readonly between: readonly ActorId[];
 }

@@ -1,5 +1,6 @@
 /**
  * RerunDriver: checks a job of an ordinary flow that waits while its parents run again, and gives it their new results.
+ * A callback gets a new summary instead.
  *
  * Not here: the job's side (actors/job/rerun_order.ts).
  * @module
@@ -10,11 +11,12 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
-import { decodeFlow, FLOW_KIND } from "./codec.ts";
+import { afterReruns, summaryIn, summaryOf, withSummary } from "./callback.ts";
+import { decodeFlow, delayOf, FLOW_KIND } from "./codec.ts";
 import { callbackId, flowActorId, flowJobId } from "./ids.ts";
 import { outcomesIn, parentsText, withinBound } from "./parents.ts";
 import type { EdgePolicy } from "./spec.ts";
-import { admits, type FlowState, JOB_ENDS } from "./state.ts";
+import { admits, type FlowState, JOB_ENDS, type JobEnd } from "./state.ts";
 
 export interface Reader {
   /** Rejects with `Fault`. */
@@ -34,6 +36,11 @@ export async function readFlow(system: Reader, id: string): Promise<FlowState | 
   return stored?.kind === FLOW_KIND ? ifReadable(() => decodeFlow(stored)) : undefined;
 }
 
+/** Tells whether `id` is that of a callback of the flow, after any of its runs. */
+export function isCallback(id: string, flowId: string): boolean {
+  return id.startsWith(callbackId(flowId, 1));
+}
+
 /** A callback depends on all jobs. Once the flow is deleted, only the job's copy of its parents' outcomes names them. */
 export function parentsOf(id: string, job: JobState, flow: FlowState | undefined): FlowParent[] {
   const { flowId, parents = "{}" } = job.spec;
@@ -43,7 +50,7 @@ export function parentsOf(id: string, job: JobState, flow: FlowState | undefined
     return outcomesIn(parents).map(({ key, end }) => parent(key, end === "c" ? "fail" : "ignore"));
   }
   const { graph } = flow;
-  if (id.startsWith(callbackId(flowId, 1))) {
+  if (isCallback(id, flowId)) {
     return graph.nodes.map(({ key }) => parent(key, "ignore"));
   }
   const node = graph.placeOf(id.slice(flowId.length + 1));
@@ -62,8 +69,16 @@ export async function checkParents(
   const { flowId, parents: copy } = job.spec;
   let outcomes = outcomesIn(copy ?? "{}");
   let isNeedless = false;
+  const found = await readFlow(system, flowId!);
+  const flow = found && found.createdAtMs <= job.createdAtMs ? found : undefined;
+  const ended = { kind: "parents-ended", ifAfterParentsMs: job.afterParentsMs } as const;
+  if (flow && isCallback(id, flowId!) && id !== callbackId(flowId!, flow.run)) {
+    return void await send(id, { ...ended, isNeedless: true });
+  }
+  const ends = new Map<number, JobEnd>();
+  let endedAtMs = 0;
   // The last parents tend to end last.
-  for (const one of parentsOf(id, job, await readFlow(system, flowId!)).toReversed()) {
+  for (const one of parentsOf(id, job, flow).toReversed()) {
     const parent = ownJob(await system.read(one.id), {});
     if (parent === undefined || parent.spec.flowId !== flowId) continue;
     const { state, finishedAtMs, result, error } = parent;
@@ -73,12 +88,28 @@ export async function checkParents(
       return reply?.kind === "done" ? undefined : await checkParents(system, id, send);
     }
     isNeedless ||= !admits(one.policy, end);
+    if (flow) ends.set(flow.graph.placeOf(one.key)!, end);
+    endedAtMs = Math.max(endedAtMs, finishedAtMs ?? 0);
     const outcome = { key: one.key, end, result: end === "c" ? result : null, error };
     outcomes = withinBound(outcomes.map((old) => old.key === one.key ? outcome : old));
   }
+  if (isNeedless) return void await send(id, { ...ended, isNeedless });
+  const hasSummary = flow && isCallback(id, flowId!) && summaryIn(job.spec, flowId!);
+  const summary = hasSummary && summaryOf(afterReruns(flow, ends), { id: flowId!, endedAtMs });
   await send(id, {
-    kind: "parents-ended",
-    ifAfterParentsMs: job.afterParentsMs,
-    ...(isNeedless ? { isNeedless } : copy !== undefined && { parents: parentsText(outcomes) }),
+    ...ended,
+    ...(copy !== undefined && { parents: parentsText(outcomes) }),
+    ...(summary && { payload: withSummary(job.spec, summary) }),
+    ...(flow && { delayMs: plannedDelayMs(flow, { id, flowId: flowId! }) }),
   });
+}
+
+function plannedDelayMs(
+  flow: FlowState,
+  { id, flowId }: { readonly id: string; readonly flowId: string },
+): number {
+  const { spec, graph } = flow;
+  const node = graph.placeOf(id.slice(flowId.length + 1));
+  const planned = node === undefined ? spec.callback : spec.nodes[node]?.job;
+  return planned ? delayOf(planned, flow) : 0;
 }

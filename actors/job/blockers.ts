@@ -41,8 +41,13 @@ export function isBlockedBy(job: Waiter, blocker: Blocker): boolean {
 }
 
 /** Tells whether the job's deadlines have yet to begin, because it waits for its parents or was cancelled meanwhile. */
-export function isUnreleased({ runAtMs, startedAtMs }: JobState): boolean {
-  return runAtMs === NEVER_MS && startedAtMs === null;
+export function isUnreleased(job: JobState): boolean {
+  return job.runAtMs === NEVER_MS && isBeforeFirstStart(job);
+}
+
+/** Tells whether the job has not started, at least since it was retried from the start. */
+export function isBeforeFirstStart({ startedAtMs, firstStartedAtMs, running }: JobState): boolean {
+  return startedAtMs === null || firstStartedAtMs === null && running === null;
 }
 
 /** Tells whether only another actor can let the job start. A handler's waits can also end with the job's time. */

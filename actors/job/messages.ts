@@ -220,6 +220,8 @@ type JobOrder =
     /** It starts at this time instead of now. */
     readonly atMs?: number;
     readonly awaits?: AwaitedParents;
+    /** Its `delay` in the upfront flows that it awaits. */
+    readonly flowDelayMs?: number;
   }
   /** A user runs it again from a step. The rest is what stays of the job as it was in `ifVersion`. */
   | Signed & HistoryPage & {
@@ -233,6 +235,7 @@ type JobOrder =
     /** It starts at this time instead of now. */
     readonly atMs?: number | undefined;
     readonly awaits?: AwaitedParents | undefined;
+    readonly flowDelayMs?: number | undefined;
   }
   /** Goes ahead of a `rerun` whose history is too large for one commit. */
   | HistoryPage & { readonly kind: "copy-history" }
@@ -262,15 +265,19 @@ type JobOrder =
     readonly isEarly?: true | undefined;
     readonly tellsKey?: true;
   }
-  /** A parent in that upfront flow runs again. */
-  | { readonly kind: "await-flow"; readonly flow: string }
+  /** A parent in that upfront flow runs again. `delayMs` is the job's `delay` there. */
+  | { readonly kind: "await-flow"; readonly flow: string; readonly delayMs?: number }
   /** A job of its ordinary flow waits for its next end. `finishedAtMs` is what the sender has read. */
   | { readonly kind: "follow"; readonly follower: ActorId; readonly finishedAtMs: number | null }
-  /** Its parents in its ordinary flow have run again. `isNeedless`: it compensates one that has now completed. */
+  /** Its parents in its ordinary flow have run again. `isNeedless`: it compensates one that has now completed, or is a callback that a later one replaces. */
   | {
     readonly kind: "parents-ended";
     readonly ifAfterParentsMs: number;
     readonly parents?: string;
+    /** That of a callback, with the new summary. */
+    readonly payload?: string;
+    /** Its `delay` in the flow. */
+    readonly delayMs?: number;
     readonly isNeedless?: true;
   }
   | Signed & { readonly kind: "amend"; readonly amendment: JobAmendment }

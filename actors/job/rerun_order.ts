@@ -11,9 +11,9 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import { isBlockedBy } from "./blockers.ts";
+import { isBeforeFirstStart, isBlockedBy } from "./blockers.ts";
 import { cancel } from "./commands/commands.ts";
-import { withBody } from "./commands/respec.ts";
+import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { JobMessage } from "./messages.ts";
 import { isWaiting } from "./start.ts";
 import { type JobState, LOG_STREAM } from "./state.ts";
@@ -31,6 +31,9 @@ import { draftOfChildNews } from "./waits/outbox.ts";
 import { NEVER_MS } from "./waits/state.ts";
 
 const NEEDLESS = "this compensation is not run again, because the job before it has now completed";
+
+const REPLACED =
+  "this callback is not run again, because the flow was retried or resumed, which makes a later one";
 
 const CANNOT_WAIT =
   "a job that keeps the turn of its ordered key goes on without waiting for its " +
@@ -53,32 +56,40 @@ export function follow(
 /** `parents-ended`: ends the wait, unless the check was for an earlier one. */
 export function parentsEnded(
   job: JobState,
-  { ifAfterParentsMs, parents, isNeedless }: Message<"parents-ended">,
+  { ifAfterParentsMs, parents, payload = job.spec.payload, delayMs = 0, isNeedless }: Message<
+    "parents-ended"
+  >,
   context: ReducerContext,
 ): JobStep {
   if (job.afterParentsMs !== ifAfterParentsMs) return unchanged(job);
   const { nowMs } = context;
   if (isNeedless) {
-    const lines = { stream: LOG_STREAM, texts: [`${new Date(nowMs).toISOString()} ${NEEDLESS}`] };
+    // Only a callback has no results of parents.
+    const why = job.spec.parents === undefined ? REPLACED : NEEDLESS;
+    const lines = { stream: LOG_STREAM, texts: [`${new Date(nowMs).toISOString()} ${why}`] };
     return { ...cancel(job, context), carries: { lines } };
   }
-  const spec = parents === undefined ? job.spec : { ...job.spec, parents };
-  const runAtMs = Math.max(nowMs, ifAfterParentsMs);
+  const renewed = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
+  const runAtMs = Math.max(nowMs + delayMs, ifAfterParentsMs);
   const state = runAtMs > nowMs ? "scheduled" : "pending";
-  return withBody(
-    transitionTo({ ...job, spec }, { state, runAtMs, afterParentsMs: undefined }, { nowMs }),
-  );
+  // As in its first run, its deadlines count from the end of its parents.
+  const isFresh = isBeforeFirstStart(job);
+  const spec = isFresh ? dueAt(renewed, runAtMs) : renewed;
+  const step = transitionTo({ ...job, spec }, { state, runAtMs, afterParentsMs: undefined }, {
+    nowMs,
+  });
+  return isFresh ? withTimes(step, context) : withBody(step);
 }
 
 /** `await-flow`: a job that its upfront flow has released, and that isn't running, waits for that flow again. */
 export function awaitFlow(
   job: JobState,
-  { flow }: Message<"await-flow">,
+  { flow, delayMs }: Message<"await-flow">,
   { nowMs }: ReducerContext,
 ): JobStep {
   const isReleased = job.upfront?.flows.some(({ id, waits }) => id === flow && !waits);
   if (!isReleased || job.upfront?.isEarly || !mayWait(job)) return unchanged(job);
-  return transitionTo(job, { upfront: waitingIn(job, [flow]) }, { nowMs });
+  return transitionTo(job, { upfront: waitingIn(job, [flow], delayMs) }, { nowMs });
 }
 
 /** Begins or ends the job's wait for parents that run again, and adds the checks (job.O1). */
@@ -102,7 +113,10 @@ function withWait(
     return { ...step, reply: { kind: "done", warning: CANNOT_WAIT } };
   }
   if (awaits === "parents") return waiting(step, context);
-  if (awaits !== undefined) return withState(step, { ...job, upfront: waitingIn(job, awaits) });
+  if (awaits !== undefined) {
+    const delayMs = "flowDelayMs" in message ? message.flowDelayMs : undefined;
+    return withState(step, { ...job, upfront: waitingIn(job, awaits, delayMs) });
+  }
   if (job.afterParentsMs === undefined) return step;
   const { afterParentsMs, ...free } = job;
   if (!isWaiting(job.state)) return withState(step, { ...free, runAtMs: afterParentsMs });
@@ -124,10 +138,10 @@ function waiting(step: JobStep, context: ReducerContext): JobStep {
   return withCheck(withState(step, { ...job, ...parked }), [context.id], context);
 }
 
-function waitingIn({ upfront }: JobState, flowIds: readonly string[]) {
+function waitingIn({ upfront }: JobState, flowIds: readonly string[], delayMs: number | undefined) {
   const { isEarly: _, flows, ...rest } = upfront ?? { flows: [] };
   const awaited = flows.map((one) => flowIds.includes(one.id) ? { ...one, waits: true } : one);
-  return { ...rest, flows: awaited, isParked: true } as const;
+  return { ...rest, flows: awaited, isParked: true, ...(delayMs && { delayMs }) } as const;
 }
 
 function withCheck(

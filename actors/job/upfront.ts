@@ -7,7 +7,7 @@
  * Invariant: upfront.J1. A parked job is due only when all its flows have released it, or one has done so early.
  * @module
  */
-import { isBlockedBy } from "./blockers.ts";
+import { isBeforeFirstStart, isBlockedBy } from "./blockers.ts";
 import { purgeIfPastRetention } from "./commands/purge.ts";
 import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
@@ -119,13 +119,13 @@ function unparked(step: JobStep, runAtMs: number, context: ReducerContext): JobS
     runAtMs,
     state: runAtMs > nowMs ? "scheduled" : "pending",
   };
-  if (job.startedAtMs !== null) return withState(step, due);
+  if (!isBeforeFirstStart(job)) return withState(step, due);
   // Its deadlines count from now.
   const spec = dueAt(job.spec, runAtMs);
   return withTimes(withState(step, { ...due, spec, breached: [] }), context);
 }
 
 export function parked(job: JobState): JobState {
-  const breached = job.startedAtMs === null ? [] : job.breached;
+  const breached = isBeforeFirstStart(job) ? [] : job.breached;
   return { ...job, state: "scheduled", runAtMs: NEVER_MS, breached };
 }

@@ -10,7 +10,7 @@
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import type { AwaitedParents, JobMessage } from "../../actors/job/messages.ts";
+import type { JobMessage } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
@@ -52,6 +52,7 @@ import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf, warningsOfTime } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import type { FlowWait } from "./in_flow/upfront_order.ts";
 import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
 import { flowOfId } from "./in_flow/outlook.ts";
 import { readNewParents } from "./in_flow/parent_results.ts";
@@ -278,7 +279,7 @@ class Jobs implements JobService {
   async #retryAlone(
     id: string,
     options: RetryOptions,
-    wait: { readonly awaits?: AwaitedParents },
+    wait: FlowWait,
   ): Promise<CommandOutcome> {
     const { resumesFlow: _, ...terms } = options;
     const asked = askedBy(terms);

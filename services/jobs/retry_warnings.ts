@@ -10,6 +10,7 @@ import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
+import { stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
 
@@ -33,7 +34,12 @@ export class RetryWarnings {
     const { warnings = [] } = followsParent
       ? {}
       : await readParentResults(this.system, job, this.terms);
-    return [...await this.#asParent(id, job), ...await this.#asItem(id, job), ...warnings];
+    return [
+      ...await this.#asParent(id, job),
+      ...await this.#asItem(id, job),
+      ...warnings,
+      ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),
+    ];
   }
 
   async #asParent(id: ActorId, job: JobState): Promise<string[]> {

@@ -1,5 +1,6 @@
 /** Jobs of a flow that are run again together wait for each other, and get the new results. */
 import assert from "node:assert/strict";
+import type { FlowSummary } from "../../actors/flow/callback.ts";
 import type { HandlerContext } from "../../mod.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { applyToAll } from "../../services/jobs/bulk/bulk.ts";
@@ -16,6 +17,7 @@ const CHAIN: Record<string, Edge[]> = { a: ["b"], b: ["source"], source: [] };
 function pipeline(config: Record<string, unknown> = {}) {
   const terms = { version: "old", fails: [] as string[] };
   const ran: string[] = [];
+  const summaries: FlowSummary[] = [];
   const parentsOf = async (ctx: HandlerContext, upfront: boolean) =>
     upfront ? await node.client.flows.parents("f", ctx.jobId) : Object.values(ctx.parents);
   const node = rerunNode({ config }, () => ({
@@ -30,7 +32,10 @@ function pipeline(config: Record<string, unknown> = {}) {
       if (key === "source") await ctx.sleep("1m");
       return result;
     },
-    report: () => void ran.push("callback"),
+    report(_, { flow }: { flow: FlowSummary }) {
+      ran.push("callback");
+      summaries.push(flow);
+    },
   }));
   const jobsOf = (graph: typeof CHAIN, upfront: boolean, options: Record<string, object> = {}) =>
     Object.entries(graph).map(([key, dependsOn]) => ({
@@ -38,7 +43,7 @@ function pipeline(config: Record<string, unknown> = {}) {
       job: { name: "work", payload: { key, upfront }, ...options["*"], ...options[key] },
     }));
   return {
-    ...{ ...node, terms, ran, jobsOf },
+    ...{ ...node, terms, ran, summaries, jobsOf },
     /** Afterwards `source` is mended. */
     async run(flow: { jobs: ReturnType<typeof jobsOf>; upfront?: boolean; callback?: object }) {
       await node.client.flows.submit({ id: "f", ...flow } as never);
@@ -97,6 +102,33 @@ for (const upfront of [false, true]) {
     await told(`retry ${idOf("source")}`);
     await pass("2m");
     assert.equal((await get(idOf("a"))).result, "new b a");
+  });
+
+  for (const option of ["--from-start", "--from-step work"]) {
+    Deno.test(`a job of ${kind} has its delay after a parent's rerun with ${option}`, async () => {
+      const { run, jobsOf, told, pass, ran } = pipeline();
+      await run({ upfront, jobs: jobsOf(CHAIN, upfront, { b: { delay: "40s" } }) });
+      await told(`retry-all --flow f ${option} --yes`);
+      await pass("95s");
+      assert.deepEqual(ran, ["source"]);
+      await pass("10s");
+      assert.deepEqual(ran, ["source", "b", "a"]);
+    });
+  }
+
+  Deno.test(`the deadlines of a job of ${kind} count from the end of its parent's rerun`, async () => {
+    const sla = { startWithin: "10s", finishWithin: "10s" };
+    for (const isPaused of [false, true]) {
+      const { run, jobsOf, told, pass, get, client } = pipeline();
+      const breached = async () => (await get(idOf("b"))).sla?.breached ?? [];
+      await run({ upfront, jobs: jobsOf(CHAIN, upfront, { b: { sla, queue: "own" } }) });
+      await client.queues.put("own", { paused: isPaused });
+      await told("retry-all --flow f --from-start --yes");
+      await pass("65s");
+      assert.deepEqual(await breached(), []);
+      await pass("1m");
+      assert.deepEqual(await breached(), isPaused ? ["finish"] : []);
+    }
   });
 
   for (const [state, fails] of [["completed", []], ["failed", ["other"]]] as const) {
@@ -168,6 +200,80 @@ Deno.test("a selected callback comes last, and a compensation doesn't run once i
   await told("retry-all --flow f --from-start --yes");
   await pass("2m");
   assert.deepEqual([ran, (await get("f/refund")).state], [["source", "callback"], "cancelled"]);
+});
+
+const outcomeOf = ({ state, failed }: FlowSummary) => [state, ...failed].join(" ");
+
+Deno.test("a callback that is run again with its flow reports the new outcome", async () => {
+  const { run, jobsOf, told, pass, terms, summaries } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+  for (const fails of [["a"], []]) {
+    terms.fails = fails;
+    assert.doesNotMatch(await told("retry-all --flow f --from-start --yes"), /warning/i);
+    await pass("2m");
+  }
+  assert.deepEqual(summaries.map(outcomeOf), ["completed", "failed a", "completed"]);
+  assert.deepEqual(summaries.map(({ counts }) => counts.completed), [3, 2, 3]);
+  assert.equal(new Set(summaries.map(({ endedAt }) => endedAt)).size, 3);
+});
+
+Deno.test("an http callback gets the new outcome as its body, unless it has its own", async () => {
+  for (const own of [{}, { body: { id: "f" } }]) {
+    const { run, jobsOf, told, pass, terms, get, client } = pipeline();
+    await client.queues.put("hooks", { paused: true });
+    const payload = { url: "http://127.0.0.1/", ...own };
+    await run({ jobs: jobsOf(CHAIN, false), callback: { name: "http", queue: "hooks", payload } });
+    await told("cancel f/~callback");
+    terms.fails = ["a"];
+    await told("retry-all --flow f --from-start --yes");
+    await pass("2m");
+    const { body } = (await get("f/~callback")).payload as { body: Partial<FlowSummary> };
+    assert.deepEqual([body.id, body.state], ["f", own.body ? undefined : "failed"]);
+  }
+});
+
+Deno.test("a callback reports no success while jobs stay skipped, and comes once if the flow is resumed", async () => {
+  for (const [option, outcome] of [["", "failed"], [" --resume-flow", "completed"]]) {
+    const { run, jobsOf, told, pass, terms, summaries } = pipeline();
+    terms.fails = ["b"];
+    await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+    await told(`retry-all --flow f --from-start --yes${option}`);
+    await pass("5m");
+    assert.deepEqual(summaries.map(outcomeOf), ["failed b", outcome]);
+  }
+});
+
+Deno.test("a compensation that has become needless doesn't fail the callback's new outcome", async () => {
+  const { run, jobsOf, told, pass, terms, summaries } = pipeline();
+  terms.fails = ["source"];
+  const jobs = jobsOf({ refund: [{ key: "source", onFailure: "compensate" }], source: [] }, false);
+  await run({ jobs, callback: { name: "report" } });
+  await told("retry-all --flow f --from-start --yes");
+  await pass("2m");
+  assert.deepEqual(summaries.map(outcomeOf), ["failed source", "completed"]);
+});
+
+Deno.test("a callback that is retried alone warns if its summary is outdated", async () => {
+  const { run, jobsOf, told, pass, terms } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+  assert.doesNotMatch(await told("retry f/~callback --from-start"), /warning/i);
+  terms.fails = ["a"];
+  await told("retry f/a --from-start");
+  await pass("1m");
+  for (const mode of [" --dry-run", ""]) {
+    assert.match(await told(`retry f/~callback --from-start${mode}`), /repeats its old summary/);
+  }
+});
+
+Deno.test("a rerun says what it can't know once the flow is deleted", async () => {
+  const { run, jobsOf, told, pass } = pipeline();
+  const jobs = jobsOf(CHAIN, false, { b: { delay: "1s" } });
+  const flow = { jobs, retention: { completed: "1h" }, callback: { name: "report" } };
+  await run(flow);
+  await pass("3h");
+  const text = await told("retry-all --flow f --from-start --dry-run");
+  assert.match(text, /callback doesn't wait/);
+  assert.match(text, /without its delay/);
 });
 
 Deno.test("a failed flow is resumed with the new result of a parent that is run again with it", async () => {

@@ -2,7 +2,6 @@
  * InOrder: retries one job so that it keeps the order of its flows.
  * @module
  */
-import type { AwaitedParents } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
@@ -10,7 +9,7 @@ import { actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { VersionGate } from "../../versions/version_gate.ts";
 import type { CommandOutcome } from "../requests.ts";
-import { flowsToAwait, holdDependents } from "./upfront_order.ts";
+import { flowsToAwait, type FlowWait, holdDependents } from "./upfront_order.ts";
 import { FLOW_WARNINGS } from "./warnings.ts";
 
 /** `upfront`: the job is in upfront flows. `follows`: in its ordinary flow, a parent runs again with it. */
@@ -34,14 +33,13 @@ export function canKeepOrder({ versions }: Pick<InOrderDeps, "versions">): boole
 export async function retryInOrder(
   deps: InOrderDeps,
   { id: named, order }: { readonly id: string; readonly order: FlowOrder | undefined },
-  retry: (terms: { readonly awaits?: AwaitedParents }) => Promise<CommandOutcome>,
+  retry: (terms: FlowWait) => Promise<CommandOutcome>,
 ): Promise<CommandOutcome> {
   if (order === undefined || !canKeepOrder(deps)) return await retry({});
   if (order === "follows") return await retry({ awaits: "parents" });
   const [{ system }, id] = [deps, actorId(named)];
   const job = ownJob(await system.read(id), {});
-  const awaits = job ? await flowsToAwait(system, { id, job }) : [];
-  const outcome = await retry(awaits.length > 0 ? { awaits } : {});
+  const outcome = await retry(job ? await flowsToAwait(system, { id, job }) : {});
   if (outcome.kind !== "done" || job?.state !== "completed") return outcome;
   try {
     await holdDependents(system, { ...outcome.record, id });

@@ -5,7 +5,7 @@
  * arrive in any order. So the flow is first told directly that a parent runs again.
  * @module
  */
-import { FLOW_KIND } from "../../../actors/flow/codec.ts";
+import { delayOf, FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply, NodeReport } from "../../../actors/flow/messages.ts";
 import { readFlow } from "../../../actors/flow/rerun_driver.ts";
@@ -13,7 +13,7 @@ import type { FlowState } from "../../../actors/flow/state.ts";
 import { reportOf } from "../../../actors/flow/upfront/news.ts";
 import { isMet, NODE, PURGED_MS } from "../../../actors/flow/upfront/nodes.ts";
 import { JOB_KIND } from "../../../actors/job/codec.ts";
-import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
+import type { AwaitedParents, JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { Fault } from "../../../runtime/fault.ts";
@@ -27,6 +27,12 @@ type System = Pick<ActorSystem, "read" | "readAll" | "ref">;
 interface Member {
   readonly id: ActorId;
   readonly job: JobState;
+}
+
+/** What a retried job waits for first, as in the message that retries it. */
+export interface FlowWait {
+  readonly awaits?: AwaitedParents;
+  readonly flowDelayMs?: number;
 }
 
 /** A job's node in one of its upfront flows. */
@@ -52,16 +58,24 @@ export async function placesOf(
   return places;
 }
 
-/** The flows that have released the job, but wouldn't now. They know of its parents' states when this resolves. */
-export async function flowsToAwait(system: System, member: Member): Promise<string[]> {
-  const awaited: string[] = [];
+/**
+ * The flows that have released the job, but wouldn't now, and its longest delay in them. They know of its parents'
+ * states when this resolves.
+ */
+export async function flowsToAwait(system: System, member: Member): Promise<FlowWait> {
+  const awaits: string[] = [];
+  let flowDelayMs = 0;
   for (const place of await placesOf(member, (id) => readFlow(system, id))) {
     const reports = place.waits ? [] : await unmetParentsOf(system, place);
     if (reports.length === 0) continue;
     await tell(system, place, reports);
-    awaited.push(place.flowId);
+    awaits.push(place.flowId);
+    flowDelayMs = Math.max(
+      flowDelayMs,
+      delayOf(place.flow.spec.nodes[place.node]!.job, place.flow),
+    );
   }
-  return awaited;
+  return awaits.length === 0 ? {} : { awaits, flowDelayMs };
 }
 
 /** A parent that had completed runs again, and has no result meanwhile. So its released dependents wait again. */
@@ -78,7 +92,9 @@ export async function holdDependents(
     await tell(system, place, [{ ...report, node, waits }]);
     await mapConcurrently(released, async ({ child }) => {
       const ref = system.ref<JobMessage, JobReply>(JOB_KIND, spec.jobIds![child]!);
-      checkAnswered(await ref.ask({ kind: "await-flow", flow: flowId }), spec.jobIds![child]!);
+      const delayMs = delayOf(spec.nodes[child]!.job, place.flow);
+      const message = { kind: "await-flow", flow: flowId, delayMs } as const;
+      checkAnswered(await ref.ask(message), spec.jobIds![child]!);
     });
   }
 }

@@ -24,6 +24,12 @@ export const FLOW_WARNINGS = {
     "were made with the old one",
   unfinishedParent:
     "has no new result for this job from a parent that was rerun, because that parent has not completed again",
+  oldSummary:
+    "has jobs that were run again with another outcome, but its callback repeats its old summary. " +
+    "To get a new one, retry the callback together with one of those jobs: orrery retry-all --flow ID",
+  callbackAlone:
+    "is deleted, so its callback doesn't wait for jobs that run again, and repeats its old summary",
+  noDelay: "is deleted, so a job that waits for a parent's rerun then starts without its delay",
   unordered:
     "can't make a retried job wait for a parent that runs again until all nodes have version 0.9.0: " +
     "retry each job when its parents have completed",

@@ -63,11 +63,12 @@ export interface RerunDeps extends UniqueRetryDeps {
 export async function rerunJob(
   deps: RerunDeps,
   id: string,
-  { fromStep: wish, atMs, parents, awaits, ...asked }: RequestedBy & {
+  { fromStep: wish, atMs, parents, awaits, flowDelayMs, ...asked }: RequestedBy & {
     readonly fromStep: RerunWish;
     readonly atMs: number | undefined;
     readonly parents?: string;
     readonly awaits?: AwaitedParents;
+    readonly flowDelayMs?: number;
   },
 ): Promise<CommandOutcome> {
   const { system, clock } = deps;
@@ -90,6 +91,7 @@ export async function rerunJob(
       atMs,
       parents,
       awaits,
+      flowDelayMs,
       asked,
     });
     if (outcome.kind === "done") {
@@ -111,6 +113,7 @@ async function apply(
     atMs: number | undefined;
     parents: string | undefined;
     awaits: AwaitedParents | undefined;
+    flowDelayMs: number | undefined;
     asked: RequestedBy;
   },
 ): Promise<CommandOutcome> {
