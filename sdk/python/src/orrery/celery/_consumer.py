@@ -219,7 +219,9 @@ class TaskConsumer:
                 message_of(parse(data["payload"]), data["token"])
             )
             was_delayed = _was_delayed(message.headers, data)
-        except ValueError as error:
+            hash(message.headers["id"])  # Celery keeps the ids in sets.
+        except Exception as error:
+            logger.warning("The job %s fails, because it is no task: %r", data["jobId"], error)
             return delivery.fail(error)
         # A delayed job also changes if no worker takes it at the moment when it falls due.
         if data["fence"] > _FIRST_FENCE_MAX + was_delayed:
@@ -244,4 +246,5 @@ class TaskConsumer:
 
 def _was_delayed(headers: Mapping[str, Any], attempt: Mapping[str, Any]) -> bool:
     eta, created_ms = headers.get("eta"), attempt.get("createdAtMs")
-    return bool(eta and created_ms and due_time(eta).timestamp() * 1000 >= created_ms + 1)
+    due = due_time(eta) if eta else None
+    return bool(due and created_ms and due.timestamp() * 1000 >= created_ms + 1)

@@ -6,25 +6,29 @@ one short-lived job for each of these.
 
 import secrets
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import Any
 
 from celery.worker import control
-from celery.worker.request import Request
-from kombu.serialization import prepare_accept_content
+from kombu.exceptions import OperationalError
 
 from .._handler.attempt import Attempt
+from .._protocol.options import Retention
 from .._values.parsing import parse
 from ._event_receiver import EventReceiver
+from ._flower import as_command_of_flower
 from ._inbox import Inbox
 from ._intake import Intake
-from ._messages import ONLY_TASKS, Message, message_of, submit
+from ._messages import Message, message_of, submit
+from ._names import COMMAND_PREFIX
 from ._nodes import Nodes
 from ._replies import open_ticket
 from ._revocations import EXPIRY_NOTE, REVOKING_METHODS, store_revocation
+from ._scheduled import scheduled, serving
+from ._stored_values import check_command, skipping
 
-_SCHEDULED_MAX = 2_000
+_RETENTION: Retention = {"completed": "1m", "failed": "1m"}
 _NAME_END = " (remote control)"
 _REPETITION_SECONDS = 60
 _events_enabled_at: dict[str, float] = {}
@@ -42,15 +46,16 @@ def listen(
     def take(attempts: list[Attempt]) -> None:
         for attempt in attempts:
             with attempt.lock:
-                try:
-                    message = message_of(parse(attempt.data["payload"]), attempt.token)
-                except ValueError as error:
-                    attempt.raised(error)
-                else:
-                    inbox.put(partial(receive, message), is_urgent=True)
-                    attempt.end_with({"kind": "completed"})
+                inbox.put(partial(obey, attempt.data), is_urgent=True)
+                attempt.end_with({"kind": "completed"})
 
-    names = [f"celery-control:{secrets.token_hex(6)}"]
+    def obey(job: Mapping[str, Any]) -> None:
+        with skipping("command", job["jobId"]):
+            message = message_of(parse(job["payload"]), job["token"])
+            check_command(message)
+            receive(message)
+
+    names = [f"{COMMAND_PREFIX}{secrets.token_hex(6)}"]
     name = hostname + _NAME_END
     intake = Intake(
         nodes, take, name=name, job_names=names, queues=[exchange], slots=1, note=EXPIRY_NOTE
@@ -62,29 +67,39 @@ def listen(
 def broadcast(nodes: Nodes, exchange: str, message: Message, command: Mapping[str, Any]) -> None:
     queue, hostnames = nodes.queue(exchange), command.get("destination")
     open_ticket(command.get("ticket"))
-    if command.get("method") in REVOKING_METHODS:
-        # First, so that a worker which is starting either reads it or is among those below.
-        store_revocation(nodes, exchange, command["arguments"], _workers_of(nodes, queue))
+    message = as_command_of_flower(message, command)
     if command.get("method") == "disable_events":
         _events_enabled_at.clear()
     _forget_old_enablings()
     is_routine = _is_routine_of_monitor(command)
-    for worker in _workers_of(nodes, queue):
-        name = worker["handlers"][0]["name"]
-        if hostnames and worker["name"].removesuffix(_NAME_END) not in hostnames:
-            continue
-        if is_routine and name in _events_enabled_at:
-            continue
-        submit(
-            nodes,
-            name,
-            message,
-            queue=queue,
-            expires="30s",
-            retention={"completed": "1m", "failed": "1m"},
+    told: set[str] = set()
+    refusals: list[OperationalError] = []
+
+    def tell(workers: Iterable[Any]) -> None:
+        for worker in workers:
+            name = worker["handlers"][0]["name"]
+            if hostnames and worker["name"].removesuffix(_NAME_END) not in hostnames:
+                continue
+            if name in told or (is_routine and name in _events_enabled_at):
+                continue
+            told.add(name)
+            try:
+                submit(nodes, name, message, queue=queue, expires="30s", retention=_RETENTION)
+            except OperationalError as error:  # A revocation is stored all the same.
+                refusals.append(error)
+                return
+            if is_routine:
+                _events_enabled_at[name] = time.monotonic()
+
+    workers = _workers_of(nodes, queue)
+    tell(workers)
+    if command.get("method") in REVOKING_METHODS:
+        # A worker that starts meanwhile either reads the stored revocation, or is in the new list.
+        store_revocation(
+            nodes, exchange, command["arguments"], workers, lambda: tell(_workers_of(nodes, queue))
         )
-        if is_routine:
-            _events_enabled_at[name] = time.monotonic()
+    if refusals:
+        raise refusals[0]
 
 
 def _is_routine_of_monitor(command: Mapping[str, Any]) -> bool:
@@ -99,48 +114,16 @@ def _forget_old_enablings() -> None:
             _events_enabled_at.pop(name, None)
 
 
-def _workers_of(nodes: Nodes, queue: str) -> Iterator[Any]:
-    return _serving(queue, nodes.request("GET", "/workers")["workers"])
+def _workers_of(nodes: Nodes, queue: str) -> list[Any]:
+    """By the queue, a node knows this request as remote control. Older nodes ignore it."""
+    workers = nodes.request("GET", f"/workers?queue={queue}")["workers"]
+    return [one for one in serving(queue, workers) if _takes_commands(one)]
 
 
-def _serving(queue: str, workers: Iterable[Any]) -> Iterator[Any]:
-    for worker in workers:
-        if worker["state"] == "working" and queue in (worker.get("queues") or ()):
-            yield worker
+def _takes_commands(worker: Any) -> bool:
+    """Other workers may serve that queue too."""
+    handlers = worker["handlers"]
+    return bool(handlers and worker.get("name") and handlers[0]["name"].startswith(COMMAND_PREFIX))
 
 
-def _scheduled(panel: Any, **arguments: Any) -> list[Any]:
-    """Adds the tasks that wait in the store to `inspect scheduled`. One worker lists each queue."""
-    entries = list(control.scheduled(panel, **arguments))
-    consumer = panel.consumer.task_consumer
-    nodes = getattr(consumer.channel, "nodes", None)
-    if not isinstance(nodes, Nodes):
-        return entries
-    # Meanwhile the worker starts no task and answers no other command, so it asks little.
-    counts = nodes.request("GET", "/jobs/counts")["queues"]
-    queues = [nodes.queue(one.name) for one in consumer.queues]
-    queues = [one for one in queues if counts.get(one, {}).get("scheduled")]
-    all_workers = nodes.request("GET", "/workers")["workers"] if queues else []
-    for queue in queues:
-        workers = [one for one in _serving(queue, all_workers) if "@" in (one.get("name") or "")]
-        if (
-            not workers
-            or max(workers, key=lambda one: one["connectedAt"])["name"] != panel.hostname
-        ):
-            continue
-        if len(entries) + counts[queue]["scheduled"] > _SCHEDULED_MAX:
-            raise OverflowError(
-                f"More than {_SCHEDULED_MAX} tasks are scheduled. List them in Orrery's"
-                " dashboard, or with GET /jobs?state=scheduled."
-            )
-        for job in nodes.jobs(queue=queue, state="scheduled", where=ONLY_TASKS, limit=500):
-            message = consumer.channel.message_to_python(message_of(job["payload"], job["id"]))
-            message.accept = prepare_accept_content(panel.app.conf.accept_content)
-            if message.headers["task"] in panel.app.tasks:
-                request = Request(message, app=panel.app, hostname=panel.hostname)
-                eta = message.headers.get("eta") or job["runAt"]
-                entries.append({"eta": eta, "priority": 6, "request": request.info()})
-    return entries
-
-
-control.Panel.data["scheduled"] = _scheduled
+control.Panel.data["scheduled"] = scheduled

@@ -130,5 +130,5 @@ class Unpacker:
             packed = base64.b64decode("".join(part for _, part in sorted(parts.items())))
             text = zlib.decompressobj().decompress(packed, 8 * BYTES_MAX)
             return [Event(float(time), key, message) for time, key, message in json.loads(text)]
-        except (TypeError, zlib.error) as error:
+        except Exception as error:  # kombu's JSON calls the constructors of several types.
             raise ValueError(error) from error

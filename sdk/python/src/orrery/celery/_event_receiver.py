@@ -10,6 +10,7 @@ from weakref import WeakSet
 
 from ._event_log import Event, EventLog, Unpacker
 from ._nodes import NodeAwayError, logger
+from ._stored_values import check_event, skipping
 
 _READ_PAUSE_SECONDS = 0.25
 _PUT_OFF_PAUSE_SECONDS = 15
@@ -125,6 +126,19 @@ class EventReceiver:
         for number, line in lines:
             self._last_line = number
             try:
-                self._sorter.add(self._unpacker.add(line), time.monotonic())
+                batch = self._unpacker.add(line)
             except ValueError as error:
-                logger.warning("A batch of Celery events can't be read, and is skipped: %s", error)
+                logger.warning(
+                    "A batch of Celery events can't be read, and is skipped."
+                    " It is in the log of the job %s: %s",
+                    self._log.id,
+                    error,
+                )
+            else:
+                self._sorter.add(list(filter(self._is_readable, batch)), time.monotonic())
+
+    def _is_readable(self, event: Event) -> bool:
+        with skipping("event", self._log.id):
+            check_event(event.time, event.routing_key, event.message)
+            return True
+        return False

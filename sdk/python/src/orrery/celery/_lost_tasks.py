@@ -14,8 +14,7 @@ from kombu.exceptions import OperationalError
 from .._client.calls import job_path
 from .._values.durations import milliseconds
 from ._delivery import STARTED
-from ._messages import ONLY_TASKS
-from ._nodes import NodeAwayError, Nodes, logger
+from ._nodes import ONLY_TASKS, NodeAwayError, Nodes, logger
 
 _LONGEST_PAUSE_SECONDS = 900
 _LOSSES_MAX = 16

@@ -1,5 +1,6 @@
 """How a message of Celery becomes a job, and comes back out of it."""
 
+import base64
 from collections.abc import Mapping
 from datetime import datetime, timedelta, timezone
 from functools import partial
@@ -8,15 +9,17 @@ from typing import TYPE_CHECKING, Any
 from celery import signals
 from celery._state import _get_active_apps
 from celery.utils.time import maybe_iso8601
+from kombu import serialization
 from kombu.exceptions import EncodeError, OperationalError
 from kombu.utils import json
+from kombu.utils.encoding import str_to_bytes
 
 from .._client.calls import key_for_id
 from .._protocol.ids import new_id
 from .._protocol.options import SubmitOptions
 from ._delays import submit_delayed
-from ._names import job_name, valid_tag
-from ._nodes import Nodes
+from ._names import COMMAND_PREFIX, job_name, valid_tag
+from ._nodes import Nodes, logger
 from ._revocations import mark_if_revoked, tags_for_stamps
 
 if TYPE_CHECKING:
@@ -24,9 +27,6 @@ if TYPE_CHECKING:
 
 Message = dict[str, Any]
 """As kombu's virtual transports have it, with a body in Base64."""
-
-ONLY_TASKS = "format=celery"
-"""The filter `where` that leaves out the other jobs of a queue."""
 
 _TENANT = "orrery_tenant"
 _JOB_IDS = "orrery_job_ids"
@@ -76,11 +76,16 @@ def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitO
         raise _too_large(message, text)
     payload = {**_summary(message["headers"]), "message": text}
     try:
-        nodes.call(lambda client: client.submit(name, payload, idempotency_key=key, **options))
+        job = nodes.call(
+            lambda client: client.submit(name, payload, idempotency_key=key, **options)
+        )
     except OperationalError as error:
         if getattr(error.__cause__, "status", 0) == 413:
             raise _too_large(message, text) from error
         raise
+    if name.startswith(COMMAND_PREFIX):  # Nobody looks at such a job.
+        for warning in job.warnings:
+            logger.warning("A worker may miss a command: %s", warning)
 
 
 def _too_large(message: Message, text: str) -> MessageTooLargeError:
@@ -100,7 +105,7 @@ def message_of(payload: Any, delivery_tag: str) -> Message:
         message: Message = json.loads(payload["message"])
         message["properties"]["delivery_tag"] = delivery_tag
         is_intact = payload == {**_summary(message["headers"]), "message": payload["message"]}
-    except (KeyError, TypeError, ValueError):
+    except Exception:  # kombu's JSON calls the constructors of several types.
         is_intact = False
     if not is_intact:
         raise ValueError(
@@ -108,6 +113,20 @@ def message_of(payload: Any, delivery_tag: str) -> Message:
             " only for display. To run the task with other arguments, call it again in Python."
         )
     return message
+
+
+def body_of(message: Message) -> Any:
+    """Only for a message that this process has encoded, or one in JSON: it may unpickle."""
+    kind = message["content-type"]
+    return serialization.loads(
+        base64.b64decode(message["body"]), kind, message["content-encoding"], accept={kind}
+    )
+
+
+def with_body(message: Message, body: object) -> Message:
+    serializer = serialization.registry.type_to_name[message["content-type"]]
+    *_, encoded = serialization.dumps(body, serializer)
+    return {**message, "body": base64.b64encode(str_to_bytes(encoded)).decode()}
 
 
 def _summary(headers: Mapping[str, Any]) -> dict[str, object]:

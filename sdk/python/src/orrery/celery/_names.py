@@ -3,6 +3,9 @@
 import hashlib
 import re
 
+COMMAND_PREFIX = "celery-control:"
+"""Begins the name of the jobs with the commands for one worker."""
+
 _CHARS_MAX = 100
 _TAG = re.compile(r"[A-Za-z0-9._:@/~+=-]{1,100}")
 _FORBIDDEN = re.compile(r"[^A-Za-z0-9._:-]|^(?![A-Za-z0-9])|(?<=^orrery)\.")

@@ -13,13 +13,18 @@ from celery import current_task
 from celery.exceptions import ImproperlyConfigured
 from kombu.exceptions import OperationalError
 
+from .._client.calls import Request
 from .._client.sync_client import Client
 from .._errors import RefusedError, UnreachableError, UnsendableError
+from .._protocol.http import Response
 from ._names import valid_name
 
 logger = logging.getLogger("orrery")
 
 T = TypeVar("T")
+
+ONLY_TASKS = "format=celery"
+"""The filter `where` that leaves out the other jobs of a queue."""
 
 _OTHER_SCHEME = re.compile(r"(?!https?:)\w+://", re.IGNORECASE)
 _TASK_PATIENCE_SECONDS = 300
@@ -30,7 +35,16 @@ class NodeAwayError(Exception):
     """kombu repeats the call by Celery's retry policy, and then raises `OperationalError`."""
 
 
+class _DirectClient(Client):
+    """Joins no submissions to a batch, in which a node wouldn't know them as remote control."""
+
+    def _send(self, request: Request) -> Response:
+        return self._transport.send(*request)
+
+
 class Nodes:
+    _client_type = Client
+
     def __init__(self, connection: Any) -> None:
         self.options: Mapping[str, Any] = connection.transport_options
         prefix = self.options.get("global_keyprefix", "")
@@ -53,7 +67,7 @@ class Nodes:
                 " name your own certificate authority as ca_file in broker_transport_options."
             )
         try:
-            self._clients = _clients_of(self.urls, self.ca_file)
+            self._clients = _clients_of(self.urls, self.ca_file, self._client_type)
         except UnsendableError as error:
             raise ImproperlyConfigured(
                 "broker_url must look like http://127.0.0.1:8080, and an API key belongs"
@@ -108,6 +122,38 @@ class Nodes:
         raise NodeAwayError(f"no node of broker_url takes the request: {last}") from last
 
 
+class ControlNodes(Nodes):
+    """For commands and revocations, which kombu would repeat in silence while a limit is full."""
+
+    _client_type = _DirectClient
+
+    def __init__(self, connection: Any, rate_patience_seconds: float = 30) -> None:
+        super().__init__(connection)
+        self._rate_patience_seconds = rate_patience_seconds
+
+    def _try_each(self, work: Callable[[Client], T]) -> T:
+        began, has_warned = time.monotonic(), False
+        while True:
+            try:
+                return super()._try_each(work)
+            except NodeAwayError as error:
+                refusal = error.__cause__
+                if not isinstance(refusal, RefusedError):
+                    raise
+                if refusal.status != 429:
+                    logger.warning("Celery's remote control waits for a node: %s", refusal)
+                    raise
+                is_rate = str(refusal.problem.get("type")).endswith("rate-limited")
+                if not is_rate or time.monotonic() - began >= self._rate_patience_seconds:
+                    raise OperationalError(
+                        f"Orrery has refused Celery's remote control: {refusal}"
+                    ) from refusal
+                if not has_warned:
+                    logger.warning("Celery's remote control waits for a rate limit: %s", refusal)
+                has_warned = True
+                time.sleep(1)
+
+
 @contextlib.contextmanager
 def unless_too_late() -> Iterator[None]:
     """Ignores the refusal of a command whose job has started, ended or gone meanwhile."""
@@ -119,6 +165,6 @@ def unless_too_late() -> Iterator[None]:
 
 
 @functools.cache
-def _clients_of(urls: tuple[str, ...], ca_file: str | None) -> list[Client]:
+def _clients_of(urls: tuple[str, ...], ca_file: str | None, kind: type[Client]) -> list[Client]:
     """All connections share this list, in which a node that has failed goes to the end."""
-    return [Client(url, attempts=2, ca_file=ca_file) for url in urls]
+    return [kind(url, attempts=2, ca_file=ca_file) for url in urls]

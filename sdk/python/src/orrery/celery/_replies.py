@@ -4,22 +4,24 @@ A reply is a delayed job with its reader's id as a tag. The reader takes it by c
 nobody does, the built-in handler `noop` ends it when its time is over.
 """
 
-import base64
 import contextlib
 import re
 import threading
 import time
 from collections import deque
 from queue import Empty
+from typing import Any
 
-from kombu import serialization
-from kombu.utils.encoding import str_to_bytes
+from kombu.exceptions import OperationalError
 
 from .._client.sync_client import Client
-from ._messages import Message, MessageTooLargeError, message_of, submit
+from ._flower import with_lists_for_flower
+from ._messages import Message, MessageTooLargeError, body_of, message_of, submit, with_body
 from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
+from ._stored_values import check_reply, skipping
 
 _READER = re.compile(r"([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})(\.reply\..+\.pidbox)?")
+_QUEUE = "celery.replies"
 _RESULT_SECONDS = 86_400
 _put_back: dict[str, list[tuple[float, Message]]] = {}
 """Each message with the time at which it expires. The reader that has rested longest is first."""
@@ -44,15 +46,20 @@ def reader_of(queue: str) -> str | None:
     return match[1] if match else None
 
 
+def is_reply_to_command(message: Message) -> bool:
+    """False: it is the result of a task."""
+    return "ticket" in message["headers"]
+
+
 def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
-    is_result = "ticket" not in message["headers"]
+    is_result = not is_reply_to_command(message)
 
     def put(reply: Message) -> None:
         submit(
             nodes,
             "noop",
             reply,
-            queue=nodes.queue("celery.replies"),
+            queue=nodes.queue(_QUEUE),
             tags=[reader],
             delay=f"{_RESULT_SECONDS}s" if is_result else "1m",
             retention={"completed": "1m", "failed": "1m"},
@@ -67,7 +74,7 @@ def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
             text = f"The reply can't be sent. {error} List the tasks in Orrery's dashboard instead."
             logger.warning("A remote control command is answered with an error: %s", text)
             put(_as_error(message, text))
-    except NodeAwayError as error:
+    except (NodeAwayError, OperationalError) as error:
         if is_result:
             raise
         # kombu would repeat it without end, and the worker would start no task meanwhile.
@@ -76,13 +83,7 @@ def put_reply(nodes: Nodes, reader: str, message: Message) -> None:
 
 def _as_error(reply: Message, text: str) -> Message:
     """In the form in which a worker answers when a command raises."""
-    kind = reply["content-type"]
-    by_worker = serialization.loads(
-        base64.b64decode(reply["body"]), kind, reply["content-encoding"], accept={kind}
-    )
-    errors = {hostname: {"error": text} for hostname in by_worker}
-    *_, body = serialization.dumps(errors, serialization.registry.type_to_name[kind])
-    return {**reply, "body": base64.b64encode(str_to_bytes(body)).decode()}
+    return with_body(reply, {hostname: {"error": text} for hostname in body_of(reply)})
 
 
 def put_back(reader: str, message: Message) -> None:
@@ -102,13 +103,17 @@ def take_reply(nodes: Nodes, reader: str) -> Message:
             _put_back[reader] = kept[:-1]
         return kept[-1][1]
     while True:
-        reply = _take_stored(nodes, reader)
-        if reply["headers"].get("ticket") not in _closed_tickets.copy():
-            return reply
+        job = _take_stored(nodes, reader)
+        with skipping("reply", job["id"]):
+            reply = message_of(job["payload"], job["id"])
+            check_reply(reply)
+            if reply["headers"].get("ticket") not in _closed_tickets.copy():
+                return with_lists_for_flower(reply)
 
 
-def _take_stored(nodes: Nodes, reader: str) -> Message:
-    job = next(nodes.jobs(tag=reader, state="scheduled", order="oldest", limit=1), None)
+def _take_stored(nodes: Nodes, reader: str) -> Any:
+    replies = {"queue": nodes.queue(_QUEUE), "name": "noop", "tag": reader}
+    job = next(nodes.jobs(**replies, state="scheduled", order="oldest", limit=1), None)
     if job is None:
         raise Empty
 
@@ -117,4 +122,4 @@ def _take_stored(nodes: Nodes, reader: str) -> Message:
             client.job(job["id"]).cancel()
 
     nodes.call(cancel)
-    return message_of(job["payload"], job["id"])
+    return job

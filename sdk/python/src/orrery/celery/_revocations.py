@@ -10,8 +10,7 @@ import json
 import math
 import re
 import time
-from collections.abc import Iterable, Iterator, Mapping
-from functools import partial
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from typing import Any
 
 from celery._state import _get_active_apps
@@ -21,9 +20,10 @@ from kombu.exceptions import OperationalError
 from kombu.utils import json as kombu_json
 from kombu.utils.functional import maybe_list
 
-from .._client.sync_client import Client
+from ._marks import mark_waiting
 from ._names import valid_tag
-from ._nodes import NodeAwayError, Nodes, logger, unless_too_late
+from ._nodes import NodeAwayError, Nodes, logger
+from ._stored_values import skipping
 
 REVOKED_TAG = "celery-revoked"
 REVOKING_METHODS = ("revoke", "terminate", "revoke_by_stamped_headers")
@@ -41,10 +41,16 @@ _may_not_read: set[tuple[str, ...]] = set()
 
 
 def store_revocation(
-    nodes: Nodes, exchange: str, arguments: Mapping[str, Any], workers: Iterable[Any]
+    nodes: Nodes,
+    exchange: str,
+    arguments: Mapping[str, Any],
+    workers: Iterable[Any],
+    before_marks: Callable[[], object] = lambda: None,
 ) -> None:
+    """Stores it for later workers, and then marks its waiting jobs, which takes longer."""
     notes = (_EXPIRY_NOTE.search(worker.get("sdk") or "") for worker in workers)
     seconds = max([_KEPT_SECONDS, *(int(note[1]) for note in notes if note)])
+    seconds = min(seconds, _KEPT_SECONDS_MAX)
 
     def store(tags: list[str], **revoked: object) -> None:
         # kombu's JSON keeps the type of a UUID.
@@ -59,10 +65,7 @@ def store_revocation(
             )
         )
 
-    stamps = arguments.get("headers") or {}
-    if isinstance(stamps, list):  # From the shell.
-        stamps = dict(one.split("=")[:2] for one in stamps)
-    ids = list(maybe_list(arguments.get("task_id")) or ())
+    ids, stamps = _revoked_by(arguments)
     try:
         for header, values in stamps.items():
             for some in _in_groups(maybe_list(values) or ()):
@@ -71,9 +74,32 @@ def store_revocation(
             store([_tag_of(one) for one in some], ids=some)
     except OperationalError as error:
         logger.warning("Workers that start later won't know of this revocation: %s", error)
-    finally:  # A full storage quota refuses new jobs, but no marks.
-        for tag in [*map(valid_tag, ids), *_stamp_tags(nodes, exchange, stamps)]:
-            nodes.call(partial(_mark_waiting, nodes.prefix, tag))
+    finally:  # A node that refuses new jobs may still take marks.
+        before_marks()
+        tags = [*map(valid_tag, ids), *_stamp_tags(nodes, exchange, stamps)]
+        mark_waiting(nodes, tags, REVOKED_TAG)
+
+
+def _revoked_by(arguments: Mapping[str, Any]) -> tuple[list[object], Mapping[str, Any]]:
+    """The ids and the stamps of a command, without those that no task can have."""
+    stamps = arguments.get("headers") or {}
+    if isinstance(stamps, list) and all(isinstance(one, str) and "=" in one for one in stamps):
+        stamps = dict(one.split("=")[:2] for one in stamps)  # From the shell.
+    if not isinstance(stamps, Mapping):
+        logger.warning(
+            "This revocation revokes nothing, because its stamps are a %s. Pass a dict, such as"
+            " {'order': 7}.",
+            type(stamps).__name__,
+        )
+        stamps = {}
+    given = list(maybe_list(arguments.get("task_id")) or ())
+    if wrong := [one for one in given if not isinstance(one, Hashable)]:
+        logger.warning(
+            "A revocation has a %s in place of a task's id, so running workers ignore it. Pass"
+            " only ids, such as entry['id'] for an entry of inspect().active().",
+            type(wrong[0]).__name__,
+        )
+    return [one for one in given if isinstance(one, Hashable)], stamps
 
 
 def tags_for_stamps(nodes: Nodes, headers: Mapping[str, Any]) -> list[str]:
@@ -94,7 +120,7 @@ def mark_if_revoked(nodes: Nodes, task_id: object, stamp_tags: Iterable[str]) ->
         return
     try:
         if any(any(_records(nodes, tag=tag, limit=1)) for tag in (_tag_of(task_id), *stamp_tags)):
-            nodes.call(partial(_mark_waiting, nodes.prefix, valid_tag(task_id)))
+            mark_waiting(nodes, [valid_tag(task_id)], REVOKED_TAG)
     except (OperationalError, NodeAwayError) as error:  # The task is sent all the same.
         if getattr(error.__cause__, "status", 0) == 403:
             _may_not_read.add(nodes.urls)
@@ -109,20 +135,41 @@ def load_revocations(nodes: Nodes, exchange: str) -> None:
         for age, job in _records(nodes, limit=500):
             if age > _KEPT_SECONDS or 0 < state.REVOKES_MAX <= count:
                 break
-            records.append((age, kombu_json.loads(json.dumps(job["payload"]))))
-            count += len(job["payload"].get("ids", ())) or 1
+            ids, stamped = _read(job)
+            records.append((age, ids, stamped if job["payload"]["exchange"] == exchange else {}))
+            count += len(ids) or 1
     except OperationalError as error:
         logger.warning("The worker may run tasks that were revoked before its start: %s", error)
     stamps: dict[str, list[object]] = {}
-    for age, record in reversed(records):
-        for task_id in record.get("ids", ()):
-            state.revoked.add(task_id, time.monotonic() - age)
-        if record["exchange"] == exchange:
-            for header, values in record.get("stamps", {}).items():
-                stamps.setdefault(header, []).extend(maybe_list(values) or ())
+    # Celery sorts the ids by their times, and then by themselves, which fails for different types.
+    added_at = -math.inf
+    for age, ids, stamped in reversed(records):
+        for task_id in ids:
+            added_at = max(time.monotonic() - age, math.nextafter(added_at, math.inf))
+            state.revoked.add(task_id, added_at)
+        for header, values in stamped.items():
+            stamps.setdefault(header, []).extend(maybe_list(values) or ())
     for header, values in stamps.items():
         known = [*maybe_list(state.revoked_stamps.get(header, [])), *values]
         state.revoked_stamps[header] = list({repr(one): one for one in known}.values())
+
+
+def _read(job: Any) -> tuple[list[object], dict[str, Any]]:
+    """The ids and the stamps of a stored revocation. A bad id doesn't spoil the others."""
+    with skipping("revocation", job["id"]):
+        record = kombu_json.loads(json.dumps(job["payload"]))
+        ids, stamps = record.get("ids", []), record.get("stamps", {})
+        if not (isinstance(ids, list) and isinstance(stamps, dict)):
+            raise TypeError("its ids must be a list, and its stamps an object")
+        usable = [one for one in ids if isinstance(one, Hashable)]
+        if len(usable) < len(ids):
+            logger.warning(
+                "A revoked id in the job %s is skipped, because it is a dict or a list. Purge that"
+                " job to end this warning, but only if its other ids no longer matter.",
+                job["id"],
+            )
+        return usable, stamps
+    return [], {}
 
 
 def _records(nodes: Nodes, **query: object) -> Iterator[tuple[float, Any]]:
@@ -152,15 +199,3 @@ def _in_groups(values: Iterable[Any]) -> list[list[Any]]:
     """Each value is a tag of its revocation."""
     items = list(values)
     return [items[at : at + _TAGS_MAX] for at in range(0, len(items), _TAGS_MAX)]
-
-
-def _mark_waiting(prefix: str, tag: str, client: Client) -> None:
-    """Marks the jobs with this tag and makes them due, so that workers announce them as revoked.
-
-    Cancelling a job would tell neither the backend nor a chord.
-    """
-    for job in client.jobs(tag=tag):
-        is_ours = job.name.startswith("celery:") and job.queue.startswith(prefix)
-        if is_ours and job.state in ("scheduled", "pending") and REVOKED_TAG not in job.raw["tags"]:
-            with unless_too_late():
-                client.job(job.id).update(tags=[*job.raw["tags"], REVOKED_TAG], delay="0s")

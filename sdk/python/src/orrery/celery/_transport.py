@@ -5,7 +5,6 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-import celery
 from amqp.protocol import queue_declare_ok_t
 from celery._state import _get_active_apps
 from celery.exceptions import ImproperlyConfigured
@@ -20,15 +19,10 @@ from ._event_receiver import EventReceiver
 from ._event_sender import send_event
 from ._inbox import Inbox
 from ._intake import LAST_REPORTS_SECONDS, Intake
-from ._messages import ONLY_TASKS, Message, submit_task
-from ._nodes import NodeAwayError, Nodes, logger
+from ._messages import Message, submit_task
+from ._nodes import ONLY_TASKS, ControlNodes, NodeAwayError, Nodes, logger
 from ._redis_client import RedisClient
-from ._replies import close_ticket, put_back, put_reply, reader_of, take_reply
-
-if celery.VERSION[:2] < (5, 3):
-    raise ImproperlyConfigured(
-        f"Orrery as the broker_url needs Celery 5.3 or later, but this is {celery.__version__}."
-    )
+from ._replies import close_ticket, is_reply_to_command, put_back, put_reply, reader_of, take_reply
 
 for _scheme in ("http", "https"):
     TRANSPORT_ALIASES.setdefault(_scheme, "orrery.celery:Transport")
@@ -77,11 +71,12 @@ class Channel(virtual.Channel):  # type: ignore[misc]
             for queue in self._routed(exchange, routing_key) if exchange else [routing_key]:
                 submit_task(self.nodes, queue, message)
         elif reader := reader_of(routing_key):
-            put_reply(self.nodes, reader, message)
+            is_control = is_reply_to_command(message)
+            put_reply(self.connection.reply_nodes if is_control else self.nodes, reader, message)
         elif exchange.endswith(".pidbox"):
             command = self.message_to_python(message)
             command.accept = {command.content_type}  # This process has just encoded it.
-            broadcast(self.nodes, exchange, message, command.decode())
+            broadcast(self.connection.control_nodes, exchange, message, command.decode())
         else:
             raise _only_tasks(routing_key)
 
@@ -252,6 +247,15 @@ class Transport(virtual.Transport):  # type: ignore[misc]
     @functools.cached_property
     def nodes(self) -> Nodes:
         return Nodes(self.client)
+
+    @functools.cached_property
+    def control_nodes(self) -> Nodes:
+        return ControlNodes(self.client)
+
+    @functools.cached_property
+    def reply_nodes(self) -> Nodes:
+        """A worker that waited for a rate limit would start no task meanwhile."""
+        return ControlNodes(self.client, rate_patience_seconds=0)
 
     def driver_version(self) -> str:
         return SDK_NAME
