@@ -266,11 +266,10 @@ Deno.test("a callback that is retried alone warns if its summary is outdated", a
 });
 
 Deno.test("a rerun says what it can't know once the flow is deleted", async () => {
-  const { run, jobsOf, told, pass } = pipeline();
-  const jobs = jobsOf(CHAIN, false, { b: { delay: "1s" } });
-  const flow = { jobs, retention: { completed: "1h" }, callback: { name: "report" } };
-  await run(flow);
+  const { run, jobsOf, told, pass, world } = pipeline({ retention: { completed: "1h" } });
+  await run({ jobs: jobsOf(CHAIN, false, { b: { delay: "1s" } }), callback: { name: "report" } });
   await pass("3h");
+  await world.store.sweep({ nowMs: world.clock.wallMs(), limit: 100 });
   const text = await told("retry-all --flow f --from-start --dry-run");
   assert.match(text, /callback doesn't wait/);
   assert.match(text, /without its delay/);
