@@ -139,7 +139,8 @@ function stepView([name, result, turn = 1, effects]: KeptStep) {
     }));
   const { inner, nested, status, try: tries, error, retryable, backoffMs, again } = effects ?? {};
   const failure = { error, retryable, backoffMs, again };
-  return { name, turn, result, submitted, inner, nested, status, try: tries, ...failure };
+  const marks = { nested, status, try: tries, emitted: effects?.emitted };
+  return { name, turn, result, submitted, inner, ...marks, ...failure };
 }
 
 const workerSchema = z.object({

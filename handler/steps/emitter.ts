@@ -95,6 +95,7 @@ export class Emitter {
       return handled(Promise.reject(error));
     }
     scope.emitted = this.#latest;
+    scope.noteChunks();
     if (!isFull(this.#batches[0])) return Promise.resolve();
     return this.#room ??= handled(this.stored(this.#latest).finally(() => this.#room = undefined));
   }

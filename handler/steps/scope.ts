@@ -61,6 +61,10 @@ export class StepScope {
   hasThrown = false;
   /** As in `StepEffects`. */
   emitted: number | undefined;
+  /** It, or a step inside it, has emitted. An inner step may have done so in an earlier attempt. */
+  hasChunks = false;
+  /** Its function has returned after its signal had aborted. */
+  isLate = false;
   /** It has read where an earlier try stopped. */
   resumes = false;
   hasReadCheckpoint = false;
@@ -108,6 +112,11 @@ export class StepScope {
     this.outer?.noteStatus(status);
   }
 
+  noteChunks(): void {
+    this.hasChunks = true;
+    this.outer?.noteChunks();
+  }
+
   /** Its result doesn't count, whatever its function returns. */
   get hasFailed(): boolean {
     return this.#failure !== undefined;
@@ -138,6 +147,14 @@ export class StepScope {
     const around = this.outer?.signal(attempt) ?? attempt;
     if (this.#controller === undefined) return around;
     return this.#signal ??= AbortSignal.any([around, this.#controller.signal]);
+  }
+
+  /** Which of the signals that make up its own has aborted. Unlike `signal`, this creates none. */
+  abortOf(attempt: AbortSignal): AbortSignal | undefined {
+    const own = this.#controller?.signal;
+    if (own?.aborted) return own;
+    if (this.outer !== undefined) return this.outer.abortOf(attempt);
+    return attempt.aborted ? attempt : undefined;
   }
 
   async run(fn: () => unknown): Promise<unknown> {

@@ -46,6 +46,7 @@ import {
   type StoredStep,
   type StoredTry,
 } from "./step_history.ts";
+import { lateResultDropped, lateResultStored } from "./late_results.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
@@ -420,6 +421,7 @@ export class Steps {
       outer?.noteStatus(kept.status);
       this.#parts.host.status.repeat(kept.status);
     }
+    if (kept.emitted !== undefined) outer?.noteChunks();
     if (kept.error === undefined) return kept.result;
     const error = copyOf(kept.error, {
       step: uses.name,
@@ -525,7 +527,13 @@ export class Steps {
         await host.emitter.stored(scope.emitted);
       }
       await this.writer.store(scope, result, {
-        stored: () => (running.noteStored(scope), ended()),
+        stored: () => {
+          if (scope.isLate) {
+            this.#parts.lost(lateResultStored(scope.name));
+          }
+          running.noteStored(scope);
+          ended();
+        },
       });
       return { result };
     } catch (error) {
@@ -580,6 +588,8 @@ export class Steps {
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
     const { bigint, lost } = this.#parts;
     const value = await outsideOfSection(() => scope.run(fn));
+    const abort = scope.abortOf(this.#parts.signal());
+    scope.isLate = abort !== undefined;
     this.#parts.host.begun?.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
@@ -595,7 +605,11 @@ export class Steps {
       const given = () => result === undefined ? value : parseOwnJson(result, bigint);
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
     }
-    if (!scope.hasFailed) return result;
+    if (!scope.hasFailed) {
+      if (abort === undefined || !scope.hasChunks) return result;
+      lost(lateResultDropped(scope.name));
+      throw abort.reason; // (handler.LR1)
+    }
     if (scope.failure instanceof StepTimeoutError && undo === undefined) {
       lost(
         `${what} came after its timeout, and is dropped, so a retry repeats the step's effect. ` +

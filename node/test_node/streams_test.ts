@@ -67,3 +67,21 @@ Deno.test("time passes while stream() waits, and a stream without an end is an e
   const endless = await node.client.submit(draft, {});
   await assert.rejects(lastOf(endless.stream()), /this wait would never end/);
 });
+
+Deno.test("a step that has emitted, and returns at its attempt's timeout, runs again", async () => {
+  const answer = defineJob({
+    name: "answer",
+    timeout: "1m",
+    run: (ctx) =>
+      ctx.step("reply", async () => {
+        await ctx.emit(ctx.attempt);
+        if (ctx.attempt > 1) return "whole";
+        await new Promise((stop) => ctx.signal.addEventListener("abort", stop));
+        return "half";
+      }),
+  });
+  const node = createTestNode({ handlers: [answer] });
+  const job = await node.client.submit(answer);
+  await node.pass("1h");
+  assert.deepEqual([await job.result(), await job.emitted()], ["whole", [2]]);
+});

@@ -184,15 +184,47 @@ func TestChunksAreDiscardedHoweverAStepFails(t *testing.T) {
 	}
 }
 
-func TestALateResultHasAllItsChunks(t *testing.T) {
+func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 	node := newFakeNode(t)
 	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond}, func(ctx context.Context) error {
 		<-ctx.Done()
 		equal(t, Emit(ctx, 1), ErrStepTimeout)
 		return nil
 	})
-	entries, step := node.streamUntil("step", 1)
-	equal(t, fmt.Sprint(entries, step.Emitted, step.Result), "[1] 1null")
+	_, end := node.streamUntil("failed", 1)
+	equal(t, end.Error.Name, "StepTimeoutError")
+}
+
+func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(emitting, func(ctx context.Context) (any, error) {
+		group, cancel := context.WithCancelCause(ctx)
+		equal(t, answer(group, nil, func(ctx context.Context) error {
+			defer cancel(io.EOF) // as an errgroup does when another goroutine fails
+			return Emit(ctx, 1)
+		}), io.EOF)
+		return nil, answer(ctx, nil, func(ctx context.Context) error { return Emit(ctx, 2) })
+	})
+	entries, _ := node.streamUntil("completed", 1)
+	equal(t, strings.Join(entries, ", "), "1, discard answer, 2")
+}
+
+func TestEachTryWithADroppedResultHasItsUndo(t *testing.T) {
+	node, tries := newFakeNode(t), 0
+	node.run(emitting, func(ctx context.Context) (any, error) {
+		return StepWith(ctx, "book", func(ctx context.Context) (int, error) {
+			tries++
+			_ = Emit(ctx, tries)
+			<-ctx.Done()
+			return tries, nil
+		}, &StepOptions[int]{
+			Timeout: time.Millisecond,
+			Retry:   &Retry{Attempts: 2, Base: time.Millisecond},
+			Undo:    JobType[int, NoResult]{Name: "unbook"}.Undo(nil),
+		})
+	})
+	_, undo := node.streamUntil("undo", 1)
+	equal(t, undo.Payload, "1")
 }
 
 func TestAnInvalidChunkFailsItsStepForGood(t *testing.T) {

@@ -36,7 +36,7 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 	go func() {
 		defer w.endTelling(a)
 		if isInterrupted {
-			message := "orrery: a job was interrupted, because the worker stops; it will run again, unless its delivery is at-most-once"
+			message := "orrery: a job was interrupted, because the worker stops; it will run again, unless its delivery is at-most-once. Its stored steps won't run again"
 			w.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name)
 		}
 		if err != nil {

@@ -141,6 +141,7 @@ type storedStep struct {
 	BackoffMs *int64       `json:"backoffMs"`
 	Again     bool         `json:"again"`
 	Status    string       `json:"status"`
+	Emitted   int          `json:"emitted"`
 
 	position    int
 	backoffTurn int // the turn of the wait that follows it

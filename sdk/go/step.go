@@ -29,7 +29,7 @@ type StepOptions[T any] struct {
 	Key any
 
 	// Timeout ends the context of each try with [ErrStepTimeout]. If the function then returns an error, the
-	// try fails with the name "StepTimeoutError". A result that comes late counts.
+	// try fails with the name "StepTimeoutError". A result that comes late counts, unless the step has emitted.
 	Timeout time.Duration
 
 	// Retry tries the step again by itself, with the defaults of a job's retries. The handler gets only
@@ -59,7 +59,7 @@ func StepWith[T any](ctx context.Context, name string, run func(ctx context.Cont
 	}}
 	if options != nil {
 		plan.name, plan.itemKey, plan.invalid = withKey(name, options.Key)
-		plan.timeout, plan.retry, plan.undo = options.Timeout, options.Retry, options.Undo.of(func() *T { return returned })
+		plan.timeout, plan.retry, plan.undo = options.Timeout, options.Retry, options.Undo.of(&returned)
 	}
 	text, err := a.step(ctx, plan)
 	if err != nil {
@@ -254,6 +254,9 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 	if stored.Status != "" {
 		a.noteStatus(stored.Status, step.outer, true)
 	}
+	if stored.Emitted > 0 {
+		noteChunks(step.outer)
+	}
 	if step.from.onHandler {
 		a.openGuard().noteOwnResult(stored.position)
 	}
@@ -282,10 +285,7 @@ func (a *attempt) runStep(ctx context.Context, step *runningStep) (result string
 		}
 		a.endStep(step, isStored)
 	}()
-	if result, err = a.tryStep(ctx, step); step.undo != nil && step.undo.isNeeded() {
-		err = cmp.Or(a.storeUndo(step, result), err)
-	}
-	if err == nil {
+	if result, err = a.tryStep(ctx, step); err == nil {
 		err = a.storeResult(step, result)
 	}
 	if err != nil {
@@ -433,6 +433,7 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
 	if isStored {
+		a.logLateResult(step)
 		a.logIfStoredLate(step)
 		a.received.noteResult(step.use(), step.position)
 		a.stepErrors.noteCompletion(step)

@@ -41,6 +41,13 @@ func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error
 		if err != nil {
 			a.discardChunks(step, err)
 		}
+		// A try whose result isn't stored has had its effect all the same.
+		if step.undo != nil && step.undo.isNeeded() {
+			if err := a.storeUndo(step, result); err != nil {
+				return "", err
+			}
+			step.undo.forgetResult()
+		}
 		if err == nil || err == errHalting || step.retry == nil || ctx.Err() != nil || a.fate() != nil {
 			return result, err
 		}

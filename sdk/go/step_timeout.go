@@ -36,6 +36,9 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 	}
 	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
 	isLate := step.timeout > 0 && !time.Now().Before(deadline)
+	if err == nil {
+		err = a.judgeResult(ctx, step, isLate)
+	}
 	if isLate && err == nil {
 		warnOfOverrun()
 	} else if isLate {
@@ -45,8 +48,9 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 }
 
 func (a *attempt) logOverrun(step *runningStep) {
-	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has gone on after its Timeout of %v, and a late result counts. "+
-		"To end the step in time, pass its context to the calls that it makes", step.name, step.timeout))
+	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has gone on after its Timeout of %v, and a late result counts "+
+		"unless the step has emitted. To end the step in time, pass its context to the calls that it makes. "+
+		ifIncomplete, step.name, step.timeout))
 }
 
 // countsTimeout is false if On leaves the job's timeout out, and NotOn doesn't name it: then the job's rules decide.

@@ -26,6 +26,7 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 			close(finish)
 			late := node.expect("step")
 			equal(t, jsonOf([]any{late.Try, late.Result}), `[2,"7"]`)
+			contains(t, jsonOf(node.expect("log").Lines), "returned after it was told to stop, and its result is stored")
 			node.expect("timeout")
 		})
 	}
@@ -48,4 +49,5 @@ func TestALateResultCountsAndIsLogged(t *testing.T) {
 	equal(t, jsonOf(report.Result), `"7"`)
 	equal(t, len(logged), 1)
 	contains(t, jsonOf(logged), "has gone on after its Timeout of 1ms")
+	contains(t, jsonOf(logged), "If the result may be incomplete")
 }

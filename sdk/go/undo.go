@@ -43,19 +43,20 @@ func UndoWith[T, P, R any](job JobType[P, R], payload func(result T) P, options 
 
 // undoPlan is the Undo of one use of a step.
 type undoPlan struct {
-	job      JobRequest
-	isNeeded func() bool // the step's function has returned a result, even one that can't be stored
-	payload  func() any  // from then on
+	job          JobRequest
+	isNeeded     func() bool // the step's function has returned a result, even one that isn't stored
+	payload      func() any  // from then on
+	forgetResult func()      // before another try
 }
 
-// of returns the plan for a step, or nil for nil. result returns nil until the step has one.
-func (u *Undo[T]) of(result func() *T) *undoPlan {
+// of returns the plan for a step, or nil for nil. *result is nil until a try has one.
+func (u *Undo[T]) of(result **T) *undoPlan {
 	if u == nil {
 		return nil
 	}
-	plan := &undoPlan{job: u.job, isNeeded: func() bool { return result() != nil }}
+	plan := &undoPlan{job: u.job, isNeeded: func() bool { return *result != nil }, forgetResult: func() { *result = nil }}
 	if u.payload != nil {
-		plan.payload = func() any { return u.payload(*result()) }
+		plan.payload = func() any { return u.payload(**result) }
 	}
 	return plan
 }

@@ -62,7 +62,7 @@ const EXAMPLES: readonly Example[] = [
   { page: "steps.md", part: "limit(" },
   { page: "steps.md", part: "allSettled" },
   { page: "steps.md", part: "throw failure" },
-  { page: "streams.md", part: "askModel(question", payload: { question: "Why?" } },
+  { page: "streams.md", part: "of askModel(", payload: { question: "Why?" } },
   { page: "strict.md", part: "invite", payload: users },
   { page: "traces.md", part: '"invoice"' },
   { page: "upgrades/0.5.md", part: "hasKeys" },

@@ -14,6 +14,11 @@ import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
 const page = new ManualExamples("streams.md");
 const EXAMPLES = {
   handler: "defineJob({",
+  // tests/node/whole_answers_test.ts runs these two.
+  openai: "new OpenAI(",
+  ai: "streamText(",
+  // tests/browser/streams_guide_test.ts runs this one.
+  stop: "closeAllConnections",
   route: "function GET(",
   express: "function sendStream(",
   page: "new EventSource(",

@@ -65,7 +65,7 @@ export class Events {
       this.#settings.log(
         "warn",
         `${jobOf(attempt)} was interrupted, because the worker stops; it will run again, ` +
-          "unless its delivery is at-most-once",
+          "unless its delivery is at-most-once. Its stored steps won't run again",
       );
     }
     const { ctx, payload, context } = begun;

@@ -9,6 +9,7 @@ import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { LARGE_CASES } from "./large_cases.ts";
+import { LATE_CASES } from "./late_cases.ts";
 import { OPTION_CASES } from "./option_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
@@ -61,6 +62,7 @@ async function checkLanguage(
     ...UNDO_CASES,
     ...STEP_CASES,
     ...STREAM_CASES,
+    ...LATE_CASES,
     ...OPTION_CASES,
     ...COLLECT_CASES,
     ...EXCHANGE_CASES,

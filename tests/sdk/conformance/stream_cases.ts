@@ -25,7 +25,7 @@ const CHUNK_CHARS_MAX = 262_144;
 const FULL_CHARS = 65_536;
 const ENTRIES_MAX = 1_000;
 
-const emit = (value: unknown, fields?: object): Action => ({ op: "emit", value, ...fields });
+export const emit = (value: unknown, fields?: object): Action => ({ op: "emit", value, ...fields });
 const hear = (text: string): Action => ({ op: "hear", text });
 
 interface StreamEvent {
@@ -44,7 +44,7 @@ function told(events: readonly StreamEvent[]): unknown[] {
 }
 
 /** Reads a job's stream without a library: to its end, or until it has told so many things. */
-async function read(scene: Scene, id: string, count = Infinity): Promise<unknown[]> {
+export async function read(scene: Scene, id: string, count = Infinity): Promise<unknown[]> {
   let events: StreamEvent[] = [];
   const isEnough = () => events.at(-1)?.type === "end" || told(events).length >= count;
   await until(async () => {
@@ -116,7 +116,7 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const slow = step("slow", emit("early"), caught(UNTIL_STOPPED), emit("late"), UNTIL_STOPPED);
     const id = await scene.script([caught({ ...slow, timeoutMs: 2_000 }), step("next", emit(1))]);
     const events = await read(scene, id);
-    // Where a late result counts, so does a late chunk.
+    // Python and Go still send a late chunk.
     if (`${events[1]}` === "slow,late") events.splice(1, 1);
     assert.deepEqual(events, [["slow", "early"], "discard slow", ["next", 1], "completed"]);
   },

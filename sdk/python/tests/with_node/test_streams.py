@@ -266,16 +266,41 @@ def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects)
     assert log_of(job).count('the step "export" emits, and may resume from its cursor') == 1
 
 
-def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
+def test_a_late_result_fails_a_step_whose_first_chunk_is_late_too(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
             until(lambda: ctx.stopped)
             with pytest.raises(orrery.Stopped):
                 ctx.emit("late")
 
-        ctx.step("answer", answer, timeout="1ms")
+        with pytest.raises(orrery.StepTimeoutError):
+            ctx.step("answer", answer, timeout="1ms")
+        ctx.step("next", ctx.emit, "next")
 
-    assert told(shared_rig.start_def(run).stream()) == [("answer", "late"), "completed"]
+    job = shared_rig.start_def(run)
+    assert told(job.stream()) == [
+        ("answer", "late"),
+        "discard answer",
+        ("next", "next"),
+        "completed",
+    ]
+    assert 'the step "answer" has emitted, and returned after it was told to stop' in log_of(job)
+
+
+def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        def answer() -> None:
+            ctx.step("inner", ctx.emit, "text")
+            if ctx.attempt == 1:
+                raise ConnectionError
+            until(lambda: ctx.stopped)
+
+        if ctx.attempt == 1:
+            ctx.step("answer", answer)
+        with pytest.raises(orrery.StepTimeoutError):
+            ctx.step("answer", answer, timeout="1s")
+
+    result_of(shared_rig.start_def(run))
 
 
 def test_emit_stops_a_loop_in_a_cancelled_job(shared_rig: Rig) -> None:

@@ -42,7 +42,8 @@ def log_interruption(attempt: Attempt) -> None:
     job_id, name = attempt.data["jobId"], attempt.handler.name
     message = (
         "Job %s (%s) was interrupted, because the worker stops. It will run again, unless its"
-        " delivery is at-most-once. To let jobs finish, raise stop_timeout"
+        " delivery is at-most-once. Its stored steps won't run again. To let jobs finish, raise"
+        " stop_timeout"
     )
     logger.warning(message, job_id, name, extra={"orrery_job_id": job_id, "orrery_job_name": name})
 

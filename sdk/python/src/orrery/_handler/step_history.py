@@ -96,6 +96,10 @@ class Step:
     """The log says that this try goes on after its timeout."""
     is_interrupted: bool = False
     """A child process has interrupted this try."""
+    has_chunks: bool = False
+    """This try has emitted, or a step inside it has, perhaps in an earlier attempt."""
+    stop: BaseException | None = None
+    """What had told this try to stop when its function returned."""
     cursor: str = "null"
     resumes: bool = False
     """It has read its cursor or the checkpoint, so another try may skip a part of it."""

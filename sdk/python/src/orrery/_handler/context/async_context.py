@@ -471,7 +471,7 @@ class _Room:
 
 
 async def _in_time(step: Step, running: Awaitable[T]) -> T:
-    """Cancels a step's function at its timeout. If it returns all the same, that counts."""
+    """Cancels a step's function at its timeout. It may return all the same."""
     task = asyncio.ensure_future(running)
     try:
         await asyncio.wait([task], timeout=step.deadline - time.monotonic())

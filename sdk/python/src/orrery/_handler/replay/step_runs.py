@@ -19,6 +19,10 @@ from .patience import Patience
 
 logger = logging.getLogger("orrery")
 
+IF_INCOMPLETE = (
+    "If the result may be incomplete, use orrery retry with --from-step, and end the step with"
+    " ctx.raise_if_stopped()"
+)
 _SECONDS_TO_STOP = 0.1
 """What a function that obeys its timeout may need for that."""
 
@@ -69,6 +73,7 @@ class StepRuns:
             raise
         else:
             self._warn_if_overrun(step, 0)
+            step.stop = self._stop_of(step)
         finally:
             self._end(step, is_cut_off)
 
@@ -97,10 +102,19 @@ class StepRuns:
         job = {"orrery_job_id": job_id, "orrery_job_name": name}
         logger.warning("Job %s (%s): %s", job_id, name, line, exc_info=error, extra=job)
 
+    def _stop_of(self, step: Step) -> BaseException | None:
+        """What the step would have failed with if its function had obeyed."""
+        if (report := self._attempt.stop_report) is not None:
+            return Stopped(report["kind"])
+        if time.monotonic() >= step.deadline:
+            return timeout_error(step.name, step.timeout_seconds)
+        return Stopped("the step has timed out") if step.seconds_left <= 0 else None
+
     def _begin(self, step: Step) -> None:
         attempt, now = self._attempt, time.monotonic()
         with attempt.lock:
             self.has_begun = True
+            step.has_chunks, step.stop = False, None
             self.cut_off.add(step)
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)
@@ -150,5 +164,6 @@ class StepRuns:
             self._attempt.explain(
                 f'the step "{step.name}" has gone on after its timeout of'
                 f" {step.timeout_seconds:g} s. Only a worker with --processes interrupts a blocking"
-                " call, after the handler's grace: give that call a timeout of its own"
+                " call, after the handler's grace: give that call a timeout of its own. A late"
+                f" result is stored, unless the step has emitted. {IF_INCOMPLETE}"
             )

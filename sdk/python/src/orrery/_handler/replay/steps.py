@@ -11,7 +11,7 @@ import math
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 
 from ..._errors import ReportRefusedError, StepRefusedError, Stopped, UnsendableError
@@ -40,7 +40,7 @@ from .patches import Patches
 from .rules import broken_by_use
 from .running_steps import RunningSteps
 from .step_errors import StepErrors
-from .step_runs import StepRuns
+from .step_runs import IF_INCOMPLETE, StepRuns
 from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
@@ -231,6 +231,9 @@ class Steps:
         A task's cancellation can't come between them.
         """
         self._attempt.enforce(None, step)
+        if step.stop is not None and step.has_chunks:
+            self._drop_late(step, result)
+            raise step.stop
         with self._attempt.lock:
             step.has_returned = step.has_ended_try = True
         try:
@@ -252,6 +255,8 @@ class Steps:
                 self._attempt.send(step.cursor_report("null"))
             if verdict["verdict"] == "ok":
                 self._attempt.checkpoints.submissions.forget(step.calls)
+                if step.stop is not None and not step.is_overrun:
+                    self._explain_late(step)
                 self.unfinished.note_stored(step)
             else:
                 self.stream.note_unstored(output, verdict)
@@ -384,6 +389,9 @@ class Steps:
                 self.guard.note_given(entry_of(step))
         self._attempt.note_delivery(step.position)
         self._waits.order.note_step(step)
+        if step.line is not None and step.run is None and "emitted" in step.line:
+            for one in step.outwards():
+                one.has_chunks = True
         if step.line is not None and step.run is None and "status" in step.line:
             self._attempt.note_status(step.line["status"], is_repeated=True)
 
@@ -447,6 +455,25 @@ class Steps:
             self.runs.log(line)
         request = for_revision(step.undo.request, self._attempt.revision)
         return {"kind": "undo", "request": request, "payload": payload, **step.identity}
+
+    def _drop_late(self, step: Step, result: object) -> None:
+        """A library may end a stream without an error when it is stopped, with half an answer."""
+        self._attempt.explain(
+            f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
+            " result may be incomplete, so it is not stored, and a retry runs the step again"
+        )
+        if step.undo is not None:
+            text = None
+            with suppress(UnsendableError):
+                text = to_text(result, "the result")
+            self._store_undo_alone(self._undo_report(step, result, text))
+
+    def _explain_late(self, step: Step) -> None:
+        """Without chunks, it may as well be the result of a payment, which must not be repeated."""
+        self._attempt.explain(
+            f'the step "{step.name}" returned after it was told to stop, and its result is stored,'
+            f" so a retry doesn't run it again. {IF_INCOMPLETE}"
+        )
 
     def _store_undo_alone(self, undo: dict[str, Any] | None) -> None:
         """For a step whose result can't be stored. It has had its effect all the same."""

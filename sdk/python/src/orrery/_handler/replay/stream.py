@@ -70,8 +70,9 @@ class Stream:
                 self._reports = StreamReports(attempt.lock, attempt.send, self._break)
             output.batch = self._reports.add({"name": step.name, "turn": step.turn, "value": text})
             output.last = self._reports.count
-            # A late result still counts, so it must have this chunk. And a step with undo may
-            # finish after a stop, so that its effect can be undone.
+            for one in step.outwards():
+                one.has_chunks = True
+            # A step with undo may finish after a stop, so that its effect can be undone.
             if step.seconds_left <= 0 or all(one.undo is None for one in step.outwards()):
                 attempt.raise_if_stopped()
             return self._reports.obstacle

@@ -1,0 +1,48 @@
+package orrery
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// This file decides about a step whose function returns a result after its context has ended. A library may end a
+// stream without an error then, so the result may be half an answer. But it may also be that of a payment, which
+// must not be repeated. Only chunks tell the two apart.
+
+const ifIncomplete = "If the result may be incomplete, use orrery retry with --from-step, and let the step return ctx.Err() as its error"
+
+// noteChunks tells the running tries of the step, which may be nil, and of those around it that they have emitted.
+// The caller holds a.mu.
+func noteChunks(step *runningStep) {
+	for ; step != nil; step = step.outer {
+		step.output.hasChunks = true
+	}
+}
+
+// judgeResult is called when the step's function has returned a result. It returns the error with which the try
+// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result that is stored.
+func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun bool) error {
+	cause := context.Cause(ctx)
+	// A connection with the same deadline may have ended just before the context's timer fired.
+	if deadline, ok := ctx.Deadline(); cause == nil && ok && !time.Now().Before(deadline) {
+		cause = context.DeadlineExceeded
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	step.output.isLate = cause != nil && !isOverrun
+	if cause == nil || !step.output.hasChunks || step.isAbandoned {
+		return nil
+	}
+	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
+		"Its result may be incomplete, so it is not stored, and a retry runs the step again", step.name))
+	return cause
+}
+
+// logLateResult is called when the step's result is stored. The caller holds a.mu.
+func (a *attempt) logLateResult(step *runningStep) {
+	if step.output.isLate {
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q returned after it was told to stop, and its result is stored, "+
+			"so a retry doesn't run it again. "+ifIncomplete, step.name))
+	}
+}

@@ -1,0 +1,144 @@
+/**
+ * LateCases: steps that return without an error after they were told to stop, as the libraries for models let them.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { type Program, until } from "./program.ts";
+import {
+  type Action,
+  caught,
+  CHECKPOINT,
+  say,
+  type Scene,
+  step,
+  UNTIL_STOPPED,
+  value,
+} from "./scene.ts";
+import { emit, read } from "./stream_cases.ts";
+
+/** Only in the first attempt, after `CHECKPOINT`. */
+const fresh = (...actions: Action[]) => actions.map((action) => ({ ...action, fresh: true }));
+/** Goes on without an error when it is told to stop. */
+const CUT_OFF = fresh(say("waiting"), caught(UNTIL_STOPPED));
+const WHOLE = [["whole"]];
+const DROPPED =
+  /^the step "answer" has emitted, and returned after it was told to stop.*not stored/;
+const STORED =
+  /^the step "answer" returned after it was told to stop, and its result is stored.*If the result may be incomplete.*--from-step/;
+
+const waiting = (worker: Program, id: string) =>
+  until(() => worker.said(id).some(({ text }) => text === "waiting"), () => `${id} to wait`);
+
+/** Checks that the job's log has one line on a late result of the step "answer". */
+async function assertLogged(scene: Scene, id: string, pattern: RegExp): Promise<void> {
+  const lines = (await scene.log(id)).filter((line) => /"answer".* returned after/.test(line));
+  assert.equal(lines.length, 1, `${await scene.log(id)}`);
+  assert.match(lines[0]!, pattern);
+}
+
+/** The chunks that a reader who obeys `discard` ends with. */
+async function kept(scene: Scene, id: string): Promise<unknown[]> {
+  let chunks: unknown[][] = [];
+  for (const event of await read(scene, id)) {
+    if (Array.isArray(event)) chunks.push(event);
+    else chunks = chunks.filter(([name]) => event !== `discard ${name}`);
+  }
+  return chunks.map(([, text]) => text);
+}
+
+export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
+  async "late: after a deploy, only steps that haven't emitted keep a late result"(scene) {
+    const first = await scene.worker({ stopMs: 1 });
+    const end = [...CUT_OFF, value("whole")];
+    const script = (action: Action) => scene.script([CHECKPOINT, action]);
+    const own = await script(step("answer", ...fresh(emit("half")), emit("text"), ...end));
+    const inner = await script(step("outer", step("answer", emit("text"), ...end)));
+    const around = await script(step("answer", step("inner", emit("text")), ...end));
+    const silent = await script(step("answer", ...end));
+    for (const id of [own, inner, around, silent]) await waiting(first, id);
+    await read(scene, own, 2);
+    first.signal("SIGTERM");
+    await scene.worker();
+
+    assert.deepEqual((await scene.ends(own)).result, WHOLE);
+    assert.deepEqual(
+      await read(scene, own),
+      [["answer", "half"], ["answer", "text"], "discard answer", ["answer", "text"], "completed"],
+    );
+    assert.deepEqual((await scene.ends(inner)).result, [WHOLE]);
+    assert.deepEqual((await scene.ends(around)).result, [[[], "whole"]]);
+    for (const id of [own, inner, around]) await assertLogged(scene, id, DROPPED);
+    for (const id of [inner, around]) assert.deepEqual(await kept(scene, id), ["text"]);
+    assert.deepEqual((await scene.ends(silent)).result, [["caught", "whole"]]);
+    await assertLogged(scene, silent, STORED);
+  },
+
+  async "late: a replayed inner step that has emitted counts for the step around it"(scene) {
+    const worker = await scene.worker();
+    const fail = { op: "fail", name: "Flaky", message: "try again", attempt: 1 };
+    const cutOff = [say("waiting"), caught(UNTIL_STOPPED)];
+    const id = await scene.script([step("answer", step("inner", emit("text")), fail, ...cutOff)]);
+    await waiting(worker, id);
+    await scene.api("DELETE", `/job/${id}`);
+    await scene.ends(id, "cancelled");
+    await assertLogged(scene, id, DROPPED);
+  },
+
+  async "late: a cancelled answer is discarded, and a retry writes it anew"(scene) {
+    await scene.worker();
+    const id = await scene.script([
+      CHECKPOINT,
+      step("answer", emit("text"), ...CUT_OFF, value("whole")),
+    ]);
+    await read(scene, id, 1);
+    await scene.api("DELETE", `/job/${id}`);
+    assert.deepEqual(await read(scene, id), [["answer", "text"], "discard answer", "cancelled"]);
+    await assertLogged(scene, id, DROPPED);
+    await scene.api("POST", `/job/${id}/retry`);
+    assert.deepEqual((await scene.ends(id)).result, WHOLE);
+    assert.deepEqual(await kept(scene, id), ["text"]);
+  },
+
+  async "late: a result that isn't stored is still undone"(scene) {
+    const worker = await scene.worker();
+    const undo = { name: scene.name("script"), queue: scene.queue, payload: { do: [say("undo")] } };
+    const answer = { ...step("answer", emit("text"), caught(UNTIL_STOPPED)), timeoutMs: 2_000 };
+    const id = await scene.script([{ ...answer, undo, attempts: 1 }]);
+    assert.deepEqual(await read(scene, id), [["answer", "text"], "discard answer", "failed"]);
+    await until(
+      () => worker.said(id, { descendants: true }).some(({ text }) => text === "undo"),
+      () => "the undo",
+    );
+  },
+
+  async "late: the attempt's timeout never completes a job with half an answer"(scene) {
+    await scene.worker();
+    const answer = step("answer", emit("text"), ...CUT_OFF, value("whole"));
+    const options = { timeout: "5s" };
+    const ids = [
+      await scene.script([CHECKPOINT, answer], options),
+      await scene.script([CHECKPOINT, { ...answer, attempts: 2 }], options),
+    ];
+    for (const id of ids) {
+      assert.deepEqual((await scene.ends(id)).result, WHOLE);
+      assert.deepEqual(await kept(scene, id), ["text"]);
+      await assertLogged(scene, id, DROPPED);
+    }
+  },
+
+  async "late: a step's timeout fails a try that has emitted, itself or in an inner step"(scene) {
+    await scene.worker();
+    const answer = step("answer", emit("text"), caught(UNTIL_STOPPED));
+    const limits = { timeoutMs: 2_000, attempts: 2 };
+    const ids = [
+      await scene.script([{ ...answer, ...limits }]),
+      await scene.script([{ ...step("outer", answer), ...limits }]),
+    ];
+    for (const id of ids) {
+      assert.equal((await scene.ends(id, "failed")).error?.name, "StepTimeoutError");
+      const events = await read(scene, id);
+      assert.equal(events.filter((event) => Array.isArray(event)).length, 2, `${events}`);
+      assert.deepEqual(await kept(scene, id), []);
+    }
+  },
+};
