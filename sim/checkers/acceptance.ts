@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { decodeJob } from "../../actors/job/codec.ts";
+import { isOpen } from "../../actors/job/collect/list.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { CONCURRENT_WRITER } from "../world/concurrent_writer.ts";
@@ -92,8 +93,12 @@ function didCommand(command: Command, earlier: Commit, later: Commit): boolean {
       return isRerun(earlier, later);
     case "purge":
       return after.purged === true;
-    case "update":
-      return before.finishedAtMs === null && !isDeepStrictEqual(before.spec, after.spec);
+    case "update": {
+      // An open list also changes by its items and its start, and no update can change its payload.
+      const list = isOpen(before.spec) && { payload: "", collect: false };
+      return before.finishedAtMs === null &&
+        !isDeepStrictEqual({ ...before.spec, ...list }, { ...after.spec, ...list });
+    }
     case "run-now":
       return !before.running && !after.running && after.runAtMs < before.runAtMs &&
         isDeepStrictEqual(before.spec, after.spec);
