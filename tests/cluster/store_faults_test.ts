@@ -81,9 +81,16 @@ clusterSuite("nodes on a Redis with faults", {
   },
   "full: accepted jobs end meanwhile, new ones are refused": async (rig) => {
     const jobs = await RunningJobs.start(rig, "full");
+    const [{ client }] = rig.nodes as [RigNode];
+    const item = { name: "noop", payload: 1, collect: { wait: "1d" } };
+    const list = await client.submit(item);
     await operate(rig, (client) => client.config("SET", "maxmemory", "1"));
     await jobs.end();
-    const [{ client }] = rig.nodes as [RigNode];
+    // Only one of the nodes owns the list.
+    for (const { client } of rig.nodes) {
+      assert.match((await client.post(item)).body.detail, /no space left/);
+    }
+    await client.cancel(list.id);
     assert.equal((await client.post({ name: "ledger" })).status, 503);
     await operate(rig, (client) => client.config("SET", "maxmemory", "0"));
     await assertRecovers(rig);

@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import { jobTemplate } from "../../gateway/jobs/job_request.ts";
+import { Fault } from "../../runtime/fault.ts";
+import { needsRoom } from "../../runtime/store/batch.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { Inbox } from "../../services/brokers/inbox.ts";
 import type { BrokerType, Consumer, Incoming } from "../../services/brokers/port.ts";
@@ -20,9 +22,10 @@ const encode = (text: string) => new TextEncoder().encode(text);
 /** Reads these bodies. The first acknowledgement is lost, so they come twice. */
 async function sourceOf(
   bodies: readonly string[],
-  { type = "amqp", config, meanwhile }: {
+  { type = "amqp", config, before, meanwhile }: {
     readonly type?: BrokerType;
     readonly config?: Json;
+    readonly before?: (node: Node) => Promise<void>;
     /** Runs before the messages come again, or while the source is refused. */
     readonly meanwhile?: (node: Node, source: Source) => Promise<void>;
   } = {},
@@ -74,6 +77,7 @@ async function sourceOf(
     clock: world.clock,
     log: (_level, _message, fields) => void events.push(fields?.event),
   });
+  await before?.(node);
   source.start();
   while (acknowledgements === 0 && source.paused === null) await pass(1_000);
   await meanwhile?.(node, source);
@@ -136,4 +140,23 @@ Deno.test("at a full quota, messages wait in their broker until there is room", 
     },
   });
   assert.equal(counts.accepted, bodies.length);
+});
+
+Deno.test("so do those for an open list in a full store (store.S9)", async () => {
+  let isFull = true;
+  const { payloadsOf } = await sourceOf(["1"], {
+    async before({ submit, world: { store } }) {
+      await submit({ name: "index", payload: 0, collect: { wait: 3_600_000, size: 3 } });
+      const apply = store.apply.bind(store);
+      const full = new Fault("store.apply", "full", { message: "OOM" });
+      store.apply = (batch) =>
+        isFull && batch.some(needsRoom) ? Promise.reject(full) : apply(batch);
+    },
+    meanwhile(_node, source) {
+      assert.equal(source.counts.accepted, 0);
+      isFull = false;
+      return Promise.resolve();
+    },
+  });
+  assert.deepEqual(await payloadsOf("index"), [[0, 1]]);
 });
