@@ -610,6 +610,8 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   extends JobOptions {
   /** The name that jobs use: unique among the node's handlers. */
   readonly name: Name;
+  /** `{ wait, size }`: `run` gets a list, and each submission is one of its items. A `schema` describes the list. */
+  readonly collect?: CollectOption;
   /** Validates the payload, and `run` gets its output. A job with an invalid payload fails without retries. */
   readonly schema?: StandardSchema;
   /** Runs it regularly. The schedule is created, and later changed, when the handler is loaded. */
@@ -666,7 +668,10 @@ interface WrittenJob<
   readonly retry?: HandlerRetry | OnlyInCalls<Use, RetryWithClasses>;
 }
 
-type CollectOption = NonNullable<JobOptions["collect"]>;
+type CollectRule = Exclude<JobOptions["collect"], false | undefined>;
+
+/** A class may have a method of this name, which is no option. */
+type CollectOption = CollectRule | false | CollectRule & ((...values: never[]) => unknown);
 
 /** Nothing fits if the handler collects, and its `run` or its schema takes something other than a list. */
 type TakingList<Collect, Input> = [Collect] extends [{ readonly wait: DurationLike }]
@@ -680,8 +685,10 @@ export interface AnyJob extends Omit<JobDefinition<never>, "retry"> {
   readonly retry?: RetryWithClasses;
 }
 
-/** The same as an argument: only a call sees the classes. */
-export type GivenJob<Use> = JobDefinition<never> | OnlyInCalls<Use, AnyJob>;
+/** The same as an argument: only a call sees the classes of errors, and takes a handler whose `collect` is private. */
+export type GivenJob<Use> =
+  | JobDefinition<never>
+  | OnlyInCalls<Use, AnyJob | Omit<AnyJob, "collect">>;
 
 type RequiredPayload<Input> = undefined extends Input ? unknown
   : null extends Input ? unknown

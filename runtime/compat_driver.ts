@@ -1,5 +1,5 @@
 /**
- * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.7.0 where those conflict with later ones.
+ * Compat: reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.8.0 where those conflict with later ones.
  *
  * Its cases are listed in docs/reference/compatibility.md. They only mend breaks that were released: new behaviour gets
  * an option instead.
@@ -10,7 +10,7 @@ import { isOlder, numberHint } from "./version_order.ts";
 export const COMPAT_VARIABLE = "ORRERY_COMPAT";
 export type CompatVersion = "0.3" | "0.4" | "0.5";
 
-/** Those after 0.7 change nothing. */
+/** Those after 0.8 change nothing. */
 const VERSION = /^v?(0\.(?:[3-9]|10))(\.\d+)?$/;
 
 interface Runtime {
@@ -58,6 +58,11 @@ export function asksFor06(value: string = fixed ?? readVariable(COMPAT_VARIABLE)
 /** The same for 0.7, which 0.6 doesn't include either. */
 export function asksFor07(value: string = fixed ?? readVariable(COMPAT_VARIABLE)): boolean {
   return versionsIn(value).includes("0.7");
+}
+
+/** Tells whether the setting names 0.8 itself, which no earlier value includes. It never throws. */
+export function asksFor08(value: string = fixed ?? readVariable(COMPAT_VARIABLE)): boolean {
+  return versionsIn(value).includes("0.8");
 }
 
 /** The last sentence of a warning, unless the setting is in force already. */

@@ -2,6 +2,7 @@
  * ItemOptions: what the client and `ctx.submit` take from a definition that declares `collect`.
  * @module
  */
+import { declaredRule } from "./declared.ts";
 
 /**
  * Completes a call's `collect` from the definition, because no node knows the declaration before a worker has had it.
@@ -10,7 +11,7 @@
 export function withDeclaredRule<Options>(handler: unknown, options: Options): Options {
   const own = (options as { readonly collect?: unknown } | null | undefined)?.collect;
   if (!own || typeof own !== "object") return options;
-  const declared = Object(handler).collect;
+  const declared = declaredRule(handler);
   const { key = null, wait = declared?.wait, size = declared?.size } = own as Record<
     string,
     unknown

@@ -4,6 +4,7 @@
  * Sandboxed and inline handlers, the test node and `orrery/worker` all call handlers through {@link checkedRun}.
  * @module
  */
+import { declaredRule } from "./declared.ts";
 import type { SchemaResult, StandardSchema } from "../standard_schema.ts";
 import { issuesText } from "./validation_message.ts";
 
@@ -26,16 +27,17 @@ export function isSchema(value: unknown): value is StandardSchema {
 export function checkedRun<Context, Rest extends readonly unknown[]>(
   definition: {
     readonly schema?: StandardSchema | undefined;
-    readonly collect?: unknown;
     run(ctx: Context, payload: never, ...rest: Rest): unknown;
   },
 ): (ctx: Context, payload: unknown, ...rest: Rest) => unknown {
-  const { schema } = definition;
+  const { schema: given } = definition;
+  // Some libraries' schemas are functions, so a method is told from them by the standard's property.
+  const schema = typeof given === "function" && !("~standard" in given) ? undefined : given;
   return (ctx, payload, ...rest) => {
     if (schema === undefined) return definition.run(ctx, payload as never, ...rest);
     return andThen(validate(schema, payload), (result) => {
       if (!result.issues) return definition.run(ctx, result.value as never, ...rest);
-      const isOfList = definition.collect && result.issues.some(({ path }) => !path?.length);
+      const isOfList = declaredRule(definition) && result.issues.some(({ path }) => !path?.length);
       throw invalid(`invalid payload: ${issuesText(result.issues)}${isOfList ? OF_LIST : ""}`);
     });
   };

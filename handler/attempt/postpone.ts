@@ -5,6 +5,7 @@
  * and counts however the handler ends. The same applies to an invalid time, which fails the attempt.
  * @module
  */
+import { asksFor08 } from "../../runtime/compat_driver.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import {
@@ -43,8 +44,9 @@ export function createPostpone(
   };
   return (when, options) => {
     const nowMs = now();
-    const isFuture = (momentOf(when, nowMs) ?? nowMs) > nowMs;
-    const chosen = isFuture ? when : options?.fallback ?? when;
+    const givenMs = momentOf(when, nowMs);
+    const isUsable = givenMs !== undefined && (givenMs > nowMs || asksFor08());
+    const chosen = isUsable ? when : options?.fallback ?? when;
     const askedMs = momentOf(chosen, nowMs);
     if (askedMs === undefined) {
       throw refuse(

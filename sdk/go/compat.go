@@ -13,7 +13,7 @@ import (
 // cases are listed in docs/reference/compatibility.md. New behaviour gets an option instead.
 type compat string
 
-// compatVersion also takes those after 0.5, which change nothing in Go.
+// compatVersion also takes 0.6, 0.7 and those after 0.8, which change nothing in Go.
 var compatVersion = regexp.MustCompile(`^v?(0\.(?:[3-9]|10))(?:\.\d+)?$`)
 
 func readCompat() (compat, error) {
@@ -31,6 +31,17 @@ func readCompat() (compat, error) {
 		versions = append(versions, compat(found[1]))
 	}
 	return slices.MinFunc(versions, func(a, b compat) int { return a.minor() - b.minor() }), nil
+}
+
+// asksFor tells whether ORRERY_COMPAT names this version itself. Earlier values don't include those after 0.5, because
+// programs have run on later releases with them.
+func asksFor(version compat) bool {
+	for part := range strings.SplitSeq(os.Getenv("ORRERY_COMPAT"), ",") {
+		if found := compatVersion.FindStringSubmatch(strings.TrimSpace(part)); found != nil && compat(found[1]) == version {
+			return true
+		}
+	}
+	return false
 }
 
 // numberHint ends the refusal of the version 0.1, which is what YAML and JSON make of 0.10 without quotes.

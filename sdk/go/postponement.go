@@ -53,16 +53,19 @@ var headerSeconds = regexp.MustCompile(`^\d{1,9}(\.\d+)?$`)
 // seconds, which may have decimals, or an HTTP date. It returns fallback for a value that is empty, invalid, not in
 // the future, or more than ten years ahead.
 func ParseRetryAfter(header string, fallback time.Duration) time.Duration {
-	text, wait := strings.TrimSpace(header), fallback
+	var wait time.Duration
+	text := strings.TrimSpace(header)
 	if seconds, err := strconv.ParseFloat(text, 64); err == nil && headerSeconds.MatchString(text) {
 		wait = time.Duration(math.Round(seconds*1000)) * time.Millisecond
 	} else if date, err := http.ParseTime(text); err == nil {
 		wait = time.Until(date)
-	}
-	if wait <= 0 || wait > waitDelayMax {
+	} else {
 		return fallback
 	}
-	return wait
+	if wait > waitDelayMax || wait <= 0 && !asksFor("0.8") {
+		return fallback
+	}
+	return max(0, wait)
 }
 
 type finishingSteps struct{ error }

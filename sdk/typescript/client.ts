@@ -24,7 +24,7 @@ import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
 import type { WorkerList } from "./client/api_types.ts";
-import { follow } from "./client/event_source.ts";
+import { followChanges } from "./client/event_source.ts";
 import type {
   AnyDefinition,
   AnyHandlers,
@@ -507,7 +507,11 @@ export class Client<Handlers extends object = Unchecked> {
       readonly waitingFor?: "any" | undefined;
     } = {},
   ): Promise<JobCounts> {
-    const counts = await this.#requester.call<JobCounts>("GET", withQuery("/jobs/counts", query));
+    // The node warns of the filters that it ignores. It needs only their names, and might refuse their values.
+    const others = Object.entries(query).map(([name, value]) => [name, value == null ? null : ""]);
+    const { queue, waitingFor } = query;
+    const path = withQuery("/jobs/counts", { ...Object.fromEntries(others), queue, waitingFor });
+    const counts = await this.#requester.call<JobCounts>("GET", path);
     for (const warning of counts.warnings ?? []) console.warn(`orrery: ${warning}`);
     return counts;
   }
@@ -534,7 +538,7 @@ export class Client<Handlers extends object = Unchecked> {
   ): AsyncGenerator<NodeEvent, void> {
     const path = withQuery("/events", filter);
     const options = { path, lastEventId: after, signal };
-    for await (const { event, id, data } of follow(this.#requester, options)) {
+    for await (const { event, id, data } of followChanges(this.#requester, options)) {
       if (event === "job") yield { kind: "job", id: id ?? "", job: data as unknown as JobEvent };
       if (event === "reset") yield { kind: "reset", detail: String(data.detail) };
     }

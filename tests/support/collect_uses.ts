@@ -6,8 +6,9 @@ import type { TypeUses } from "./type_uses.ts";
 
 export const COLLECT_USES: TypeUses = {
   declarations: `
-import { defineJob, type HandlerContext, type JobDefinition } from "orrery";
+import { defineJob, type HandlerContext, type JobDefinition, type JobOptions } from "orrery";
 import type { Client, SqlTransaction } from "orrery/client";
+import { createWorker, type WorkerOptions } from "orrery/worker";
 import { z } from "zod";
 interface Note { readonly text: string }
 const collect = { wait: "5m", size: 100 };
@@ -25,7 +26,17 @@ declare const ctx: HandlerContext;
 declare const note: Note;
 declare const unsure: JobDefinition<Note[]>;
 declare const options: Pick<JobDefinition, "collect" | "queue">;
-declare const tx: SqlTransaction;`,
+declare const tx: SqlTransaction;
+class WithMethod implements JobDefinition<Note> {
+  name = "method";
+  run(_: HandlerContext, note: Note) { return this.collect(note); }
+  collect(note: Note) { return note.text; }
+}
+class WithPrivateMethod {
+  name = "private";
+  run(_: HandlerContext, note: Note) { return this.collect(note); }
+  private collect(note: Note) { return note.text; }
+}`,
   lines: [
     'defineJob({ name: "a", collect, run(_ctx, _: «readonly Note[]|Note») {} })',
     'defineJob({ name: "a", collect, schema: «z.array(item)|item», run() {} })',
@@ -56,5 +67,13 @@ declare const tx: SqlTransaction;`,
     "client.submit(plain, «[note]|note»)",
     "client.submit(unsure, «[note]|note»)",
     'client.submit(defineJob({ ...options, name: "a", run(_ctx, _: Note[]) {} }), «[note]|note»)',
+    // Classes with a method of that name.
+    'createWorker({ url: "", handlers: [new WithMethod(), new WithPrivateMethod()] })',
+    'createWorker({ url: "", handlers: [{ name: "a", collect: { wait: «1|true» }, run() {} }] })',
+    '({ url: "", handlers: [new WithMethod()] }) satisfies WorkerOptions',
+    "client.submit(defineJob(new WithMethod()), «note|[note]»)",
+    "client.submit(new WithMethod(), «note|[note]»)",
+    "unsure satisfies JobOptions",
+    "unsure.collect && unsure.collect.«wait|delay»",
   ],
 };

@@ -97,3 +97,23 @@ def test_with_a_fallback_any_header_postpones_and_counts(header: Any, seconds: i
         with pytest.raises(orrery.JobNotCompletedError, match="TooManyPostponements"):
             node.advance("2m")
     assert starts[1:] == [starts[0] + timedelta(seconds=seconds)]
+
+
+@pytest.mark.parametrize("when", [0, "0", datetime(2001, 1, 1, tzinfo=timezone.utc), "soon"])
+@pytest.mark.parametrize("compat", ["", "0.7", "0.8", "0.7,0.8", "0.9"])
+def test_a_time_that_has_passed_stays_only_with_compat_0_8(
+    monkeypatch: pytest.MonkeyPatch, compat: str, when: Any
+) -> None:
+    monkeypatch.setenv("ORRERY_COMPAT", compat)
+    starts: list[datetime] = []
+
+    @orrery.handler
+    def refused(ctx: orrery.Context, payload: None) -> None:
+        starts.append(node.now)
+        if len(starts) == 1:
+            ctx.postpone(when, fallback="1h")
+
+    with TestNode() as node:
+        node.client.submit(refused, None)
+        node.advance("1m")
+    assert len(starts) == (2 if "0.8" in compat and when != "soon" else 1)

@@ -1,6 +1,6 @@
 """What mypy must make of `ctx.step`. It is never run; an `ignore` that isn't needed is an error."""
 
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import IntEnum
@@ -151,3 +151,29 @@ async def streams(ctx: orrery.AsyncContext, job: orrery.AsyncJobHandle[int]) -> 
             assert_type(event.step, str | None)
         else:
             assert_type(event.state, orrery.JobState)
+
+
+def lists(client: orrery.Client, other: orrery.AsyncClient, query: dict[str, str]) -> None:
+    assert_type(next(client.jobs(state="failed", **query)), orrery.Job)
+    assert_type(other.jobs(state="failed", **query), AsyncIterator[orrery.Job])
+    assert_type(next(client.jobs(created_from=datetime.now(), order="oldest")), orrery.Job)
+    assert_type(other.jobs(where=["a=1"]), AsyncIterator[orrery.Job])
+    client.jobs(order="any")  # type: ignore[call-overload]
+    other.jobs(created="today")  # type: ignore[call-overload]
+
+
+class WithoutFilters(orrery.Client):
+    def jobs(
+        self,
+        *,
+        state: orrery.JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+    ) -> Iterator[orrery.Job]:
+        return super().jobs(state=state, name=name, queue=queue or "mine", tag=tag)
+
+
+class WithFilters(orrery.Client):
+    def jobs(self, **filters: Any) -> Iterator[orrery.Job]:
+        return super().jobs(order="oldest", **filters)

@@ -11,7 +11,7 @@ import { segment, withQuery } from "./address.ts";
 import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
-import { follow, type FollowOptions, openEvents } from "./event_source.ts";
+import { followChanges, type FollowOptions, openEvents } from "./event_source.ts";
 import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
 import { followStream, keptAfter, type StreamChunk, type StreamEvent } from "./job_stream.ts";
@@ -120,7 +120,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /** The job's changes from now on, its current state first; ends behind a final state. */
   async *events({ signal }: CallOptions = {}): AsyncGenerator<JobEvent, void> {
     const options = { path: this.#events, signal, bigint: this.#bigint };
-    for await (const { event, data } of follow(this.#requester, options)) {
+    for await (const { event, data } of followChanges(this.#requester, options)) {
       if (event !== "job") continue;
       const told = data as unknown as JobEvent;
       yield told;

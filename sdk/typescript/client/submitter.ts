@@ -8,6 +8,7 @@
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
  */
+import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withDeclaredRule } from "../../../handler/attempt/item_options.ts";
 import { handlerName } from "../../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
@@ -119,7 +120,7 @@ export class Submitter {
   /** The order key of a call that is known to be an item (client.Q3). Lists of different queues share it. */
   #listOf(handler: unknown, { collect }: SubmitOptions): string | undefined {
     const name = handlerName(handler);
-    const isItem = collect ?? (this.#collecting.has(name) || Object(handler).collect);
+    const isItem = collect ?? (this.#collecting.has(name) || declaredRule(handler));
     return isItem ? `\n${name}\n${collect && collect.key || ""}` : undefined;
   }
 

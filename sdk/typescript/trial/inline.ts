@@ -2,6 +2,7 @@
  * A trial replay of handlers in this process, for workers and test nodes.
  * @module
  */
+import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
@@ -27,15 +28,15 @@ export async function replayInline(
   const start: TrialCode["start"] = (order) => {
     const definition = byName.get(order.name)!;
     const chain = new MiddlewareChain(middleware, checkedRun(definition));
-    runner.start(withList(order, definition), {
+    runner.start(withList(order, { collect: declaredRule(definition) }), {
       run: (ctx, payload) => chain.run(ctx, payload),
       around,
       // What middleware throws after an attempt's end has no effect on its job.
       ended: (outcome) => void chain.end(outcome)?.catch(() => {}),
       timeoutMs: order.timeoutMs,
       graceMs: 0,
-      bigint: definition.bigint,
-      strict: definition.strict ?? strict,
+      bigint: declared(definition, "bigint"),
+      strict: declared(definition, "strict") ?? strict,
     });
   };
   try {

@@ -32,6 +32,7 @@ import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";
 import { HandlerCall } from "./handler_call.ts";
+import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
@@ -126,7 +127,7 @@ export class Attempts {
     this.#warnOfQueue(attempt, handler?.description.queue);
     const onStray = (reason: unknown) =>
       events.problem("it left a rejected promise unhandled", reason, attempt);
-    this.#runner.start(withList(orderOf(attempt), handler?.definition), {
+    this.#runner.start(withList(orderOf(attempt), { collect: declaredRule(handler?.definition) }), {
       run: (ctx, payload) => call.run(ctx, payload),
       around: (begin) => inSentryScope(attempt, () => owningRejections(onStray, begin)),
       ended(outcome, ending) {
@@ -137,10 +138,10 @@ export class Attempts {
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
       graceMs: handler?.description.graceMs ?? undefined,
-      bigint: handler?.definition.bigint,
-      strict: handler?.definition.strict ?? settings.strict,
-      unwind: handler?.definition.unwind,
-      retry: handler?.definition.retry,
+      bigint: declared(handler?.definition, "bigint"),
+      strict: declared(handler?.definition, "strict") ?? settings.strict,
+      unwind: declared(handler?.definition, "unwind"),
+      retry: declared(handler?.definition, "retry"),
       sha256,
     });
   }

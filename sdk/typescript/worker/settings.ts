@@ -3,6 +3,7 @@
  * @module
  */
 import { readCompat } from "../../../runtime/compat_driver.ts";
+import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
 import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import { scheduleAsJson } from "../../../handler/attempt/json.ts";
@@ -192,10 +193,11 @@ export function stopTimeoutMs(timeout: unknown): number {
 /** A handler as it is announced to the nodes. */
 export function declarationOf({ definition, description }: Handler): DeclaredHandler {
   const { name, retry, timeoutMs, graceMs, options } = description;
+  const schedule = declared(definition, "schedule");
   return {
     name,
-    queue: definition.queue,
-    schedule: definition.schedule && scheduleAsJson(definition.schedule),
+    queue: declared(definition, "queue"),
+    schedule: schedule && scheduleAsJson(schedule),
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,
     grace: graceMs ?? undefined,
@@ -221,6 +223,12 @@ function handlersOf(
     const { description } = described;
     check(!handlers.has(description.name), `two handlers have the name "${description.name}"`);
     for (const warning of description.warnings) warn(`${which}: ${warning}`);
+    if (fields.collect === undefined && declaredRule(definition) !== undefined) {
+      warn(
+        `${which} inherits \`collect\`, so it gets lists, but the nodes don't learn that it ` +
+          "collects: make it a field of the handler, or rename it if it is no option",
+      );
+    }
     handlers.set(description.name, { definition, description, run: checkedRun(definition) });
   });
   return handlers;

@@ -1,4 +1,4 @@
-"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.7.0.
+"""Reads `ORRERY_COMPAT`, which brings back the results of 0.3.0 to 0.8.0.
 
 Its cases are listed in docs/reference/compatibility.md. They only mend breaks that were released:
 new behaviour gets an option instead.
@@ -11,7 +11,7 @@ from typing import Literal
 Version = Literal["0.3", "0.4", "0.5"]
 
 _VERSION = re.compile(r"v?(0\.(?:[3-9]|10))(\.\d+)?")
-"""Those after 0.7 change nothing."""
+"""Those after 0.8 change nothing."""
 
 
 def read_compat() -> str | None:
@@ -37,7 +37,7 @@ def _minor(version: str) -> int:
     return int(version.removeprefix("0."))
 
 
-def asks_for(version: Literal["0.6", "0.7"]) -> bool:
+def asks_for(version: Literal["0.6", "0.7", "0.8"]) -> bool:
     """Earlier values don't include these, because programs have run on later releases with them."""
     return version in _versions_in(os.environ.get("ORRERY_COMPAT", ""))
 

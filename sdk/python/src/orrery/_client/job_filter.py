@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Literal, TypedDict
+from typing import Literal, Protocol, TypedDict
 
 from .._protocol.options import camel_case
 
@@ -25,6 +25,12 @@ class JobFilter(TypedDict, total=False):
     finished_to: datetime | None
     queued: Literal[True] | None
     order: Literal["newest", "oldest"] | None
+
+
+class TakesFilters(Protocol):
+    """A client whose `jobs` takes these filters. A subclass may override it without them."""
+
+    def jobs(self, *, search: str | None) -> object: ...
 
 
 def list_query(filters: Mapping[str, object]) -> dict[str, object]:

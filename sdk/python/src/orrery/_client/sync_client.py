@@ -23,7 +23,7 @@ from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
-from .job_filter import JobFilter, list_query
+from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
 from .stream_response import StreamResponse, WebRequest, stream_response
@@ -115,6 +115,25 @@ class Client:
         """Cancels the job of `find_unique`, and returns it. `None`: there is none."""
         return self._run(self._calls.by_unique_key("DELETE", key, queue))
 
+    @overload
+    def jobs(
+        self,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+    ) -> Iterator[Job]: ...
+    @overload
+    def jobs(
+        self: TakesFilters,
+        *,
+        state: JobState | None = None,
+        name: str | None = None,
+        queue: str | None = None,
+        tag: str | None = None,
+        **filters: Unpack[JobFilter],
+    ) -> Iterator[Job]: ...
     def jobs(
         self,
         *,

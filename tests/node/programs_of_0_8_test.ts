@@ -1,0 +1,106 @@
+/** Programs that were written for 0.8.0, and whose names or values later releases have given a meaning. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
+import { eventually } from "../support/eventually.ts";
+import { Workspace } from "../support/workspace.ts";
+
+const INVOICE = { invoice: "i-7", cents: 4200 };
+const POSTPONES = `export default {
+  name: "postpones",
+  maxPostponements: 1,
+  run: (ctx) => ctx.postpone(new Date(Date.now() - 5), { fallback: "1h" }),
+};`;
+
+/** Its job waits for a signal, so that a trial replay can see it. */
+class Dunning {
+  async run(ctx: HandlerContext, payload: unknown): Promise<unknown> {
+    for (const _ of [1, 2]) await ctx.step("remind", () => null);
+    await ctx.waitFor("paid", { key: JSON.stringify(payload).replace(/\W/g, "_") });
+    return payload;
+  }
+}
+
+/** A handler of a class that has this member besides `run`. */
+function handlerWith(name: string, member: string, descriptor: PropertyDescriptor) {
+  const members = Object.create(Dunning.prototype, { [member]: descriptor });
+  return Object.assign(Object.create(members) as Dunning, { name });
+}
+
+Deno.test("programs of 0.8.0", async (test) => {
+  await using workspace = await Workspace.create();
+  const { node, client: api } = await workspace.serve();
+  const client = createClient({ url: node.url });
+
+  /** Returns what the handler got as its payload, and the worker's warnings. */
+  async function runOnWorker(handler: Dunning & { readonly name: string }) {
+    const warnings: string[] = [];
+    const onWarning = (text: string) => void warnings.push(text);
+    const worker = createWorker({ url: node.url, handlers: [handler], onWarning });
+    await using _ = { [Symbol.asyncDispose]: () => worker.stop() };
+    await worker.start();
+    const job = await client.submit(handler, INVOICE);
+    const error = await eventually(async () => {
+      const { state, attempts, error } = await job.get();
+      return state === "scheduled" && attempts?.length || error ? { error } : undefined;
+    }, { what: "the job waits or fails" });
+    assert.deepEqual(error, { error: null });
+    const { replayed, strayed } = await worker.replay();
+    assert.deepEqual([replayed, strayed], [1, []]);
+    await job.signal("paid");
+    return { got: (await api.finish(job.id)).result, warnings };
+  }
+
+  for (const member of ["collect", "strict", "unwind", "bigint", "schedule", "queue", "schema"]) {
+    await test.step(`a handler's method ${member} is no option`, async () => {
+      const handler = handlerWith(`method-${member}`, member, { value: () => assert.fail() });
+      assert.deepEqual(await runOnWorker(handler), { got: INVOICE, warnings: [] });
+    });
+  }
+
+  await test.step("a getter collect is no option, unless it returns a rule", async () => {
+    const getters = [() => "cash", () => new Map(), () => assert.fail("not connected yet")];
+    for (const [at, get] of getters.entries()) {
+      const handler = handlerWith(`getter-${at}`, "collect", { get });
+      assert.deepEqual(await runOnWorker(handler), { got: INVOICE, warnings: [] });
+    }
+    const { got, warnings } = await runOnWorker(
+      handlerWith("getter", "collect", { get: () => ({ wait: "1m" }) }),
+    );
+    assert.deepEqual(got, [INVOICE]);
+    assert.match(warnings.join(), /inherits `collect`.*make it a field/);
+  });
+
+  await test.step("counts take an object with other fields, and name the filters that they ignore", async () => {
+    const { warn } = console;
+    console.warn = () => {};
+    using _ = { [Symbol.dispose]: () => void (console.warn = warn) };
+    await client.submit("noop", null, { queue: "counted", delay: "1h" });
+    const others = { tags: ["a", "b"], note: "x".repeat(100_000), page: Object.create(null) };
+    const query = { queue: "counted", ...others };
+    const { total, warnings } = await client.counts(query);
+    assert.deepEqual([total, warnings], [1, undefined]);
+    const filter = { ...query, state: ["failed", "completed"] };
+    assert.match(`${(await client.counts(filter)).warnings}`, /ignore state:/);
+    assert.equal((await client.counts(Object.create(query))).total, 1);
+  });
+});
+
+Deno.test("a node with ORRERY_COMPAT=0.8", async (test) => {
+  await using workspace = await Workspace.create();
+  await workspace.writeHandler("postpones", POSTPONES);
+  const { node, client } = await workspace.serve({ env: { ORRERY_COMPAT: "0.8" } });
+
+  await test.step("runs a sandboxed job again at once, if the time that it asks for has passed", async () => {
+    await client.submit({ id: "a", name: "postpones" });
+    assert.equal((await client.reach("a", "failed")).error?.name, "TooManyPostponements");
+  });
+
+  await test.step("puts the column collect.key of an uploaded table into the payload", async () => {
+    const body = JSON.stringify({ content: btoa("name,collect.key\nmail,k-1\n") });
+    const headers = { "content-type": "application/json" };
+    const answer = await fetch(`${node.url}/files/jobs`, { method: "POST", headers, body });
+    assert.equal((await answer.json()).columns[1].field, "payload.collect.key");
+  });
+});
