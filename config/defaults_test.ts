@@ -25,7 +25,8 @@ Deno.test("the manual lists exactly the fields of the newest defaults", async ()
   const page = await Deno.readTextFile(
     new URL("../docs/reference/new-project.md", import.meta.url),
   );
-  const listed = [...page.matchAll(/\| `(\w+\.\w+: .+?)` +\|/g)].map(([, field]) => field);
+  // The table of the guesses has its fields in the first column.
+  const listed = [...page.matchAll(/ \| `(\w+\.\w+: .+?)` +\|/g)].map(([, field]) => field);
   const fields = Object.entries(defaultsNamed(DEFAULTS_NAMES.at(-1))!).flatMap(([section, all]) =>
     Object.entries(all).map(([name, value]) => `${section}.${name}: ${JSON.stringify(value)}`)
   );
@@ -38,6 +39,12 @@ Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
     assert.deepEqual({ ...later[section], ...fields }, later[section]);
   }
   assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);
+});
+
+Deno.test("the defaults of 0.10 are those of 0.9 without their guesses", () => {
+  const declined = { inherit: { ordered: true }, jobs: { progressResetsPostponements: false } };
+  assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined }));
+  assert.equal(load({ defaults: "0.9" }).inherit.ordered, false);
 });
 
 Deno.test("explicit fields win over the defaults (config.F1)", () => {

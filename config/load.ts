@@ -64,7 +64,11 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
     })),
   ];
   if (problems.length > 0) return { kind: "problems", problems };
-  const config = deepFreeze(checked.sections as Config);
+  const sections = checked.sections as Config;
+  const isChosen = isSection(merged["jobs"]) &&
+    merged["jobs"]["progressResetsPostponements"] !== undefined;
+  const guessesProgress = sections.jobs.progressResetsPostponements && !isChosen;
+  const config = deepFreeze({ ...sections, guessesProgress });
   const isNamed = isSection(merged["node"]) && "id" in merged["node"];
   return {
     kind: "config",

@@ -492,7 +492,10 @@ type DeepReadonly<Value> = Value extends (infer Item)[] ? readonly DeepReadonly<
 
 /** The configuration of a node: checked, with every default filled in, deeply frozen. */
 export type Config = DeepReadonly<
-  { [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> }
+  { [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> } & {
+    /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */
+    guessesProgress: boolean;
+  }
 >;
 
 /** The whole file as JSON Schema, for editors and for `docs/reference/configuration.md`. */

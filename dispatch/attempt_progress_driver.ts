@@ -19,6 +19,10 @@ export class AttemptProgress {
     return this.#hasStep || this.#hasCheckpoint;
   }
 
+  get isOnlyCheckpoint(): boolean {
+    return this.#hasCheckpoint && !this.#hasStep;
+  }
+
   stepStored(effects: StepEffects | undefined): void {
     this.#hasStep ||= hasResult(effects);
   }

@@ -658,6 +658,7 @@ export class Attempts implements AttemptReports {
     if (log !== undefined) message.log = log;
     if (sender.news !== undefined) message.news = sender.news;
     if (sender.progress?.isMade) message.hasProgressed = true;
+    if (sender.progress?.isOnlyCheckpoint) message.hasOnlyCheckpoint = true;
     if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
     this.signal(id, message, (settled) => {
       if (settled.kind !== "handled" && settled.kind !== "missing") {

@@ -31,12 +31,11 @@ const TABLES = {
   },
   "0.10": {
     handlers: { strict: true, timeout: "10m", stepsRestartTimeout: true },
-    inherit: { concurrencyKey: true, ordered: false, retry: true },
+    inherit: { concurrencyKey: true, retry: true },
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
     jobs: {
       dropRemovedRetry: true,
       freshIdempotencyKeys: true,
-      progressResetsPostponements: true,
       strictSignalKeys: true,
     },
     alerts: { keepRequireTls: true },

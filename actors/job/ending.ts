@@ -54,8 +54,10 @@ import {
   afterProgress,
   cooldownLine,
   type DeclaredMaxPostponements,
-  hasOtherPassed,
   type LastPassed,
+  passedLimitLine,
+  type Progress,
+  progressOf,
   raisedCounts,
   tooManyPostponements,
   withPassage,
@@ -125,8 +127,8 @@ interface Ending {
   readonly chance: number;
   /** The attempt has ended with a mismatch that holds the job. */
   readonly holds?: boolean;
-  /** The job has had progress, which hasn't reset its postponements. */
-  readonly ignoresProgress?: boolean;
+  /** The job's progress, if that hasn't reset its postponements. */
+  readonly ignoredProgress?: Progress | undefined;
 }
 
 /** `ended`: the attempt `token` ended with `outcome` (job.J7). */
@@ -151,18 +153,17 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const hasProgress = (job.cooldowns ?? job.postponements) !== undefined &&
-    (message.hasProgressed || hasOtherPassed({ id, job }, outcome, terms.lastPassed));
+  const progress = progressOf({ id, job }, message, terms.lastPassed);
   const step = conclude({
     id,
-    job: hasProgress ? afterProgress(judged, terms.settings) : judged,
+    job: progress ? afterProgress(judged, progress, terms.settings) : judged,
     running,
     nowMs,
     runMs,
     chance,
     terms,
     holds,
-    ignoresProgress: hasProgress && !terms.settings.jobs.progressResetsPostponements,
+    ignoredProgress: terms.settings.jobs.progressResetsPostponements ? undefined : progress,
   }, outcome);
   const decided = withLogLine(step, outlivedExpiryLine(job, step.state, nowMs));
   const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
@@ -534,7 +535,7 @@ function postponed(
   const limit = job.spec.maxPostponements ?? ending.terms.maxPostponementsOf(job.spec);
   const counts = raisedCounts(job, outcome, limit);
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
-    const error = tooManyPostponements(limit, { ignoresProgress: ending.ignoresProgress === true });
+    const error = tooManyPostponements(limit, ending.ignoredProgress);
     return failed(
       ending,
       { ...counted(ending, "error", error), ...withRerun(ending, rerun) },
@@ -556,7 +557,8 @@ function postponed(
     state: "scheduled",
     runAtMs,
   }, ending);
-  return withLogLine(step, cooldownLine(job.spec, counts, nowMs));
+  const passed = counts.postponements ? passedLimitLine(step.state, { limit, nowMs }) : undefined;
+  return withLogLine(withLogLine(step, cooldownLine(job.spec, counts, nowMs)), passed);
 }
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */

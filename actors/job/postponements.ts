@@ -4,11 +4,14 @@
  *
  * Intuition: under a tight rate limit good jobs are refused again and again too, so progress begins the counts anew. The
  * success of just any other job is no progress, or steady traffic would keep a job that is always refused alive for
- * ever. What tells a rate limit from such a job is that refused jobs get through.
+ * ever. What tells a rate limit from such a job is that refused jobs get through. A checkpoint proves nothing, because a
+ * job may count its refusals in it.
  *
  * Invariants: job.PP1. Only the postponements that a handler asks for count, not those of its library or its node.
  * job.PP2. A job has progress when it stores a step's result or a new checkpoint, and when it asks for a cooldown after
  * another job of that cooldown has passed: has had a cooldown, and then progress of its own or a success.
+ * job.PP3. A job passes its limit without a warning only if the nodes have chosen `progressResetsPostponements`
+ * themselves, and its progress is more than a checkpoint. A checkpoint never resets the count of cooldowns.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
@@ -26,7 +29,10 @@ export const COOLDOWNS_WARNED_FROM = 4;
 /** Returns the `maxPostponements` that the job's handler declares now. */
 export type DeclaredMaxPostponements = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
 
-type Counts = Pick<JobState, "postponements" | "cooldowns">;
+type Counts = Pick<JobState, "postponements" | "forgivenPostponements" | "cooldowns">;
+
+/** `checkpoint`: the attempt has stored a new checkpoint, and no step's result. `work`: any other progress (job.PP2). */
+export type Progress = "checkpoint" | "work";
 
 /** Returns the job that has last passed in this cooldown's queue or key (job.PP2). */
 export type LastPassed = (spec: JobSpec, scope: PauseScope) => Passage | undefined;
@@ -36,8 +42,28 @@ export interface Passage {
   readonly atMs: number;
 }
 
+/** The progress of the attempt that has ended; undefined: none, or the job has no count that it could reset. */
+export function progressOf(
+  { id, job }: { readonly id: ActorId; readonly job: JobState },
+  end: {
+    readonly outcome: AttemptOutcome;
+    readonly hasProgressed?: true;
+    readonly hasOnlyCheckpoint?: true;
+  },
+  lastPassed: LastPassed,
+): Progress | undefined {
+  if ((job.cooldowns ?? job.postponements ?? job.forgivenPostponements) === undefined) {
+    return undefined;
+  }
+  // Jobs that count their refusals in checkpoints seem to pass, so they would vouch for each other.
+  if (end.hasOnlyCheckpoint) return "checkpoint";
+  return end.hasProgressed || hasOtherPassed({ id, job }, end.outcome, lastPassed)
+    ? "work"
+    : undefined;
+}
+
 /** Tells whether the job asks for a cooldown, of which another job has passed since its previous attempt (job.PP2). */
-export function hasOtherPassed(
+function hasOtherPassed(
   { id, job }: { readonly id: ActorId; readonly job: JobState },
   outcome: AttemptOutcome,
   lastPassed: LastPassed,
@@ -48,12 +74,16 @@ export function hasOtherPassed(
   return passage !== undefined && passage.jobId !== id && passage.atMs >= sinceMs;
 }
 
-/** The job after progress. Cooldowns are counted only for a warning, so no setting keeps their count. */
-export function afterProgress(job: JobState, { jobs }: NodeSettings): JobState {
-  const { postponements, cooldowns: _, ...rest } = job;
-  return jobs.progressResetsPostponements || postponements === undefined
-    ? rest
-    : { ...rest, postponements };
+/** The job after progress (job.PP3). Cooldowns are counted only for a warning, so no setting keeps their count. */
+export function afterProgress(job: JobState, progress: Progress, settings: NodeSettings): JobState {
+  const { postponements, forgivenPostponements = 0, cooldowns, ...rest } = job;
+  const kept = progress === "checkpoint" && cooldowns !== undefined ? { ...rest, cooldowns } : rest;
+  if (!settings.jobs.progressResetsPostponements) {
+    return postponements === undefined ? kept : { ...kept, postponements };
+  }
+  const forgiven = forgivenPostponements + (postponements ?? 0);
+  const isGuess = progress === "checkpoint" || settings.guessesProgress;
+  return isGuess && forgiven > 0 ? { ...kept, forgivenPostponements: forgiven } : kept;
 }
 
 /** `step`, whose change says that its job has passed. */
@@ -80,33 +110,55 @@ export function raisedCounts(
 }
 
 /** Resets the counts, for a job that gets a new budget of attempts. */
-export function resetPostponements({ postponements, cooldowns }: Counts): JobPatch {
+export function resetPostponements(
+  { postponements, forgivenPostponements, cooldowns }: Counts,
+): JobPatch {
   return {
+    ...(forgivenPostponements !== undefined && { forgivenPostponements: undefined }),
     ...(postponements !== undefined && { postponements: undefined }),
     ...(cooldowns !== undefined && { cooldowns: undefined }),
   };
 }
 
-/** The error of a job that has exceeded its limit. `ignoresProgress`: the job had some, which didn't reset its count. */
-export function tooManyPostponements(
-  limit: number,
-  { ignoresProgress }: { readonly ignoresProgress: boolean },
-): ErrorReport {
-  const remedy = ignoresProgress
-    ? "Its work was making progress: to count only postponements without progress, give the " +
-      "nodes jobs.progressResetsPostponements, and retry the job"
-    : "Remove the cause, and retry the job";
+/** What to do about a job that has exceeded its limit, by the progress that it had. */
+const REMEDIES: Readonly<Record<Progress | "none", string>> = {
+  none: "Remove the cause, and retry the job",
+  checkpoint: "A new checkpoint doesn't reset the count. If the job may go on, raise the limit, " +
+    "and retry it",
+  work: "Its work was making progress, which doesn't reset the count. If the job may go on, " +
+    "raise the limit, and retry it. If your jobs store steps only when they get further, and " +
+    "not when they are refused, jobs.progressResetsPostponements on the nodes can spare such jobs",
+};
+
+/** The error of a job that has exceeded its limit. `ignored`: its progress, which didn't reset its count. */
+export function tooManyPostponements(limit: number, ignored: Progress | undefined): ErrorReport {
   return {
     name: "TooManyPostponements",
     message: `the handler postponed the job more often than maxPostponements (${limit}) allows. ` +
-      remedy,
+      REMEDIES[ignored ?? "none"],
   };
+}
+
+/** The line for the log of a job that has just passed its limit, and goes on because of a guess (job.PP3). */
+export function passedLimitLine(
+  { postponements = 0, forgivenPostponements = 0 }: Counts,
+  { limit, nowMs }: { readonly limit: number | undefined; readonly nowMs: number },
+): string | undefined {
+  if (limit === undefined || postponements + forgivenPostponements !== limit + 1) return undefined;
+  return `${new Date(nowMs).toISOString()} the job has been postponed ${
+    limit + 1
+  } times, which is ` +
+    `more than maxPostponements (${limit}) allows. It goes on because jobs.progressResetsPostponements ` +
+    "takes its checkpoints, its steps or the success of other refused jobs for progress. If the " +
+    "limit is to hold, set that option to false on the nodes. If progress is to reset the count, " +
+    "set it to true yourself, and do the work in steps, because a checkpoint may only count refusals";
 }
 
 /** The warning about a job that has asked for this many cooldowns. */
 export function cooldownWarning({ queue }: JobSpec, cooldowns: number): string {
   return `the job has asked for ${cooldowns} cooldowns in the queue ${queue}, and other jobs wait during each. ` +
-    "If it is always refused, cancel it. The option maxPostponements ends such jobs";
+    "If it is always refused, cancel it. The option maxPostponements ends such jobs. If it gets " +
+    "further, do its work in steps: their results count as progress here, but a checkpoint doesn't";
 }
 
 /** The line for the job's log, which gets one whenever the number of cooldowns has doubled. */

@@ -91,6 +91,8 @@ export interface JobState {
   /** How often its handler has postponed it while it had a limit, and asked for a cooldown (postponements.ts). */
   readonly postponements?: number | undefined;
   readonly cooldowns?: number | undefined;
+  /** The postponements that doubtful progress has taken off that count. They only decide a warning (job.PP3). */
+  readonly forgivenPostponements?: number | undefined;
   /** Present: its last attempts were lost with their remote workers. */
   readonly suspicion?: Suspicion;
   /** Attempts allowed in all; a manual retry raises it. */

@@ -60,9 +60,10 @@ func (a *attempt) deadline() (time.Time, bool) {
 func (a *attempt) timeoutAdvice() string {
 	advice := fmt.Sprintf("%v is the default Timeout here (docs/new-project.md): give the JobType a longer one, or NoTimeout", a.timeout())
 	if a.restarting == nil {
-		advice += ". With StepsRestartTimeout, each stored step would restart it"
+		return advice + ". With StepsRestartTimeout, each stored step would restart it"
 	}
-	return advice
+	return advice + ". Or make each part of the work a step: a step's result restarts this timeout, " +
+		"but a checkpoint or a cursor doesn't"
 }
 
 // checkStepTimeout logs once that a step can never get the time of its own Timeout.

@@ -20,6 +20,9 @@ func TestOnlyTheDefaultTimeoutIsRestarted(t *testing.T) {
 		if _, hasDeadline := a.deadline(); !hasDeadline || (a.restarting != nil) != c.restarts {
 			t.Fatalf("%+v: the attempt has the timer %v", c, a.restarting)
 		}
+		if c.job.Timeout == 0 && strings.Contains(a.timeoutAdvice(), "a checkpoint or a cursor doesn't") != c.restarts {
+			t.Errorf("the advice is %q", a.timeoutAdvice())
+		}
 		if c.job.Timeout == 0 && strings.Contains(a.timeoutAdvice(), "StepsRestartTimeout") == c.restarts {
 			t.Errorf("%+v: the advice is %s", c, a.timeoutAdvice())
 		}

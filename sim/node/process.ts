@@ -179,6 +179,7 @@ export class SimProcess {
       settings: {
         ...PLAIN_SETTINGS,
         jobs: { progressResetsPostponements: true, dropRemovedRetry: true },
+        guessesProgress: true,
         schedules: { flowDeadlinesFromFire: true },
         workers: {
           probation: options.hasProtections ?? true,

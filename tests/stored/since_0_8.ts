@@ -44,7 +44,7 @@ const handlers = {
     return await ctx.waitFor("vote", options);
   },
   async insisting(ctx) {
-    // A new checkpoint is progress, which resets the count of cooldowns. So the turns are counted in memory.
+    // In 0.9.0, a new checkpoint resets the count of cooldowns. So the turns are counted in memory.
     if (!ctx.lastCheckpoint) await ctx.checkpoint(4);
     note(ctx.jobId, ctx.lastCheckpoint);
     turns[ctx.jobId] = (turns[ctx.jobId] ?? 0) + 1;

@@ -30,7 +30,7 @@ type Option = typeof OF_0_9[number];
 const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = {
   "0.8": OF_0_8,
   "0.9": OF_0_9,
-  "0.10": OF_0_9,
+  "0.10": [...OF_0_8, "stepsRestartTimeout"],
 };
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 

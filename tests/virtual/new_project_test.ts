@@ -96,25 +96,6 @@ const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
     assert.equal(state, isOn ? "completed" : "failed");
   },
 
-  async progressResetsPostponements(isOn) {
-    const { client } = setup(isOn, async (ctx) => {
-      const sent = Number(ctx.lastCheckpoint);
-      await ctx.checkpoint(sent + 1);
-      if (sent < 3) ctx.postpone("1m");
-    });
-    const { state } = await (await client.submit("order", null, { maxPostponements: 1 })).ended();
-    assert.equal(state, isOn ? "completed" : "failed");
-  },
-
-  async "inherit.ordered"(isOn) {
-    const node = setup(isOn, (ctx) => ctx.submit("tenant", null, { delay: "14d" }));
-    await node.client.queues.put("default", { perKey: { ordered: true, inherit: true } });
-    await (await node.client.submit("order", null, { concurrencyKey: "acme" })).result();
-    const next = await node.client.submit("tenant", null, { concurrencyKey: "acme" });
-    await node.pass("1m");
-    assert.equal((await next.get()).state === "completed", isOn);
-  },
-
   async dropRemovedRetry(isOn) {
     const { workerOf, submit, job, pass } = await protocolNode(isOn ? CONFIG : {});
     const { id } = await submit();

@@ -8,7 +8,7 @@ const ACCOUNT = { queue: "accounts", concurrencyKey: "account-7" };
 const QUEUES = { accounts: { perKey: { ordered: true } } };
 const WITH_PLACE = { defaults: "0.8" };
 const WITHOUT_PLACE = { defaults: "0.8", inherit: { ordered: false } };
-const ADVICE = /inherit its ordered key "account-7".*inheritKey: false.*inherit\.ordered/;
+const ADVICE = /inherit its ordered key "account-7".*inheritKey: false.*name the key/;
 
 const RUNS = {
   leaf: () => {},
@@ -53,7 +53,9 @@ for (const [name, done] of Object.entries(BLOCKED)) {
     const before = await outcomeOf(name, WITH_PLACE);
     assert.deepEqual(before.done, []);
     assert.match(only(before.lines), ADVICE);
-    assert.deepEqual(await outcomeOf(name, WITHOUT_PLACE), { done, lines: [] });
+    const after = await outcomeOf(name, WITHOUT_PLACE);
+    assert.deepEqual(after.done, done);
+    assert.match(only(after.lines), /take no place in its order/);
   });
 }
 

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { JobDefinition } from "../../mod.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
+import { only } from "../support/protocol_node.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const PERIOD_MS = 60_000;
@@ -14,8 +15,11 @@ function usersOf(count: number, prefix = "user"): string[] {
   return Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
 }
 
+/** The nodes' settings that the recipe asks for. */
+const ADVISED = { defaults: "0.10", jobs: { progressResetsPostponements: true } };
+
 /** `header`: the provider's `Retry-After`. By default, that is the rest of its period. */
-async function setup({ defaults = "0.9", header }: { defaults?: string; header?: string } = {}) {
+async function setup({ config = ADVISED, header }: { config?: object; header?: string } = {}) {
   const sent: string[] = [];
   const warnings: string[] = [];
   const sentIn = new Map<number, number>();
@@ -34,7 +38,7 @@ async function setup({ defaults = "0.9", header }: { defaults?: string; header?:
   }
   const recipe = await new ManualExamples("retries.md")
     .import<{ default: JobDefinition }>("=== 429", { scope: { fetch, url: "" } });
-  const node = virtualNode("2030-01-01T00:00:00Z", { defaults }, {
+  const node = virtualNode("2030-01-01T00:00:00Z", config, {
     handlers: [recipe.default],
     log: (level, message) => void (level === "warn" && warnings.push(message)),
   });
@@ -49,6 +53,8 @@ async function setup({ defaults = "0.9", header }: { defaults?: string; header?:
     pass,
     submit,
     job,
+    logOf: async (id: string) =>
+      (await ask<{ lines: { text: string }[] }>(`GET /job/${id}/logs`)).lines,
     /** Every job has completed with an empty log, and every mail was sent once. */
     async assertAllSent(ids: readonly string[], users: readonly string[]) {
       for (const id of ids) {
@@ -97,10 +103,26 @@ Deno.test("the recipe for a 429 ends jobs that are always refused, beside steady
   await assertAllSent(ids, users);
 });
 
-Deno.test("with the defaults of 0.8, a job that fails despite progress names the setting", async () => {
-  const { submit, pass, job, sent } = await setup({ defaults: "0.8" });
-  const id = await submit(usersOf(90));
+Deno.test("with the defaults of 0.9, a job that passes its limit by progress goes on, and says so once", async () => {
+  const { submit, pass, job, logOf } = await setup({ config: { defaults: "0.9" } });
+  const [long, short] = [await submit(usersOf(90)), usersOf(20, "few")];
   await pass("25m");
-  assert.match((await job(id)).error!.message, /making progress.*jobs.progressResetsPostponements/);
-  assert.equal(sent.length, 21 * MAILS_PER_PERIOD);
+  const id = await submit(short);
+  await pass("10m");
+  assert.deepEqual([(await job(long)).state, (await job(id)).state], ["completed", "completed"]);
+  assert.match(only(await logOf(long)).text, /postponed 21 times/);
+  assert.deepEqual(await logOf(id), []);
 });
+
+for (const defaults of [undefined, "0.8", "0.10"]) {
+  Deno.test(`with the defaults ${defaults}, a job that fails despite progress names the setting`, async () => {
+    const { submit, pass, job, sent } = await setup({ config: { defaults } });
+    const id = await submit(usersOf(90));
+    await pass("25m");
+    assert.match(
+      (await job(id)).error!.message,
+      /making progress.*jobs.progressResetsPostponements/,
+    );
+    assert.equal(sent.length, 21 * MAILS_PER_PERIOD);
+  });
+}

@@ -9,6 +9,8 @@ import type { AttemptOrder, AttemptOutcome } from "./attempt.ts";
 const TIMEOUT = ". That is the default `timeout` here (docs/new-project.md): " +
   'give the handler a longer one, or "none"';
 const RESTART = ". With `stepsRestartTimeout`, each stored step would restart it";
+const STEPS = ". Or make each part of the work a step: a step's result restarts this timeout, " +
+  "but a checkpoint or a cursor doesn't";
 const STRICT = ". Handlers are `strict` by default here (docs/new-project.md), " +
   "unless they turn that option off";
 
@@ -35,7 +37,7 @@ export function defaultsInUse(
 export function defaultTimeoutAdvice(
   { stepsRestartTimeout }: Pick<HandlerDefaults, "stepsRestartTimeout">,
 ): string {
-  return stepsRestartTimeout ? TIMEOUT : TIMEOUT + RESTART;
+  return TIMEOUT + (stepsRestartTimeout ? STEPS : RESTART);
 }
 
 export function withDefaultAdvice(

@@ -57,7 +57,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
- * f status before an error · g first start · p postponements · q cooldowns · S its stream (stream/state.ts).
+ * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
+ * S its stream (stream/state.ts).
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -112,6 +113,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.keyWarning !== undefined) notes.c = job.keyWarning;
   if (job.returns !== undefined) notes.r = job.returns;
   if (job.postponements !== undefined) notes.p = job.postponements;
+  if (job.forgivenPostponements !== undefined) notes.Q = job.forgivenPostponements;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
   if (firstStartedAtMs !== undefined) {
@@ -202,6 +204,7 @@ export function decodeHead(
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
+  if (annotations.raw("Q") !== undefined) job.forgivenPostponements = annotations.number("Q", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
   if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
   if (keyWarning !== null) job.keyWarning = keyWarning;

@@ -7,7 +7,7 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, get their handler's key instead, or may block its ordered key.
+ * pause, get their handler's key instead, may block its ordered key, or take no place in its order.
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
@@ -35,6 +35,11 @@ interface KeyTerms {
   readonly settings: NodeSettings;
   readonly keyRules: KeyRules;
 }
+
+/** How a call says that its job is to take no place in the order of its creator's key. */
+const WITHOUT_PLACE =
+  "submit them with inheritKey: false (Python: concurrency_key=orrery.NO_KEY, " +
+  "Go: NoConcurrencyKey), or start them as detached children, which keep the key and its limits";
 
 type NewActor = Omit<Draft, "shard">;
 
@@ -126,11 +131,19 @@ function keyedJob(
     return { spec, warning };
   }
   const heir = { ...spec, concurrencyKey: key };
-  if (isAwaited || !settings.inherit.ordered) return { spec: { ...heir, keyOrigin: "caller" } }; // (submit.IK2)
-  return {
-    spec: heir,
-    warning: rules.isOrdered(heir.queue) ? whyBlocking(heir, creator) : undefined,
-  };
+  const withoutPlace = { ...heir, keyOrigin: "caller" } as const;
+  if (isAwaited) return { spec: withoutPlace }; // (submit.IK2)
+  const isOrdered = rules.isOrdered(heir.queue);
+  return settings.inherit.ordered
+    ? { spec: heir, warning: isOrdered ? whyBlocking(heir, creator) : undefined }
+    : { spec: withoutPlace, warning: isOrdered ? whyUnordered(heir) : undefined };
+}
+
+/** For a submitted job that takes no place with its inherited key. */
+function whyUnordered({ concurrencyKey, queue }: JobSpec): string {
+  return `that inherit its ordered key "${concurrencyKey}" in the queue ${queue}, but take no place ` +
+    "in its order, because inherit.ordered is false on the nodes. So they can run in any order, " +
+    `and beside the key's other jobs. To order them, name the key in the call. If they need no order, ${WITHOUT_PLACE}`;
 }
 
 /** For a submitted job that takes a place with its inherited key; undefined: it just follows the job before it. */
@@ -141,8 +154,7 @@ function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefin
     ? `the key's later jobs wait for them until ${new Date(spec.runAtMs).toISOString()}`
     : "they can't start before the job that has the key's turn has ended, with all its waits and rounds";
   return `that inherit its ordered key "${spec.concurrencyKey}" in the queue ${spec.queue}, so ` +
-    `${effect}. Submit them with inheritKey: false (Python: concurrency_key=orrery.NO_KEY, Go: ` +
-    "NoConcurrencyKey), or set inherit.ordered to false on the nodes. If you mean it, name the key in the call";
+    `${effect}. If they need no order, ${WITHOUT_PLACE}. If you mean it, name the key in the call`;
 }
 
 /** The draft with a changed spec: its own, or for a relay, that of the job which it is to make. */

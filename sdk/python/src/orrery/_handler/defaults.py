@@ -30,6 +30,8 @@ class Defaults:
     fresh_idempotency_keys: bool = False
     strict_signal_keys: bool = False
     progress_resets_postponements: bool = False
+    guesses_progress: bool = False
+    """No option of its own: `progress_resets_postponements` is on only because of a table."""
 
     def with_timeout(self, declaration: Mapping[str, Any]) -> dict[str, Any]:
         """Returns a handler's declaration with the timeout that applies to it, if any does."""
@@ -67,14 +69,12 @@ TABLES = {
         strict=True,
         timeout="10m",
         steps_restart_timeout=True,
-        reserve_step_keywords=True,
         exit_when_refused=True,
         on_commit="all",
         inherit_concurrency_key=True,
         inherit_retry=True,
         fresh_idempotency_keys=True,
         strict_signal_keys=True,
-        progress_resets_postponements=True,
     ),
 }
 NO_DEFAULTS = Defaults()
@@ -87,7 +87,11 @@ def default_timeout_advice(steps_restart_it: bool) -> str:
         ' give the handler a longer one, or "none"'
     )
     restart = ". With `steps_restart_timeout`, each stored step would restart it"
-    return advice if steps_restart_it else advice + restart
+    steps = (
+        ". Or make each part of the work a step: a step's result restarts this timeout, but a"
+        " checkpoint or a cursor doesn't"
+    )
+    return advice + (steps if steps_restart_it else restart)
 
 
 def defaults_of(name: str | None, **explicit: Any) -> Defaults:
@@ -97,6 +101,8 @@ def defaults_of(name: str | None, **explicit: Any) -> Defaults:
         raise ValueError(f"defaults must be the text {names}, not {name!r}{number_hint(name)}")
     given = {option: value for option, value in explicit.items() if value is not None}
     options = replace(NO_DEFAULTS if name is None else TABLES[name], **given)
+    if options.progress_resets_postponements and "progress_resets_postponements" not in given:
+        options = replace(options, guesses_progress=True)
     if options.timeout != NO_TIMEOUT and milliseconds(options.timeout, "timeout") <= 0:
         raise ValueError(f'timeout must be above zero, or "none", not {options.timeout}')
     return options

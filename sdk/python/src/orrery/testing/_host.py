@@ -27,6 +27,7 @@ from ._frozen import check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
 from ._lists import refuse_item
+from ._postponements import REMEDIES, Progress, passed_limit_line
 from ._requests import not_modelled
 from ._stored_job import StoredJob
 from ._submissions import submit
@@ -221,7 +222,7 @@ class Host:
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job
         kind, now_ms = end["kind"], job.agenda.now_ms
-        has_progress = self._note_progress(end)
+        progress = self._note_progress(end)
         if "rerun" in end:
             job.history.rerun(end["rerun"])
         if kind == "completed":
@@ -254,13 +255,13 @@ class Host:
             earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
             until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
             if until_ms != 0 or "pause" in end:  # Otherwise the library only needs a replay.
-                self._count_postponement(has_progress)
+                self._count_postponement(progress)
             job.schedule(max(earliest_ms, until_ms))
         else:
             job.schedule(now_ms)
 
-    def _note_progress(self, end: dict[str, Any]) -> bool:
-        """Tells whether the job has had progress, its own or that of its cooldown."""
+    def _note_progress(self, end: dict[str, Any]) -> Progress:
+        """Returns the progress that the job has had, its own or that of its cooldown."""
         job, passages, counts = self.job, self._jobs.passages, self.job.postponements
         key = job.request.get("concurrencyKey")
         checkpoint = job.history.checkpoint.get("checkpoint", "null")
@@ -271,28 +272,29 @@ class Host:
         has_progress = is_own or (self._pauses_others(end) and passages.has_new(place, counts))
         counts.passages_seen = passages.count
         counts.has_cooldown = self._pauses_others(end) or (counts.has_cooldown and not is_own)
-        if has_progress and self._jobs.defaults.progress_resets_postponements:
-            counts.count = 0
-        return has_progress
+        if not has_progress:
+            return "none"
+        is_only_checkpoint, defaults = is_own and not self._has_stored_step, self._jobs.defaults
+        if defaults.progress_resets_postponements:
+            is_guess = is_only_checkpoint or defaults.guesses_progress
+            counts.forgiven, counts.count = (counts.forgiven + counts.count if is_guess else 0), 0
+        return "checkpoint" if is_only_checkpoint else "work"
 
     def _pauses_others(self, end: dict[str, Any]) -> bool:
         return "pause" in end and (end["pause"] == "queue" or "concurrencyKey" in self.job.request)
 
-    def _count_postponement(self, has_progress: bool) -> None:
+    def _count_postponement(self, progress: Progress) -> None:
         counts = self.job.postponements
         counts.count += 1
         if counts.count > self._max_postponements:
-            remedy = (
-                "Its work was making progress: to count only postponements without progress, set"
-                " progress_resets_postponements"
-                if has_progress and counts.count > 1
-                else "Remove the cause, and retry the job"
-            )
+            remedy = REMEDIES[progress if counts.count > 1 else "none"]
             why = (
                 "the handler postponed the job more often than maxPostponements "
                 f"({self._max_postponements}) allows. {remedy}"
             )
             raise Refusal(422, why, name="TooManyPostponements")
+        if counts.count + counts.forgiven == self._max_postponements + 1:
+            self.job.log.append(passed_limit_line(self._max_postponements))
 
     def _fail(self, end: dict[str, Any]) -> None:
         job = self.job

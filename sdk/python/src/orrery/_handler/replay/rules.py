@@ -20,7 +20,10 @@ def broken_by_use(
         )
     remedy = "Give it key=, such as the item's id"
     if kind == "step":
-        remedy += ". If its function takes key or **kwargs itself, wrap that in a lambda"
+        remedy += (
+            ". If its function takes key or **kwargs itself, wrap that in a lambda, or write"
+            " orrery.StepWith(name, key=…) in place of the step's name"
+        )
     for around in () if outer is None else outer.outwards():
         if key_of(around.name) is not None:
             return (

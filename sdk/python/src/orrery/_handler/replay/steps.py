@@ -89,8 +89,10 @@ class Steps:
             doubtful = doubtful_keywords(name, function, kwargs)
             reserved = doubtful if attempt.reserves_step_keywords else []
             step = self._begin(*name_and_options(name, function, kwargs, reserved))
-            if not reserved:
-                for keyword in doubtful:
+            for keyword in doubtful:
+                if reserved:
+                    self._warn_of_lost_argument(step, str(name), keyword)
+                else:
                     self._warn_of_lost_option(step, keyword)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
@@ -374,13 +376,25 @@ class Steps:
         why = (
             f"because its function has **kwargs, and so got `{keyword}` itself. In place of the"
             f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
-            " the keyword is meant for the function. The worker's option reserve_step_keywords"
-            " keeps all such keywords with their steps"
+            " the keyword is meant for the function"
         )
         if self._attempt.handler._is_first_warning(f"lost {keyword} of {step.name}"):
             self.runs.log(f'the step "{step.name}" has no {keyword}, {why}')
         if keyword == "key" and step.turn > 1:
             self._attempt.warn(f'the step "{step.name}" is used again without a key, {why}')
+
+    def _warn_of_lost_argument(self, step: Step, name: str, keyword: str) -> None:
+        """Both cures that it names keep the step's key, so that running jobs find their results."""
+        line = (
+            f'the function of the step "{name}" doesn\'t get `{keyword}`, although it has **kwargs:'
+            " with reserve_step_keywords, the step has taken it. In place of the step's name, write"
+            f" orrery.StepWith(name, {keyword}=…). If the function needs `{keyword}`, also leave"
+            " it among the arguments, and otherwise remove it there"
+        )
+        if self._attempt.handler._is_first_warning(f"taken {keyword} of {name}"):
+            self.runs.log(line)
+        if step.stored is None and step.error is None:
+            self._attempt.explain_once(line)
 
     def _note_delivery(self, step: Step) -> None:
         if step.outer is None:
