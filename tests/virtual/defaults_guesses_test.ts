@@ -38,7 +38,7 @@ async function ledger(defaults: string | undefined, main: Run) {
 
 /** A job that is always refused, with `count` as its way to number the refusals. */
 async function refused(
-  config: object,
+  config: Record<string, unknown>,
   count: (ctx: HandlerContext, refusal: number) => Promise<unknown>,
   options: { readonly pause?: "queue"; readonly jobs?: number; readonly limit?: null } = {},
 ) {
@@ -52,7 +52,10 @@ async function refused(
     },
   }, config);
   for (let at = 0; at < jobs; at++) {
-    await client.submit("main", null, { id: `job-${at}`, maxPostponements: limit ?? undefined });
+    await client.submit("main", null, {
+      id: `job-${at}`,
+      ...(limit && { maxPostponements: limit }),
+    });
   }
   await pass("65s");
   const { state, error } = await client.job("job-0").get();

@@ -19,7 +19,9 @@ function usersOf(count: number, prefix = "user"): string[] {
 const ADVISED = { defaults: "0.10", jobs: { progressResetsPostponements: true } };
 
 /** `header`: the provider's `Retry-After`. By default, that is the rest of its period. */
-async function setup({ config = ADVISED, header }: { config?: object; header?: string } = {}) {
+async function setup(
+  { config = ADVISED, header }: { config?: Record<string, unknown>; header?: string } = {},
+) {
   const sent: string[] = [];
   const warnings: string[] = [];
   const sentIn = new Map<number, number>();

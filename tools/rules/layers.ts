@@ -118,10 +118,12 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/**"],
     mayImport: [
       "sdk/**",
+      "handler/attempt/declared.ts",
       "handler/attempt/item_options.ts",
       "handler/attempt/json_writer.ts",
       "handler/attempt/names.ts",
       "handler/attempt/plain_value.ts",
+      "runtime/compat_driver.ts",
       "runtime/whole_delay.ts",
     ],
   },
