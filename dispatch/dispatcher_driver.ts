@@ -44,7 +44,7 @@ export interface DispatcherOptions
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
   /** After a change, the system must be told that limits have changed. */
-  readonly pauses: Pick<NamedPauses, "holdsJobs" | "over">;
+  readonly pauses: Pick<NamedPauses, "holdsJobs" | "holds" | "over">;
   readonly remoteWorkers:
     & Runner
     & Pick<RemoteWorkers, "takeOver" | "registry" | "orphans" | "dispatcher">;
@@ -130,7 +130,7 @@ export class Dispatcher implements WakeAdmission {
     const { pauses } = this.#options;
     if (!pauses.holdsJobs) return false;
     const [queue, name] = [queueOfLane(lane) ?? "", handlerOfLane(lane)];
-    return pauses.over({ queue, name, concurrencyKey: keyOfLane(lane) }) !== undefined;
+    return pauses.holds({ queue, name, concurrencyKey: keyOfLane(lane) });
   }
 
   match(due: DueActors): void {

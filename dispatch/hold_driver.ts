@@ -2,6 +2,8 @@
  * Hold: slots that are reserved for due jobs, of which the first may have to wait for a permit (dispatch.Q5).
  * @module
  */
+import { isCommandLane } from "../actors/job/stored/indexing.ts";
+import { baseLane } from "../runtime/snapshot.ts";
 import type { NoRoom, WakeDecision } from "../runtime/wakeups/wake_admission.ts";
 import type { Slots } from "./slots.ts";
 
@@ -33,4 +35,18 @@ export function holdSlots(
     decision,
     release: () => isReserved ? slots.settled(lane) : slots.denied(lane),
   };
+}
+
+/** Tells whether the jobs of this due lane start although their namespace's slots are taken: Celery's commands do. */
+export function passesGroups(slots: Slots, dueIn: string): boolean {
+  return isCommandLane(dueIn) && slots.isLimitedOnlyByGroups(baseLane(dueIn));
+}
+
+/** Reserves `wanted` slots whatever the limits say. */
+export function forceSlots(
+  slots: Slots,
+  { lane, wanted }: { readonly lane: string; readonly wanted: number },
+): Hold {
+  slots.force(lane, wanted);
+  return { count: wanted, release: () => slots.settled(lane) };
 }

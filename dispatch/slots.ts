@@ -223,6 +223,14 @@ export class Slots {
     return concurrency !== null || shared === true || this.groupsOf(line).length > 0;
   }
 
+  /** Tells whether only the slots of its namespaces could refuse this lane. */
+  isLimitedOnlyByGroups(lane: string): boolean {
+    const line = laneWithoutKey(lane);
+    const { concurrency, shared } = this.#queues.limits.get(line) ?? OPEN;
+    return line === lane && concurrency === null && !shared && !this.isPaused(line) &&
+      this.groupsOf(line).length > 0;
+  }
+
   /** Tells whether a limit counts the attempts of this lane: its queue's, its key's or its group's. */
   countsAttempts(lane: string): boolean {
     const line = laneWithoutKey(lane);

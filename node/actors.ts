@@ -3,6 +3,7 @@
  * test nodes and the simulator all do it this way.
  * @module
  */
+import { isControlHandler } from "../actors/queue/own_traffic.ts";
 import { ARM_AHEAD_MS, LIMITER_KEYS_FAST_MAX, LIMITER_PARTS_MAX } from "../runtime/limits.ts";
 import { limitWarning } from "../runtime/telemetry/limit_warnings.ts";
 import type { FeatureNode } from "../actors/feature.ts";
@@ -69,7 +70,9 @@ export function hostActors(options: ActorsOptions): NodeActors {
   const { host, slots, claimant, pauses } = options;
   const { clock, log, nodes, system, events } = host;
   const isForWorkers: IsForWorkers = (job) =>
-    dispatcher.isForWorkers(job) || pauses.over(job)?.kind === "handler";
+    dispatcher.isForWorkers(job) || pauses.over(job)?.kind === "handler" ||
+    // In a lane of its own, which a pause of many queues leaves open.
+    job.name === "noop" && isControlHandler(job);
   const features = installFeatures({ ...options, isForWorkers });
   const toJob: AttemptsOptions["signal"] = (id, message, settle) =>
     system.signal({ kind: JOB_KIND, id }, message, settle as never);
@@ -126,7 +129,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
-    isPaused: (spec) => pauses.over(spec) !== undefined,
+    isPaused: (spec) => pauses.holds(spec),
     lastPassed: (spec, scope) => passages.lastPassed(spec, scope),
     isForWorkers,
     events,

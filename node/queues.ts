@@ -9,6 +9,7 @@ import { RECEIPT_KIND } from "../actors/job/collect/receipts_driver.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
 import { withKeptOutcomes } from "../actors/flow/upfront/storage.ts";
 import { namespacesOver, OWN_PREFIX } from "../actors/queue/namespaces.ts";
+import { controlKindOfQueue } from "../actors/queue/own_traffic.ts";
 import { type GroupsOf, Slots } from "../dispatch/slots.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import { JOB_KIND, keyOfLane, laneOf, queueOfLane } from "../actors/job/codec.ts";
@@ -109,7 +110,11 @@ export function applyQueues(
       undefined
   );
   const onChange = (changed?: readonly TimedTarget[]) => {
-    parts.slots.pauseWhere((line) => queues.isPaused(queueOfLane(line) ?? ""));
+    parts.slots.pauseWhere((line) => {
+      const queue = queueOfLane(line) ?? "";
+      return queues.isPaused(queue) &&
+        (controlKindOfQueue(queue) === undefined || queues.isPausedByName(queue));
+    });
     const timedWorkers = inForce.all("worker").map(({ name }) => name);
     parts.registry.setPaused(new Set([...workers.keys(), ...timedWorkers]));
     const isOnlyKeys = changed?.every(({ kind, place }) =>

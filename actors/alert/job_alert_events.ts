@@ -14,7 +14,7 @@ import { hasHold } from "../job/failure/hold.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
 import { traceparentOf } from "../job/job_trace.ts";
 import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
-import { OWN_PREFIX } from "../queue/namespaces.ts";
+import { isOwnTraffic } from "../queue/own_traffic.ts";
 import { type AlertEvent, type AlertKind, type AlertStatus, oneLine } from "./event.ts";
 import { RESOLVED_BY_SUCCESS } from "./schedule_alert_events.ts";
 
@@ -28,7 +28,7 @@ export function alertEventsOf(
   // A purged job has lost its labels.
   const job = after.purged ? before : after;
   const { spec } = job;
-  const isExempt = spec.queue.startsWith(OWN_PREFIX) && spec.queue !== RELAY_QUEUE; // (alert.AE2)
+  const isExempt = isOwnTraffic(spec) && spec.queue !== RELAY_QUEUE; // (alert.AE2)
   if (before === after || isExempt) return [];
   const events: AlertEvent[] = [];
   const trace = traceparentOf(spec);

@@ -8,6 +8,8 @@
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND, label } from "../job/codec.ts";
 import { stepRetriesIn } from "../job/waits/step_backoff.ts";
+import { isControlTally } from "../job/stored/indexing.ts";
+import { isRemoteControl } from "../queue/own_traffic.ts";
 import type { JobSubscriber } from "../job/events.ts";
 import type { Delta } from "./behaviour.ts";
 import type { Change } from "./job_stats.ts";
@@ -31,6 +33,8 @@ export class Recorder implements JobSubscriber {
   changed(events: readonly Change[]): void {
     for (const event of events) {
       const { atMs, before, after: { state, spec } } = event;
+      // A purged job has lost its payload.
+      if (isRemoteControl(before.spec)) continue;
       if (state !== before.state) this.#tableAt(atMs).of(spec.queue, spec.name).observe(event);
       const retries = stepRetriesIn(event);
       if (retries > 0) this.#tableAt(atMs).of(spec.queue, spec.name).retried += retries;
@@ -39,8 +43,8 @@ export class Recorder implements JobSubscriber {
 
   /** Counts the jobs among new actors that are due at once. */
   inserted(drafts: readonly Draft[], atMs: number): void {
-    for (const { kind, index: { labels } } of drafts) {
-      if (kind !== JOB_KIND || !labels.includes(PENDING)) continue;
+    for (const { kind, index: { labels, tally } } of drafts) {
+      if (kind !== JOB_KIND || !labels.includes(PENDING) || isControlTally(tally)) continue;
       this.#tableAt(atMs).of(valueOf(QUEUE, labels), valueOf(NAME, labels)).arrived++;
     }
   }

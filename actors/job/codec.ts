@@ -28,6 +28,7 @@ export {
   laneOf,
   laneOfJob,
   levelOfLane,
+  parseAnyTally,
   parseTally,
   PURGED_EXPIRE_AT_MS,
   queueNameOfLane as queueOfLane,

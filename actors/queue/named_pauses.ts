@@ -8,6 +8,7 @@
  */
 import { TimedPausesInForce } from "../timed_pause/in_force.ts";
 import type { TimedPause } from "../timed_pause/state.ts";
+import { controlKindOfQueue, isControlHandler } from "./own_traffic.ts";
 import { patternOver } from "./pauses.ts";
 
 export const PAUSE_KINDS = ["handler", "tenant", "worker"] as const;
@@ -69,9 +70,13 @@ export class NamedPauses {
     worker: new Map(),
   };
 
-  /** False: no handler and no tenant is paused. */
+  /** The patterns whose queues are all paused without an end. */
+  readonly pausedPatterns: Set<string> = new Set();
+
+  /** False: no handler, no tenant and no pattern is paused. */
   get holdsJobs(): boolean {
-    return this.#patterns.handler.size + this.#patterns.tenant.size > 0 ||
+    return this.pausedPatterns.size > 0 || this.timed.hasAny("queues") ||
+      this.#patterns.handler.size + this.#patterns.tenant.size > 0 ||
       this.timed.hasAny("handler") || this.timed.hasAny("tenant");
   }
 
@@ -93,6 +98,19 @@ export class NamedPauses {
     if (!this.holdsJobs) return undefined;
     return this.#find({ kind: "handler", name: name ?? "" }, queue) ??
       this.#find({ kind: "tenant", name: concurrencyKey ?? "" }, queue);
+  }
+
+  /**
+   * Tells whether the job's lane is paused. A queue of remote control stays open during a pause of many queues, so such
+   * a pause holds its other jobs here.
+   */
+  holds(job: PausableJob): boolean {
+    if (!this.holdsJobs) return false;
+    if (this.over(job) !== undefined) return true;
+    const { queue, name = "" } = job;
+    if (controlKindOfQueue(queue) === undefined || isControlHandler({ queue, name })) return false;
+    const timed = this.timed.over({ kind: "queues", name: "" }, queue);
+    return (timed ?? patternOver(this.pausedPatterns, queue)) !== undefined;
   }
 
   /** The ids of the workers that are paused without an end, with their patterns. */

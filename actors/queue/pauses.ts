@@ -4,6 +4,7 @@
  * Intuition: such a pause is stored, broadcast and backed up as the settings of a queue whose name is a pattern, `*` or
  * `acme.*`. No real queue can have that name. It is independent of each queue's own `paused`, so resuming all queues
  * leaves those paused that were paused one by one. The program's own queues are never paused: alerts still go out.
+ * Nor is Celery's remote control (own_traffic.ts): workers still answer, and hear of revocations.
  * @module
  */
 import { OWN_PREFIX } from "./namespaces.ts";

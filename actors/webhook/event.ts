@@ -7,7 +7,7 @@
  */
 import type { JobEvent } from "../job/events.ts";
 import type { JobState, JobStateName } from "../job/state.ts";
-import { OWN_PREFIX } from "../queue/namespaces.ts";
+import { isOwnTraffic } from "../queue/own_traffic.ts";
 import { webhookEventId } from "./ids.ts";
 
 /** One event: the job as the change left it, without payload and result, which may be large or secret. */
@@ -51,7 +51,7 @@ export function webhookEventOf(
   const hasProgress = before.progress !== after.progress && after.progress !== null;
   if (progressOnly && !hasProgress && before.status === after.status) return;
   const { spec, createdAtMs } = after;
-  if (spec.queue.startsWith(OWN_PREFIX)) return;
+  if (isOwnTraffic(spec)) return;
   const { runAtMs, startedAtMs, finishedAtMs, progress, maxAttempts, state } = after;
   const last = after.running ?? after.attempts.at(-1);
   return {

@@ -31,6 +31,16 @@ Deno.test("webhookEventOf() tells progress apart, and nothing of what is neither
   assert.equal(webhookEventOf(jobEventOf(own)), undefined);
 });
 
+Deno.test("webhookEventOf() leaves out Celery's remote control, but no other job of its queue", () => {
+  const isTold = (name: string) => {
+    const payload = '{"ids":["7"],"exchange":"celery.pidbox"}';
+    const spec = specOf({ name, payload, queue: "celery.revocations" });
+    const change = { before: jobIn("running", { spec }), after: jobIn("completed", { spec }) };
+    return webhookEventOf(jobEventOf(change)) !== undefined;
+  };
+  assert.deepEqual(["noop", "echo"].map(isTold), [false, true]);
+});
+
 Deno.test("matchesFilter() asks for a state, and for patterns of queue, name and tag", () => {
   const news = webhookEventSample();
   const cases: [Partial<WebhookFilter>, boolean][] = [

@@ -6,6 +6,7 @@ import type { BegunReport, StepTimes } from "../../actors/job/attempt/step_start
 import type { NamedTexts } from "../../actors/job/spec.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
+import { isCommandName, isControlHandler } from "../../actors/queue/own_traffic.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { PoolFront } from "../../runtime/wakeups/wake_admission.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
@@ -276,8 +277,20 @@ export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
 /** Tells whether the worker takes such jobs. */
 export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
   const { fallback, queues, key } = worker;
+  const isCommand = isCommandName(name) && (fallback || isControlHandler({ name, queue }));
+  if (isCommand && !takesCommands(worker)) return false; // (queue.OT1)
   const hasName = fallback
     ? key.handlers?.includes(name) ?? true
     : handlerOf(worker, name) !== undefined;
   return hasName && (queues?.includes(queue) ?? true) && covers(key.namespaces, queue);
+}
+
+/** Tells whether this is the part of a Celery worker that takes the commands of remote control, and nothing else. */
+export function takesCommands({ handlers, queues, fallback, name }: WorkerInfo): boolean {
+  if (fallback || handlers.length !== 1 || queues?.length !== 1) return false;
+  const handler = handlers[0]!;
+  // The library cuts a long name off.
+  const hasName = name !== null && (name.endsWith(" (remote control)") || name.length === 200);
+  return hasName && handler.schedule === undefined && isCommandName(handler.name) &&
+    isControlHandler({ name: handler.name, queue: queues[0]! });
 }

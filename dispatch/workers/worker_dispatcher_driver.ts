@@ -12,7 +12,7 @@ import { fnv1a, type InstanceId } from "../../runtime/ids.ts";
 import { ChurnMap, ChurnSet } from "../../runtime/memory/churn_map.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { DueActors, NoRoom, Run } from "../../runtime/wakeups/wake_admission.ts";
-import { holdSlots } from "../hold_driver.ts";
+import { forceSlots, holdSlots, passesGroups } from "../hold_driver.ts";
 import type { Matching, Reservation } from "../runner.ts";
 import type { Slots } from "../slots.ts";
 import type { WaitCause } from "../wait_causes_driver.ts";
@@ -325,7 +325,8 @@ export class WorkerDispatcher {
     const known = this.#chars.size === 0 ? 0 : this.#chars.get(laneWithoutKey(run[0].lane)) ?? 0;
     // A large one fills its answer.
     const chars = isLarge ? ANSWER_CHARS_MAX : known;
-    const { name = "", concurrency = Infinity } = slots.tightestOf(lane) ?? {};
+    const isExempt = passesGroups(slots, run[0].lane);
+    const { name = "", concurrency = Infinity } = !isExempt && slots.tightestOf(lane) || {};
     const under = take.wokenUnder?.get(name) ?? 0;
     const share = Math.ceil(Math.max(1, concurrency) * part) - under; // (worker.T5)
     const wanted = Math.min(
@@ -334,7 +335,9 @@ export class WorkerDispatcher {
       jobs.level || probation ? 1 : Infinity,
     );
     if (isLarge && wanted > 0 && !histories.admits(run[0])) return "no-key";
-    const hold = wanted > 0 ? holdSlots(slots, { lane, wanted }) : slots.check(lane) ?? "pass";
+    const hold = wanted > 0
+      ? (isExempt ? forceSlots : holdSlots)(slots, { lane, wanted })
+      : !isExempt && slots.check(lane) || "pass";
     if (typeof hold === "string") {
       if (isLarge) histories.withdrawn(run[0].id);
       const isTooLarge = hold === "pass" && share > 0 && take.roomFor(run, 0) > 0;

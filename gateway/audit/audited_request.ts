@@ -4,7 +4,8 @@
  */
 import type { Context } from "../../deps.ts";
 import type { Principal } from "../../services/access/permissions.ts";
-import { isWork, isWrite } from "../auth/access_requirements.ts";
+import { type AccessRequirement, isWork, isWrite } from "../auth/access_requirements.ts";
+import { exemptionOf } from "../auth/control_requests.ts";
 import { addressOf } from "../http/connection.ts";
 import type { Problem } from "../http/problem.ts";
 import type { Route } from "../http/route.ts";
@@ -23,17 +24,18 @@ interface Answered {
 
 /**
  * Writes a line for every write, and for every read by a key with `auditReads`, even if denied.
- * Requests of workers are written only if they are denied.
+ * Requests of workers, and the routine of Celery's remote control, are written only if they are denied.
  */
 export function auditRequest(
   audit: Audit,
   { id, access }: Route,
   { context, principal, response, problem }: Answered,
 ): void {
-  if (!(isWrite(access) || principal?.auditReads) || !audit.isOn) return;
-  // A worker makes thousands of requests.
-  if (isWork(access) && response.status !== 401 && response.status !== 403) return;
+  if (!isAudited(access, principal) || !audit.isOn) return;
   const { path, raw } = context.req;
+  // Both make thousands of requests.
+  const isRoutine = isWork(access) || exemptionOf(raw) === "routine";
+  if (isRoutine && response.status !== 401 && response.status !== 403) return;
   audit.record({
     who: principal?.name ?? null,
     ...(principal?.person && { subject: principal.person.subject }),
@@ -44,4 +46,9 @@ export function auditRequest(
     ...notesOf(raw),
     ...originOf(raw.headers, addressOf(context)),
   });
+}
+
+/** Tells whether the audit log has such a request of this caller, unless it is routine. */
+export function isAudited(access: AccessRequirement, principal: Principal | null): boolean {
+  return isWrite(access) || principal?.auditReads === true;
 }

@@ -14,7 +14,9 @@ import { type Context, Hono } from "../../deps.ts";
 import { type MemoryBudget, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import type { Audit } from "../audit/audit.ts";
-import { auditRequest } from "../audit/audited_request.ts";
+import { auditRequest, isAudited } from "../audit/audited_request.ts";
+import { isWork } from "../auth/access_requirements.ts";
+import { admitControl, exemptionOf } from "../auth/control_requests.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
 import { isWriteOnly, writeOnlyResponse } from "../auth/write_only_response.ts";
 import type { Deadlines } from "./deadlines.ts";
@@ -99,7 +101,8 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono {
 /** Runs a route if the guard allows it (http.M1), and turns what it returns or throws into a response. */
 function handler(route: Route, options: MountOptions): (context: Context) => Promise<Response> {
   const { guard, audit, routed, budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
-  const call = withRoomFor(route, (incoming: Incoming) => callHandler(route, incoming));
+  const admitting = withControlRequests(route, audit);
+  const call = withRoomFor(route, (incoming: Incoming) => callHandler(admitting, incoming));
   const conclude = (
     answer: Response | Problem,
     { context, caller: { principal }, misplaced }: Concluded,
@@ -113,7 +116,7 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
   return async (context) => {
     routed?.(route.method, route.path);
     const { raw } = context.req;
-    const checked = guard.authorize(raw.headers, route.access);
+    const checked = guard.authorize(raw.headers, admitting.access);
     const caller = checked instanceof Promise ? await checked : checked; // (auth.U2)
     if (caller instanceof DeniedCaller) return conclude(caller.problem, { context, caller });
     const misplaced = misplacedFieldsOf(route, raw.url);
@@ -137,7 +140,28 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
     } finally {
       if (!(result instanceof LateAnswer)) memory.release();
     }
+    // An invalid request has never been asked whether it is remote control.
+    if (caller.overRate && !isWork(route.access) && exemptionOf(raw) === undefined) {
+      answer = caller.overRate.refusal;
+    }
     return conclude(answer, incoming);
+  };
+}
+
+/** The route, which first finds out whether a request is Celery's remote control, if that matters. */
+function withControlRequests(route: Route, audit: Audit | undefined): Route {
+  const { remoteControl, access, handle } = route;
+  if (remoteControl === undefined || typeof access !== "object") return route;
+  const handleAfterAsking: Route["handle"] = async (request, caller) =>
+    await admitControl(request.raw, caller, await remoteControl(request, caller)) ??
+      await handle(request, caller);
+  return {
+    ...route,
+    access: { ...access, hasReserves: true },
+    handle: (request, caller) =>
+      caller.overRate || audit?.isOn && isAudited(access, caller.principal)
+        ? handleAfterAsking(request, caller)
+        : handle(request, caller),
   };
 }
 

@@ -9,6 +9,7 @@
 import type { Context, z } from "../../deps.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { AccessRequirement, Caller } from "../auth/access_requirements.ts";
+import type { Exemption } from "../auth/control_requests.ts";
 import { check, refused } from "../schemas/validate.ts";
 import { type BodyReader, MISSING, type ReadNumbers } from "./body.ts";
 import type { LateAnswer } from "./late_answer.ts";
@@ -129,6 +130,11 @@ export interface Route extends Declaration {
   readonly headers?: Headers;
   readonly body?: RouteBody;
   readonly responses: Responses;
+  /** Present: Celery's remote control uses this route. It tells whether a request is of that. */
+  readonly remoteControl?: (
+    request: RouteRequest,
+    caller: Caller,
+  ) => Exemption | Promise<Exemption>;
   /** `caller` brings the services that he may use: what is asked for somebody goes through those. */
   readonly handle: (request: RouteRequest, caller: Caller) => unknown;
 }
@@ -152,6 +158,10 @@ export function route<
     readonly headers?: Read;
     readonly body?: RouteBody<Body>;
     readonly responses: Declared;
+    readonly remoteControl?: (
+      request: RouteRequest<z.output<Params>, z.output<Query>, HeadersRead<Read>, z.output<Body>>,
+      caller: Caller,
+    ) => Exemption | Promise<Exemption>;
     readonly handle: (
       request: RouteRequest<z.output<Params>, z.output<Query>, HeadersRead<Read>, z.output<Body>>,
       caller: Caller,

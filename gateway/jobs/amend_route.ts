@@ -15,6 +15,7 @@ import { jobId } from "../schemas/fields.ts";
 import { given } from "../schemas/validate.ts";
 import { jobShape, payloadText } from "./job_request.ts";
 import { jobJson, jobResponseSchema } from "./job_view.ts";
+import { eventLogExemption } from "./remote_control.ts";
 
 const LINES_MAX = 100;
 
@@ -67,6 +68,8 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
           "awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened",
       },
     },
+    remoteControl: ({ params: { id }, body }, caller) =>
+      Object.keys(body).join() === "log" ? eventLogExemption(id, caller) : undefined,
     handle: async ({ params: { id }, body }, { jobs }) => {
       const payload = body.payload === undefined
         ? undefined

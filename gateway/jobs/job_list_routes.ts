@@ -8,6 +8,7 @@
  * @module
  */
 import { JOB_STATES, type JobStateName } from "../../actors/job/state.ts";
+import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
@@ -20,6 +21,7 @@ import {
 } from "./job_responses.ts";
 import { countsQuery, filterShape, jobFilter, jobListQuery, matchesQuery } from "./job_filter.ts";
 import type { JobService } from "../../services/jobs/service.ts";
+import { listExemption } from "./remote_control.ts";
 import { jobText } from "./job_view.ts";
 import { iso } from "../schemas/moment.ts";
 import { openCursor, sealCursor } from "../routes/cursor.ts";
@@ -43,6 +45,7 @@ function listRoute(clock: Clock): Route {
       "only a null cursor ends the list. `previous` pages backwards, and also reaches jobs " +
       "created since the first page.",
     query: jobListQuery,
+    remoteControl: ({ query, raw }) => listExemption(query, raw),
     responses: { 200: { description: "A page", schema: jobPageResponseSchema } },
     handle: async ({ query }, { jobs }) => {
       const { order = "newest", limit = LIST_LIMIT_DEFAULT, cursor, before } = query;
@@ -157,7 +160,10 @@ async function counts(
   const states = zeros();
   const queues: [string, Record<JobStateName, number>][] = [];
   let total = 0;
-  for (const [queue, byState] of await jobs.counts(waits ? "waiting" : undefined)) {
+  const all = only !== undefined && !waits && controlKindOfQueue(only) !== undefined
+    ? await withRemoteControl(jobs, only)
+    : await jobs.counts(waits ? "waiting" : undefined);
+  for (const [queue, byState] of all) {
     if (only !== undefined && queue !== only) continue;
     const counted = zeros();
     for (const [state, count] of byState) {
@@ -169,6 +175,15 @@ async function counts(
   }
   queues.sort(([a], [b]) => (a < b ? -1 : 1));
   return { states, queues: Object.fromEntries(queues), total };
+}
+
+/** The counts of one queue, including the jobs that other counts leave out. */
+async function withRemoteControl(
+  jobs: JobService,
+  queue: string,
+): ReturnType<JobService["counts"]> {
+  const { states } = await jobs.matches({ filter: { queue } });
+  return new Map(states.size === 0 ? [] : [[queue, states]]);
 }
 
 function zeros(): Record<JobStateName, number> {

@@ -6,6 +6,8 @@
  * of its own: whoever does not know it, an older node or a proxy that drops queries, refuses it instead of cancelling.
  * @module
  */
+import type { JobSpec } from "../../actors/job/spec.ts";
+import { controlKindOf, isControlChange } from "../../actors/queue/own_traffic.ts";
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { CommandOutcome, RetryOptions } from "../../services/jobs/requests.ts";
@@ -16,6 +18,7 @@ import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax, LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
+import { eventLogExemption, jobExemption } from "./remote_control.ts";
 import { jobId } from "../schemas/fields.ts";
 import { changeWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { given } from "../schemas/validate.ts";
@@ -77,6 +80,7 @@ function getRoute(clock: Clock): Route {
     id: "getJob",
     tag: "jobs",
     summary: "Get a job",
+    remoteControl: ({ params: { id } }, caller) => eventLogExemption(id, caller),
     params: jobParams,
     responses: { 200: { description: "The job", schema: jobResponseSchema } },
     handle: async ({ params: { id } }, { jobs }) => {
@@ -94,6 +98,8 @@ function cancelRoute(clock: Clock): Route {
     id: "cancelJob",
     tag: "jobs",
     summary: "Cancel a job",
+    remoteControl: ({ params: { id } }, caller) =>
+      jobExemption(id, caller, (job) => controlKindOf(job) === "replies"),
     params: jobParams,
     responses: CANCELLED,
     handle: async ({ params: { id } }, { jobs }) =>
@@ -219,6 +225,12 @@ function updateRoute(clock: Clock, valueBytesMax: number): Route {
         description: "The job is running or finished, or would expire before its new start time",
       },
     },
+    remoteControl: ({ params: { id }, body }, caller) => {
+      if (body.delay === undefined || body.payload !== undefined) return undefined;
+      const changes = jobChangesOf(body, { nowMs: clock.wallMs(), valueBytesMax });
+      const isRoutine = (job: JobSpec) => !("errors" in changes) && isControlChange(job, changes);
+      return (body.tags ? jobExemption : eventLogExemption)(id, caller, isRoutine);
+    },
     handle: async ({ params: { id }, body, sent, raw }, caller) => {
       const nowMs = clock.wallMs();
       const changes = jobChangesOf(body, { nowMs, valueBytesMax });
@@ -284,6 +296,7 @@ function logsRoute(): Route {
     id: "getJobLogs",
     tag: "jobs",
     summary: "Get a job's log",
+    remoteControl: ({ params: { id } }, caller) => eventLogExemption(id, caller),
     params: jobParams,
     query: logQuery,
     responses: {

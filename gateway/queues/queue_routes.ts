@@ -14,6 +14,7 @@ import {
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
 import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
+import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import {
   detachWarning,
   isSetByConfiguration,
@@ -179,6 +180,9 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       const texts = [
         ...isDetached ? [detachWarning(settings, configured)] : answer.warnings ?? [],
         ...forMs !== undefined && settings.paused ? [endlessWarning(`queue "${name}"`)] : [],
+        ...(paused || forMs) && controlKindOfQueue(name) === "commands"
+          ? [controlWarning(name)]
+          : [],
         ...settings.perKey.ordered && !now.perKey.ordered
           ? await lateOrderWarnings(name, jobs)
           : [],
@@ -186,6 +190,11 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       return { ...answer, ...(texts.length > 0 && { warnings: texts }) };
     },
   });
+}
+
+function controlWarning(queue: string): string {
+  return `the queue ${queue} carries Celery's remote control: until it is resumed, workers answer ` +
+    "no ping, and running workers hear of no revocation; pausing all queues would spare it";
 }
 
 /** For a queue that has just become ordered. */

@@ -42,7 +42,12 @@ import {
   WAIT_PAYLOAD_CHARS_MAX,
 } from "../../actors/job/attempt/waits.ts";
 import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../dispatch/workers/limits.ts";
-import { type Report, scheduleQueueOf, type WorkerInfo } from "../../dispatch/workers/protocol.ts";
+import {
+  type Report,
+  scheduleQueueOf,
+  takesCommands,
+  type WorkerInfo,
+} from "../../dispatch/workers/protocol.ts";
 import { z } from "../../deps.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
@@ -499,7 +504,8 @@ function keyOf({ name, namespaces, limits }: Principal): WorkerKey {
 }
 
 /** A worker that names what its key doesn't allow would wait for these jobs in vain. */
-function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
+function denialOf(worker: WorkerInfo): Problem | null {
+  const { key, queues, handlers } = worker;
   const named = [...queues ?? [], ...handlers.flatMap(({ queue }) => queue ?? [])];
   const queue = named.find((one) => !covers(key.namespaces, one));
   if (queue !== undefined) return forbidden(`the queue ${queue} is outside the key's namespaces`);
@@ -512,6 +518,7 @@ function denialOf({ key, queues, handlers }: WorkerInfo): Problem | null {
         "which is outside the key's namespaces: declare a queue for the handler",
     );
   }
+  if (takesCommands(worker)) return null;
   const handler = handlers.find(({ name }) => key.handlers?.includes(name) === false);
   return handler ? forbidden(`the key doesn't allow the handler ${handler.name}`) : null;
 }

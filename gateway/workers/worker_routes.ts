@@ -2,10 +2,17 @@
  * WorkerRoutes: `POST /work`, which is all that remote workers need, and `GET /workers`.
  * @module
  */
+import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { z } from "../../deps.ts";
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
-import type { Report, SlowRequest, Verdict, WorkerInfo } from "../../dispatch/workers/protocol.ts";
+import {
+  type Report,
+  type SlowRequest,
+  takesCommands,
+  type Verdict,
+  type WorkerInfo,
+} from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { Principal } from "../../services/access/permissions.ts";
@@ -26,6 +33,7 @@ import {
 } from "./work_request.ts";
 import { parseWork } from "./declared_payloads.ts";
 import { startPulses } from "./pulses.ts";
+import { admitControl } from "../auth/control_requests.ts";
 import { takeReserve } from "./rate_reserves.ts";
 import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
@@ -86,6 +94,9 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
       tag: "operations",
       summary: "List the connected workers, and the jobs that wait without one",
       responses: { 200: { description: "Of the whole cluster", schema: workerListSchema } },
+      // The library names its queue only for this: the answer has all workers.
+      remoteControl: ({ context }) =>
+        controlKindOfQueue(context.req.query("queue") ?? "") === "commands" ? "audited" : undefined,
       handle: async (_request, { principal }) =>
         workerListView(await parts.workers.list(principal.namespaces)),
     }),
@@ -124,8 +135,14 @@ function workRoute(parts: WorkerRouteParts): Route {
       const beganMs = clock.monotonicMs();
       const { heartbeat, reports = [] } = request.body;
       const hasReports = reports.length > 0;
-      if (overRate !== undefined && heartbeat === undefined && !hasReports) return overRate.refusal;
       const worker = declarations.read(request.body.worker, principal);
+      if (overRate !== undefined && !(worker instanceof Problem) && takesCommands(worker)) {
+        return admitControl(request.raw, { overRate }, "routine")
+          .then(async (refusal) =>
+            refusal ?? await answerWork(request, { worker, principal, beganMs })
+          );
+      }
+      if (overRate !== undefined && heartbeat === undefined && !hasReports) return overRate.refusal;
       // Only this answer makes a worker repeat its heartbeat with the whole declaration.
       if (worker === UNKNOWN_DECLARATION) return UNKNOWN_DECLARATION;
       if (worker instanceof Problem) return overRate?.refusal ?? worker;

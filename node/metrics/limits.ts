@@ -2,6 +2,7 @@
  * Limits of metrics: the number of series, and how often the store is read.
  * @module
  */
+import { isCommandName } from "../../actors/queue/own_traffic.ts";
 
 /** Queues that have series of their own; the others share those of {@link OTHER}. */
 export const QUEUES_SHOWN_MAX = 50;
@@ -10,11 +11,9 @@ export const PAIRS_SHOWN_MAX = 100;
 /** The label for everything beyond the bounds. */
 export const OTHER = "other";
 
-const CELERY_CONTROL = /^celery-control:[0-9a-f]{12}$/;
-
 /** The label of a handler. Each start of a Celery worker invents a name for remote control; these share one label. */
 export function handlerLabel(name: string): string {
-  return CELERY_CONTROL.test(name) ? "celery-control:*" : name;
+  return isCommandName(name) ? "celery-control:*" : name;
 }
 
 /** The store is read at most this often, ms, however many scrapers there are. */

@@ -9,6 +9,7 @@
  * @module
  */
 import { HANDLER_LANE_LABELS, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
+import { withoutControlMarks } from "../../actors/job/stored/indexing.ts";
 import type { DueReader } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
@@ -133,7 +134,7 @@ export class QueueMetrics {
     const { clock, store, registry } = this.#options;
     const counts = new Map<string, Map<JobStateName, number>>();
     for (const queue of registry.queues()) counts.set(queue, new Map());
-    const tallies = await store.tallies(JOB_KIND);
+    const tallies = withoutControlMarks(await store.tallies(JOB_KIND));
     for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
       if (parsed === undefined) continue;

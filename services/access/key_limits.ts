@@ -5,13 +5,19 @@
  * the affair of scopes and namespaces. How many jobs wait is looked at where jobs are made (actors/job/quota): they carry
  * what they are held to.
  *
- * Invariants: access.KL1. No request of the key makes a job of another name run. access.KL2. Its jobs, those of its
+ * Invariants: access.KL1. No request of the key makes a job of another name run, except Celery's remote control, which
+ * runs no work (queue.OT1). access.KL2. Its jobs, those of its
  * schedules and flows, and what their handlers submit, know the key's limits.
  * @module
  */
 import { readFlowJob } from "../../actors/flow/codec.ts";
 import { jobsOfPlan, withJobs } from "../../actors/flow/spec.ts";
-import type { JobLimits } from "../../actors/job/spec.ts";
+import type { JobLimits, JobSpec } from "../../actors/job/spec.ts";
+import {
+  isControlAmendment,
+  isControlChange,
+  isRemoteControl,
+} from "../../actors/queue/own_traffic.ts";
 import { jobsOf, withEachJob } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import { decorate } from "../decorate.ts";
@@ -56,15 +62,16 @@ function limitedJobs(
   { assertHandler, limits }: KeyRestrictions,
 ): JobService {
   const { handlers } = limits;
-  const demandOf = async (id: string) => {
+  const demandOf = async (id: string, isExempt?: (spec: JobSpec) => boolean) => {
     const record = handlers === null ? undefined : await jobs.get(id);
-    if (record !== undefined) assertHandler(record.job.spec.name);
+    if (record !== undefined && !isExempt?.(record.job.spec)) assertHandler(record.job.spec.name);
   };
   const limit = <Terms extends RetryOptions>(terms: Terms): Terms =>
     terms.resumesFlow && handlers !== null ? { ...terms, allowedHandlers: handlers } : terms;
   return decorate(jobs, {
     submitAll: layer((submission: Submission) => {
-      assertHandler(submission.spec.name);
+      const isExempt = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
+      if (!isExempt) assertHandler(submission.spec.name);
       return { ...submission, spec: { ...submission.spec, limits } };
     }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
@@ -72,11 +79,11 @@ function limitedJobs(
       return await jobs.command(id, command, terms && limit(terms));
     },
     update: async (id, changes, asked) => {
-      await demandOf(id);
+      await demandOf(id, (spec) => isControlChange(spec, changes));
       return await jobs.update(id, changes, asked);
     },
     amend: async (id, amendment, asked) => {
-      await demandOf(id);
+      await demandOf(id, (spec) => isControlAmendment(spec, amendment));
       return await jobs.amend(id, amendment, asked);
     },
     signal: async (id, signal) => {

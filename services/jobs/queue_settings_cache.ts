@@ -73,7 +73,7 @@ export class QueueSettingsCache {
   readonly pauses: NamedPauses = new NamedPauses();
   readonly #configured: ReadonlyMap<string, QueueSettings>;
   readonly #settings: Map<string, QueueSettings>;
-  readonly #pausedPatterns = new Set<string>();
+  readonly #pausedPatterns = this.pauses.pausedPatterns;
   readonly #listeners = new Set<Listener>();
 
   constructor(
@@ -130,6 +130,12 @@ export class QueueSettingsCache {
   /** Whether due jobs of the queue must wait. */
   isPaused(name: string): boolean {
     return this.isPausedUntilResumed(name) || this.pauses.timed.overQueue(name) !== undefined;
+  }
+
+  /** Whether the queue has a pause that names it, which holds Celery's remote control too. */
+  isPausedByName(name: string): boolean {
+    return this.#settings.get(name)?.paused === true ||
+      this.pauses.timed.over({ kind: "queue", name }, name) !== undefined;
   }
 
   /** Whether the queue has a pause other than a cooldown. */

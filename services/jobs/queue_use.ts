@@ -2,7 +2,7 @@
  * QueueUse: what of a queue's limits is in use, on all nodes, as the store has it.
  * @module
  */
-import { JOB_KIND, parseTally } from "../../actors/job/codec.ts";
+import { JOB_KIND, parseAnyTally } from "../../actors/job/codec.ts";
 import { decodeLimiter } from "../../actors/limiter/codec.ts";
 import { limiterId } from "../../actors/limiter/ids.ts";
 import { startsWithin } from "../../actors/limiter/rate_window.ts";
@@ -22,7 +22,7 @@ export async function readQueueUse(
   if (running === undefined) {
     running = 0;
     for (const [tally, count] of await system.tallies(JOB_KIND)) {
-      const parsed = parseTally(tally);
+      const parsed = parseAnyTally(tally);
       if (parsed?.queue === name && parsed.state === "running") running += count;
     }
   }

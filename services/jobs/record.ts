@@ -2,6 +2,7 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
+import { isControlHandler } from "../../actors/queue/own_traffic.ts";
 import { blockersOf } from "../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
@@ -88,11 +89,15 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     const detail = `queue "${queue}" is paused, because its stored settings can't be read`;
     return { reason: "queue-paused", detail };
   }
-  if (queues.isPausedUntilResumed(queue)) {
+  const isControl = isControlHandler(job.spec);
+  if (isControl && queues.isPausedByName(queue)) {
+    return { reason: "queue-paused", detail: pauseDetail(queue, undefined) };
+  }
+  if (!isControl && queues.isPausedUntilResumed(queue)) {
     return { reason: "queue-paused", detail: pauseDetail(queue, queues.pausedBy(queue)) };
   }
   const timed = queues.pauses.timed.overQueue(queue);
-  if (timed !== undefined) {
+  if (!isControl && timed !== undefined) {
     const pattern = timed.kind === "queues" ? timed.place : undefined;
     return { reason: "queue-paused", detail: pauseDetail(queue, pattern) + endDetail(timed) };
   }

@@ -1,7 +1,9 @@
 /** Real Celery with Orrery as its broker. The cases are in sdk/python/tests/with_celery/. */
+import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { RedisProcess } from "../support/redis_process.ts";
+import { Workspace } from "../support/workspace.ts";
 import { LANGUAGES, PYTHON, pythonWith, run } from "./conformance/languages.ts";
 
 const FOLDER = `${PYTHON}/tests/with_celery`;
@@ -19,9 +21,41 @@ async function pytest(version: string, files: string[], env: Record<string, stri
 for (const version of ["oldest", "newest"]) {
   Deno.test(`the ${version} Celery works as on Redis`, { ignore }, async () => {
     await using rig = await ClusterRig.start(["a"]);
-    await pytest(version, ["--ignore=test_crashes.py"], { ORRERY_URL: rig.nodes[0]!.process.url });
+    await pytest(version, ["--ignore=test_crashes.py", "--ignore=test_limited_key.py"], {
+      ORRERY_URL: rig.nodes[0]!.process.url,
+    });
   });
 }
+
+Deno.test(
+  "Celery's remote control works with a limited key, and isn't audited",
+  { ignore },
+  async () => {
+    const [key, adminKey] = ["k", "a"].map((letter) => letter.repeat(40)) as [string, string];
+    const builtIn = [
+      ...["accumulate", "backend_cleanup", "chain", "chord", "chord_unlock", "chunks", "group"],
+      ...["map", "starmap"],
+    ];
+    const keys = [{
+      name: "admin",
+      sha256: hashOfKey(adminKey),
+      scopes: ["read", "write", "admin"],
+    }, {
+      name: "shop",
+      sha256: hashOfKey(key),
+      scopes: ["read", "write", "work"],
+      namespaces: ["shop"],
+      handlers: [...builtIn.map((name) => `celery:celery.${name}`), "celery:wait"],
+      waitingMax: 1,
+    }];
+    await using workspace = await Workspace.create({
+      config: { security: { keys, audit: "file:audit.log" }, namespaces: { shop: { slots: 1 } } },
+    });
+    const { url } = await workspace.start();
+    const env = { ORRERY_URL: url, ORRERY_KEY: key, ADMIN_KEY: adminKey };
+    await pytest("newest", ["test_limited_key.py"], { ...env, AUDIT: workspace.path("audit.log") });
+  },
+);
 
 Deno.test("Celery loses no task when processes are killed", { ignore }, async () => {
   await using rig = await ClusterRig.start(["a", "b"]);

@@ -11,6 +11,7 @@ import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
 import type { JobState } from "../../job/state.ts";
 import { OWN_PREFIX } from "../../queue/namespaces.ts";
+import { isOwnTraffic } from "../../queue/own_traffic.ts";
 import type { AlertEvent, EndCounts } from "../event.ts";
 import { type AlertRule, concerns } from "../rule.ts";
 import { BacklogMonitor, type QueueDepths, type RuleEvent } from "./backlog_monitor.ts";
@@ -84,7 +85,7 @@ export class MonitorDriver {
 
   /** A job came to its end here. */
   ended({ state, spec }: JobState): void {
-    if (this.#ratesOf.length === 0 || spec.queue.startsWith(OWN_PREFIX)) return;
+    if (this.#ratesOf.length === 0 || isOwnTraffic(spec)) return;
     if (state !== "completed" && state !== "failed") return;
     if (!this.#isRated(spec.queue)) return;
     const counts = this.#ends.get(spec.queue) ?? { ok: 0, failed: 0 };

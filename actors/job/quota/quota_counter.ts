@@ -15,10 +15,12 @@
  */
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { covers, namespacesOver } from "../../queue/namespaces.ts";
+import { isRemoteControl } from "../../queue/own_traffic.ts";
 import { parseTally } from "../codec.ts";
 import { queueOfReceipts, RECEIPT_BYTES } from "../collect/receipt_tally.ts";
 import type { JobSpec } from "../spec.ts";
 import { bytesOfCaller } from "../stored/indexing.ts";
+import { ControlBounds } from "./control_bounds.ts";
 
 /** The storage quota of a namespace's jobs. */
 export interface StorageQuota {
@@ -33,7 +35,10 @@ export function strictNamespacesOf(storage: readonly StorageQuota[]): string[] {
 }
 
 /** The fields of a job that decide about its quotas. */
-export type RequestedJob = SizedJob & Pick<JobSpec, "namespaces" | "limits">;
+export type RequestedJob = SizedJob & Pick<JobSpec, "namespaces" | "limits"> & {
+  /** It is Celery's remote control, and comes alone. It has bounds instead of quotas (control_bounds.ts). */
+  readonly isControl?: true;
+};
 
 /** An exceeded quota. */
 export interface QuotaExceeded {
@@ -103,25 +108,29 @@ export class QuotaCounter {
   /** MiB by namespace. */
   readonly #storage: ReadonlyMap<string, number>;
   readonly #strict: readonly string[];
+  readonly #control: ControlBounds;
 
   constructor(storage: readonly StorageQuota[]) {
+    this.#control = new ControlBounds(storage.map(({ namespace }) => namespace));
     this.#strict = strictNamespacesOf(storage);
     this.#storage = new Map(storage.map(({ namespace, mib }) => [namespace, mib]));
   }
 
   /** Tells whether there is a quota for this job (quota.QB1). */
-  holds({ queue, limits }: Omit<RequestedJob, "payload">): boolean {
-    return typeof limits?.waitingMax === "number" ||
+  holds({ queue, limits, isControl }: Omit<RequestedJob, "payload">): boolean {
+    return isControl || typeof limits?.waitingMax === "number" ||
       this.#limitedOver(queue).length > 0;
   }
 
   /** A count begins. */
   begin(): void {
+    this.#control.begin();
     this.#since = new Map();
   }
 
   /** Takes a count: jobs and the receipts of items, by tally. */
   counted(tallies: ReadonlyMap<string, number>): void {
+    this.#control.counted(tallies);
     this.#loads = new Map();
     for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
@@ -144,6 +153,7 @@ export class QuotaCounter {
 
   /** Accepts the jobs of one request, or returns the quota that they exceed (quota.QB1, quota.QB2). */
   take(jobs: readonly RequestedJob[], asker: Asker = "request"): QuotaExceeded | null {
+    if (jobs[0]?.isControl) return this.#control.take(jobs[0], bytesOf(jobs[0]));
     if (!jobs.some((job) => this.holds(job))) return null;
     const full = this.#fullStorage(jobs, (namespace) => bytesIn(namespace, jobs), { asker }) ??
       this.#fullWaiting(jobs);
@@ -170,11 +180,17 @@ export class QuotaCounter {
   /** See {@link QuotaAccount.giveBack}. */
   giveBack(jobs: readonly RequestedJob[]): void {
     if (!jobs.some((job) => this.holds(job))) return;
-    for (const job of jobs) this.#add(job.queue, { waiting: -1, bytes: -bytesOf(job) });
+    for (const job of jobs) {
+      const load = { waiting: -1, bytes: -bytesOf(job) };
+      if (job.isControl) this.#control.add(job.queue, load);
+      else this.#add(job.queue, load);
+    }
   }
 
   /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
   change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
+    // So far it has counted for no quota.
+    if (isRemoteControl(before)) before = { queue: "", payload: "" };
     if (!covers(this.#strict, after.queue)) {
       [before, after] = [{ ...before, checkpoint: "" }, { ...after, checkpoint: "" }];
     }

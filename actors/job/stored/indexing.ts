@@ -17,6 +17,7 @@ import {
 import { isOpen } from "../collect/list.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import { isInKeptPlace, LABEL_KEPT_PLACE } from "../kept_place.ts";
+import { controlKindOfQueue, isCommandName, isRemoteControl } from "../../queue/own_traffic.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
@@ -118,6 +119,13 @@ export function handlerOfLane(lane: string): string | undefined {
   return unescaped(mark < 0 ? name : name.slice(0, mark));
 }
 
+/** Tells whether `lane` is that of the commands for one Celery worker. */
+export function isCommandLane(lane: string): boolean {
+  const name = handlerOfLane(lane);
+  return name !== undefined && isCommandName(name) &&
+    controlKindOfQueue(queueNameOfLane(lane) ?? "") === "commands";
+}
+
 /** The concurrency key of the jobs in `lane`; null: they have none. */
 export function keyOfLane(lane: string): string | null {
   return lane.slice(laneWithoutKey(lane).length + 1) || null;
@@ -156,6 +164,7 @@ export function indexingOf(job: JobState): Indexing {
   const more = furtherLabelsOf(job, LABELS_MAX - labels.length);
   const exponent = sizeExponentOf(job);
   const waits = isAwaiting(job);
+  const isControl = isRemoteControl(spec);
   const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
     job.suspicion === undefined && largeInputChars(spec) === 0;
   return {
@@ -164,9 +173,9 @@ export function indexingOf(job: JobState): Indexing {
     rank: spec.priority,
     expireAtMs: expireAtMs(job),
     labels: more.length === 0 ? labels : [...labels, ...more],
-    tally: exponent === SMALL_EXPONENT && !waits
+    tally: exponent === SMALL_EXPONENT && !waits && !isControl
       ? tally
-      : tallyOf(spec.queue, job.state) + markOf(job, exponent, waits),
+      : tallyOf(spec.queue, (isControl ? CONTROL : "") + job.state) + markOf(job, exponent, waits),
   };
 }
 
@@ -209,6 +218,9 @@ function commonTextsOf(job: JobState): CommonTexts {
 export function tallyOf(queue: string, state: string): string {
   return `${queue}/${state}`;
 }
+
+/** Comes before the state in the tally of a job of remote control. Versions up to 0.9.0 then count no job by it. */
+const CONTROL = "control";
 
 /** Jobs of up to 2^10 bytes are small. */
 const SMALL_EXPONENT = 10;
@@ -283,12 +295,43 @@ export function queueOfTally(tally: string): string | undefined {
 }
 
 /**
- * The meaning of a tally; undefined when it is not for jobs. No state contains a slash or is a number, so a tally can
- * be parsed from its end, whatever the queue's name. Several may have the same queue and state.
+ * The meaning of a tally; undefined when it is not for users' jobs. No state contains a slash or is a number, so a tally
+ * can be parsed from its end, whatever the queue's name. Several may have the same queue and state.
  */
 export function parseTally(tally: string): JobTally | undefined {
-  const [, queue, state, zeros, exponent = SMALL_EXPONENT] = TALLY.exec(tally) ?? [];
-  if (queue === undefined || state === undefined || !isJobState(state)) return undefined;
+  return parseWithMark(tally, "");
+}
+
+/** The meaning of a tally of remote control's jobs; undefined for any other. */
+export function parseControlTally(tally: string): JobTally | undefined {
+  return tally.includes(CONTROL) ? parseWithMark(tally, CONTROL) : undefined;
+}
+
+export function isControlTally(tally: string): boolean {
+  return parseControlTally(tally) !== undefined;
+}
+
+/** The meaning of a tally of users' jobs, or of remote control's. */
+export function parseAnyTally(tally: string): JobTally | undefined {
+  return parseTally(tally) ?? parseControlTally(tally);
+}
+
+/** The tallies, with the jobs of remote control counted like users' jobs. */
+export function withoutControlMarks(tallies: ReadonlyMap<string, number>): Map<string, number> {
+  const merged = new Map<string, number>();
+  for (const [tally, count] of tallies) {
+    const of = parseControlTally(tally);
+    const start = of && tallyOf(of.queue, "");
+    const plain = start === undefined ? tally : start + tally.slice(start.length + CONTROL.length);
+    merged.set(plain, (merged.get(plain) ?? 0) + count);
+  }
+  return merged;
+}
+
+function parseWithMark(tally: string, mark: string): JobTally | undefined {
+  const [, queue, marked = "", zeros, exponent = SMALL_EXPONENT] = TALLY.exec(tally) ?? [];
+  const state = marked.slice(mark.length);
+  if (queue === undefined || !marked.startsWith(mark) || !isJobState(state)) return undefined;
   return { queue, state, bytesEach: 0.75 * 2 ** Number(exponent), waits: zeros === WAITING_MARK };
 }
 

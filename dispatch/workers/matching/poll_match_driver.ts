@@ -9,6 +9,7 @@
  * jobs, and of a concurrency limit, so that a burst is divided. If the others are busy, its next poll gets more.
  * @module
  */
+import { passesGroups } from "../../hold_driver.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { pushed } from "../../../runtime/memory/short_lists.ts";
 import { baseLane } from "../../../runtime/snapshot.ts";
@@ -120,7 +121,7 @@ export class PollMatch {
   #noteSurplus([first]: Run, pool: WorkerPool): NoRoom | "expected" {
     const { slots, trials, remoteOf } = this.host;
     const lane = baseLane(first.lane);
-    const refusal = slots.check(lane); // (worker.T2)
+    const refusal = passesGroups(slots, first.lane) ? undefined : slots.check(lane); // (worker.T2)
     if (refusal !== undefined) return refusal;
     const room = Math.max(1, slots.tightestOf(lane)?.room ?? Infinity);
     const isScarce = room <= SCARCE_ROOM_MAX;

@@ -5,9 +5,11 @@
  * once, and its payload written back to JSON text once. Nothing else is copied on the way.
  * @module
  */
+import { isRemoteControl } from "../../../actors/queue/own_traffic.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { JobRecord } from "../../../services/jobs/requests.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
+import { admitControl } from "../../auth/control_requests.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { jsonText, withWarnings } from "../../http/reply.ts";
@@ -60,7 +62,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
   return route({
     method: "POST",
     path: "/job",
-    access: { scope: "write", over: "queues" },
+    access: { scope: "write", over: "queues", hasReserves: true },
     id: "submitJob",
     tag: "jobs",
     summary: "Submit a job",
@@ -99,6 +101,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       },
     },
     handle: async ({ headers, raw, memory, misplaced }, caller) => {
+      if (caller.overRate && headers["Batch-Name"] !== null) return caller.overRate.refusal;
       const type = mediaType(raw.headers, JSON_TYPES);
       if (type instanceof Problem) return type;
       const body = await bodies.json({ raw, memory }, reading);
@@ -110,7 +113,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (!asked.ok) return invalid(asked.errors);
       const warnings = jobWarnings(sent, senderOf(caller, raw));
       if (asked.value.schedule !== undefined) {
-        return idempotencyKeyProblem(raw.headers) ??
+        return caller.overRate?.refusal ?? idempotencyKeyProblem(raw.headers) ??
           await createSchedule(asked.value, { caller, warnings, reader: deps.schedules });
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
@@ -119,14 +122,27 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       const context = { token, idempotencyKey, traceId, ageS, caller: caller.principal };
       const submission = submissions.submission(asked.value, sent, context);
       if (submission instanceof Problem) return submission;
+      const isControl = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
+      const refusal = isControl
+        ? await admitControl(raw, caller, "routine")
+        : caller.overRate?.refusal;
+      if (refusal) return refusal;
       const outcome = await submitOne(caller.jobs, submission);
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: outcomeWarnings(outcome, warnings),
+        warnings: isControl ? pauseWarnings(outcome) : outcomeWarnings(outcome, warnings),
       });
     },
   });
+}
+
+/** Nobody looks at the jobs of remote control, so their sender is told that an operator holds them back. */
+function pauseWarnings(outcome: SubmitOutcome): string[] {
+  const waiting = "record" in outcome ? outcome.record.waiting : null;
+  return waiting?.reason.endsWith("-paused")
+    ? [`Celery's remote control is stopped, because ${waiting.detail}`]
+    : [];
 }
 
 /** The job becomes the one of a new schedule, under its id. */

@@ -7,7 +7,7 @@
  * Cost: O(groups), however many jobs there are.
  * @module
  */
-import { decodeJob, failureIn, JOB_KIND, label, parseTally } from "../../../actors/job/codec.ts";
+import { decodeJob, failureIn, JOB_KIND, label, parseAnyTally } from "../../../actors/job/codec.ts";
 import {
   failedAtMs,
   failureOf,
@@ -164,7 +164,7 @@ export class Failures {
   ) {
     const sums = new Map<string, number>();
     for (const [tally, count] of await this.system.tallies(JOB_KIND)) {
-      const of = parseTally(tally);
+      const of = parseAnyTally(tally);
       if (of === undefined || !states.includes(of.state) || (queue ?? of.queue) !== of.queue) {
         continue;
       }

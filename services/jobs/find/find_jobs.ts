@@ -6,6 +6,8 @@
  * @module
  */
 import { JOB_KIND } from "../../../actors/job/codec.ts";
+import { isControlTally } from "../../../actors/job/stored/indexing.ts";
+import { isCommandName } from "../../../actors/queue/own_traffic.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
@@ -41,10 +43,12 @@ export async function findJobs(
 ): Promise<FoundPage> {
   const awaited = await labelsFor(system, filter.waitingFor);
   const readsJobs = needsComparing(filter) || awaited.length > 1;
-  const compares = readsJobs || filter.waitingFor === NOTHING;
+  let compares = readsJobs || filter.waitingFor === NOTHING;
   const search = searchOf(filter);
   const text = storedPartOfFilter(filter);
-  const isAlike = comparisonOf(filter);
+  const isHidden = ({ index }: Snapshot) => !namesControl(filter) && isControlTally(index.tally);
+  const meetsFilter = comparisonOf(filter);
+  const isAlike = (snapshot: Snapshot) => !isHidden(snapshot) && meetsFilter(snapshot);
   const anyOf = awaited.length > 1 ? awaited : alternativesOf(filter);
   const query = {
     kind: JOB_KIND,
@@ -81,10 +85,19 @@ export async function findJobs(
         (sum, { head, body }) => sum + head.length + body.length,
         0,
       );
+      if (!compares && page.snapshots.some(isHidden)) {
+        // Thousands of revocations may lie between two jobs of users.
+        [compares, pages, step] = [true, TEXT_PAGES_MAX, Math.max(room, COMPARED_MAX)];
+      }
       pages = readChars < READ_CHARS_MAX ? pages - 1 : 0;
     }
   }
   return { snapshots, cursor: next ?? null };
+}
+
+/** Celery's remote control is no user's work, so only a filter that asks for it finds it. */
+function namesControl({ queue, tag, failure, name = "" }: JobFilter): boolean {
+  return (queue ?? tag ?? failure) !== undefined || isCommandName(name);
 }
 
 async function filterInSlices(

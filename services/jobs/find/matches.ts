@@ -5,7 +5,14 @@
  * are read, page by page; only those of compare.ts, and `asOfMs`, read the jobs themselves.
  * @module
  */
-import { decodeJob, JOB_KIND, label, parseTally, tallyOf } from "../../../actors/job/codec.ts";
+import {
+  decodeJob,
+  JOB_KIND,
+  label,
+  parseAnyTally,
+  parseTally,
+  tallyOf,
+} from "../../../actors/job/codec.ts";
 import { isHeldGroup, isRetryingGroup, queueOfFailure } from "../../../actors/job/failure/group.ts";
 import type { JobStateName } from "../../../actors/job/state.ts";
 import { type JobTally, keyOfLane, priorityOfTally } from "../../../actors/job/stored/indexing.ts";
@@ -141,7 +148,8 @@ class Sums {
   /** Returns the tally's meaning if it counts. */
   add(tally: string, count: number, rank?: number): JobTally | undefined {
     const { filter: { state, queue, waitingFor }, within = null } = this.query;
-    const of = parseTally(tally);
+    // A job that has been found counts, and so does remote control in a queue that is named.
+    const of = (rank ?? queue) === undefined ? parseTally(tally) : parseAnyTally(tally);
     if (of === undefined || !covers(within, of.queue)) return;
     if ((state ?? of.state) !== of.state || (queue ?? of.queue) !== of.queue) return;
     if (waitingFor !== undefined && of.waits === (waitingFor === NOTHING)) return;

@@ -16,6 +16,7 @@ import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { routed } from "../../../actors/job/worker_lanes.ts";
+import { isRemoteControl } from "../../../actors/queue/own_traffic.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -89,9 +90,10 @@ export class UnorderedSubmissions {
     // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
     if (naming.kind === "gated") return this.#submitGated(spec, naming);
     const named = submission as Named;
-    if (!deps.quotas?.holds(spec)) return this.#prepare(named, 1);
+    const job = isRemoteControl(spec) ? { ...spec, isControl: true as const } : spec;
+    if (!deps.quotas?.holds(job)) return this.#prepare(named, 1);
     return createWithinQuota(deps.quotas, {
-      jobs: [spec],
+      jobs: [job],
       create: () => this.#insertAlone(this.#prepare(named, 1)),
       exists: async () => {
         const id = namedId(naming);

@@ -177,5 +177,9 @@ if "SETTINGS" in os.environ:
     app.set_current()
     for one in SIGNALS:
         getattr(signals, one).connect(partial(_note_signal, one), weak=False)
+    if "ONLY_TASK" in os.environ:
+        for name in [one for one in app.tasks if not one.startswith("celery.")]:
+            if name != os.environ["ONLY_TASK"]:
+                app.tasks.unregister(name)
     if "NEW_TASK" in os.environ:
         app.task(name="new")(_add)

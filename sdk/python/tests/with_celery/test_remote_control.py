@@ -31,16 +31,31 @@ def refusal(kind: str) -> orrery.RefusedError:
     return orrery.RefusedError(429, {"type": f"urn:orrery:problem:{kind}", "detail": kind})
 
 
-def test_workers_hear_of_a_revocation_before_it_is_stored(site: Site) -> None:
+@pytest.mark.parametrize("is_paused", [False, True])
+def test_workers_hear_of_a_revocation_before_it_is_stored(site: Site, is_paused: bool) -> None:
     start_worker(site, "-c 4")
     results = [site.send("wait", "gate") for _ in range(60)]
     until(lambda: len(site.noted("began")) == 4)
+    namespace = {"namespace": site.prefix.rstrip(".")}
+    if is_paused:
+        client.request("POST", "/queues/pause", namespace)
     with mock.patch.object(_control, "store_revocation"):  # As if the sender were killed there.
         site.app.control.revoke([one.id for one in results[4:]])
     assert len(site.app.control.inspect(limit=1, timeout=PATIENCE).revoked()["w0@test"]) == 56
+    client.request("POST", "/queues/resume", namespace)
     site.open("gate")
     until(lambda: len(site.noted("signal", "task_revoked")) == 56)
     assert len(site.noted("began")) == 4
+
+
+def test_the_sender_is_told_that_the_queue_of_commands_is_paused(
+    site: Site, caplog: pytest.LogCaptureFixture
+) -> None:
+    start_worker(site, "-P solo")
+    assert "may miss a command" not in caplog.text
+    client.request("PUT", f"/queue/{site.prefix}celery.pidbox", {"paused": True})
+    assert site.app.control.ping(timeout=0.1) == []
+    assert f'stopped, because queue "{site.prefix}celery.pidbox" is paused' in caplog.text
 
 
 def test_a_worker_that_starts_during_a_revocation_is_told(site: Site) -> None:
