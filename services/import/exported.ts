@@ -81,7 +81,7 @@ const SCHEDULE =
 
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
-  const { state, createdAt, maxAttempts, runAt, expires, expiresAt, sla } = job;
+  const { state, createdAt, maxAttempts, runAt, expiresAt, sla } = job;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }
@@ -95,7 +95,7 @@ export function jobRequestOf(job: Document): Document | string {
     ...withUnits(job),
     // Its payload is a list already, and must not become an item of another.
     ...(isList && { collect: false }),
-    ...(expiresAt !== null && { expires: expires === undefined ? expiresAt : `${expires}ms` }),
+    ...(expiresAt !== null && { expires: expiryOf(job) }),
     sla: spansOf(sla as Document, Date.parse(String(runAt))),
   };
 }
@@ -169,12 +169,18 @@ function withUnits({ timeout, retention }: Document): Document {
   };
 }
 
-/** The option `sla`. Nodes before 0.10.0 show only its moments, which count from the job's time. */
+/** The option `expires`. A job that became due early keeps its moment, or it would expire before the original. */
+function expiryOf({ runAt, expires, expiresAt }: Document): unknown {
+  const leftMs = Date.parse(String(expiresAt)) - Date.parse(String(runAt));
+  return typeof expires === "number" && expires >= leftMs ? `${expires}ms` : expiresAt;
+}
+
+/** The option `sla`, with no deadline before the original's. Nodes before 0.10.0 show only the moments. */
 function spansOf(sla: Document, fromMs: number): Document {
   return Object.fromEntries(["start", "finish", "succeed"].flatMap((what) => {
     const moment = sla[`${what}By`];
     if (typeof moment !== "string") return [];
-    const ms = sla[`${what}Within`] ?? Math.max(0, Date.parse(moment) - fromMs);
+    const ms = Math.max(Number(sla[`${what}Within`] ?? 0), Date.parse(moment) - fromMs);
     return [[`${what}Within`, `${ms}ms`]];
   }));
 }

@@ -88,14 +88,33 @@ Deno.test("a job, its import and its duplicate have every option", async () => {
   assertHas(duplicate, OF_JOBS.filter((path) => !(path in NOT_DUPLICATED)), "the duplicate");
 });
 
-Deno.test("deadlines and the expiry are copied as they were given, also after an early run", async () => {
+const DEADLINES = OF_JOBS.filter((path) => /^(sla|expires)/.test(path));
+
+Deno.test("after an early run, a duplicate has the durations, and an import the moments", async () => {
   const [from, to] = [await protocolNode(), await protocolNode()];
   await from.ask("POST /job", SENT);
   await from.pass(1_000);
   const job = await from.ask<api.Job>("POST /job/original/run", {});
-  const paths = OF_JOBS.filter((path) => /^(sla|expires)/.test(path));
-  assertHas(await to.ask("POST /job", jobRequestOf({ ...job })), paths, "the import");
-  assertHas(copyOf(job), paths, "the duplicate");
+  assertHas(copyOf(job), DEADLINES, "the duplicate");
+  // The original still has most of an hour, although the durations have passed since it became due.
+  await to.pass(600_000);
+  await to.ask("POST /job", jobRequestOf({ ...job }));
+  await to.pass(1_000);
+  const moments = ({ state, expiresAt, sla: { startBy, finishBy, succeedBy } }: api.Job) => [
+    state,
+    expiresAt,
+    startBy,
+    finishBy,
+    succeedBy,
+  ];
+  assert.deepEqual(moments(await to.ask<api.Job>("GET /job/original")), moments(job));
+});
+
+Deno.test("an import has the durations when a retry is due after the deadlines", async () => {
+  const [from, to] = [await protocolNode(), await protocolNode()];
+  const job = await from.ask<api.Job>("POST /job", SENT);
+  const retrying = { ...job, state: "retrying", runAt: "2027-01-01T02:00:00.000Z" };
+  assertHas(await to.ask("POST /job", jobRequestOf(retrying)), DEADLINES, "the import");
 });
 
 Deno.test("the jobs of schedules and flows have every option", async () => {
