@@ -4,6 +4,8 @@ import json
 import re
 from datetime import timedelta
 
+import pytest
+
 from orrery._job import read_job
 from orrery._protocol.options import job_request
 
@@ -25,7 +27,7 @@ def test_a_jobs_options_make_the_same_request_again() -> None:
         {
             **dict.fromkeys(("progress", "startedAt", "finishedAt", "error", "timeout")),
             **{"id": "a", "name": "far", "state": "scheduled", "attempt": 0},
-            **{"createdAt": at, "runAt": at, "expiresAt": at},
+            **{"createdAt": "2026-12-31T00:00:00.000Z", "runAt": at, "expiresAt": at},
             **options,
             "sla": {"startWithin": 63_000, "startBy": at, "breached": []},
         }
@@ -35,3 +37,19 @@ def test_a_jobs_options_make_the_same_request_again() -> None:
     assert request.pop("runAt").startswith("2027-01-01T00:00:00")
     in_numbers = re.sub(r'"(\d+)ms"', r"\1", json.dumps(request))
     assert json.loads(in_numbers) == {"name": "far", **options}
+
+
+@pytest.mark.parametrize("state", ["pending", "retrying", "failed"])
+@pytest.mark.parametrize("place", [{}, {"keepPlace": True}])
+def test_a_copy_of_a_job_that_was_due_expires_from_now(state: str, place: dict[str, bool]) -> None:
+    job = read_job(
+        {
+            **dict.fromkeys(("progress", "startedAt", "finishedAt", "error")),
+            **{"id": "a", "name": "far", "queue": "mail", "state": state, "attempt": 0},
+            **{"createdAt": "2020-01-01T00:00:00.000Z", "runAt": "2020-01-01T00:05:00.000Z"},
+            **{"expires": 60_000, "expiresAt": "2020-01-01T00:06:00.000Z", **place},
+        }
+    )
+    due = {**place, "delay": "0ms"} if place else {}
+    expected = {"name": "far", "queue": "mail", "expires": "60000ms", **due}
+    assert job_request("far", job.options) == expected

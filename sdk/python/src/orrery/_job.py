@@ -84,10 +84,18 @@ class Job:
 
     @property
     def options(self) -> dict[str, Any]:
-        """The options that it has, as `submit` takes them, without its id and its unique key."""
+        """The options that it has, as `submit` takes them, without its id and its unique key.
+
+        They include `run_at` only while the job waits for that time.
+        """
         shown = {name: self.raw.get(name) for name in _OPTIONS}
         shown["sla"] = {k: v for k, v in (shown["sla"] or {}).items() if k in _DEADLINES} or None
-        options = {**_as_options(shown), "run_at": self.run_at}
+        options = _as_options(shown)
+        # Deadlines count from `run_at`, so a copy with a past one could expire at once.
+        if self.state == "scheduled" and not self.started_at and self.run_at > self.created_at:
+            options["run_at"] = self.run_at
+        elif options.get("keep_place"):
+            options["delay"] = timedelta(0)  # A job without a time can't keep its place.
         if self.raw.get("expiresAt"):
             options.setdefault("expires", _time(self.raw["expiresAt"]))
         if self.collected:  # Its payload is a list already, and must not become an item of another.
