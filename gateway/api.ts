@@ -3,7 +3,6 @@
  * @module
  */
 import manifest from "../deno.json" with { type: "json" };
-import { RETENTION_DEFAULT } from "../actors/job/spec.ts";
 import { alertRoutes } from "./alerts/alert_routes.ts";
 import { alertSettingsRoutes } from "./alerts/settings_routes.ts";
 import { amendRoute } from "./jobs/amend_route.ts";
@@ -70,8 +69,6 @@ export interface ApiParts extends Omit<GatewayOptions, "limits" | "audit"> {
   readonly dispatch: GraphqlDeps["dispatch"];
 }
 
-const NO_WEBHOOK_RULES = { allowHttp: false, secretFiles: false };
-
 /** Every route, and the pages that describe them. */
 export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
   const { alerts, webhooks, keys } = services;
@@ -84,11 +81,11 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
     ...failureRoutes(alerts.settings, clock),
     ...alertSettingsRoutes(alerts, {
-      ...parts.webhooks ?? NO_WEBHOOK_RULES,
+      ...parts.webhooks,
       keepsRequireTls: parts.settings.alerts.keepRequireTls,
     }),
     ...alertRoutes({ alerts, clock }),
-    ...webhookRoutes({ webhooks, rules: parts.webhooks ?? NO_WEBHOOK_RULES }),
+    ...webhookRoutes({ webhooks, rules: parts.webhooks }),
     historyRoute(services.history),
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
@@ -183,7 +180,7 @@ function defaultsOf(
   { retention, retryOf, queueOf, optionsOf, settings }: ApiParts,
 ): JobDefaults {
   return {
-    retention: retention ?? RETENTION_DEFAULT,
+    retention,
     inheritsRetry: settings.inherit.retry,
     retryOf,
     queueOf,

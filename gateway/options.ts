@@ -43,7 +43,7 @@ export interface GatewayOptions {
   readonly memory: MemoryBudget;
   readonly versions: Pick<VersionGate, "allows">;
   /** For jobs that say nothing about it. */
-  readonly retention?: JobSpec["retention"];
+  readonly retention: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */
   readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** The queue that the handler of this name declares. */
@@ -55,8 +55,8 @@ export interface GatewayOptions {
   readonly configuredQueue?: (name: string) => QueueState;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry: DeclaredRetry;
-  /** What webhooks may do; absent: https alone, and no files of secrets. */
-  readonly webhooks?: WebhookRules;
+  /** What webhooks may do. */
+  readonly webhooks: WebhookRules;
   /** False: health is all that is answered. For a node without the role `gateway`. */
   readonly api?: boolean;
   /** False: the API alone, without the pages for people. */

@@ -36,6 +36,7 @@ import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { createRecordService } from "../../services/records/record_service.ts";
 import { ReplayService } from "../../services/replays/replay_service.ts";
 import { WorkerService } from "../../services/workers/worker_service.ts";
+import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 
 /** A request in short: objects become JSON. */
@@ -177,6 +178,8 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     memory: new MemoryBudget(clock),
     versions: OPEN_GATE,
     settings: PLAIN_SETTINGS,
+    retention: RETENTION_DEFAULT,
+    webhooks: { allowHttp: false, secretFiles: false },
     retryOf: () => undefined,
     queueOf: () => undefined,
     optionsOf: () => undefined,
