@@ -337,6 +337,8 @@ export type JobReply =
     readonly keyedWaits?: number;
     /** To `signal`: why none of the job's waits takes it. */
     readonly notTaken?: string;
+    /** To `signal`: only this journal of the job tells whether its wait has already ended. */
+    readonly lookIn?: string;
     /** To `signal`: the warning that the mailbox is filling up. */
     readonly crowded?: string;
     /** To `drop-signals`: how many there were. */

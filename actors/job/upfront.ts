@@ -13,7 +13,7 @@ import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { JobMessage } from "./messages.ts";
 import { isWaiting } from "./start.ts";
-import type { JobState } from "./state.ts";
+import { type JobState, LOG_STREAM } from "./state.ts";
 import {
   type JobChange,
   type JobStep,
@@ -22,6 +22,7 @@ import {
   unchanged,
   withState,
 } from "./step.ts";
+import { indexingOf, label } from "./stored/indexing.ts";
 import { NEVER_MS } from "./waits/state.ts";
 import { resume } from "./waits/waiting.ts";
 
@@ -47,7 +48,17 @@ export function joinFlow(
   const flows = job.upfront?.flows.filter(({ id }) => id !== flow) ?? [];
   if (flows.length >= FLOWS_OF_JOB_MAX) return refused(job, "it is in too many flows");
   const upfront = { ...job.upfront, flows: [...flows, { id: flow, node, waits: true }] };
-  return transitionTo(job, { upfront }, { nowMs: context.nowMs });
+  const step = transitionTo(job, { upfront }, { nowMs: context.nowMs });
+  if (isListedInAll(step.state) || !isListedInAll(job)) return step;
+  const line = `${new Date(context.nowMs).toISOString()} this job is in so many flows that lists ` +
+    `and bulk actions with the filter flowId won't find it under the flow ${flow} and later ones`;
+  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: [line] } } };
+}
+
+/** Its latest flow is the first to lose its label. */
+function isListedInAll(job: JobState): boolean {
+  const latest = job.upfront?.flows.at(-1);
+  return latest === undefined || indexingOf(job).labels.includes(label.flow(latest.id));
 }
 
 /** `release`: the job's parents in that flow let it run. */

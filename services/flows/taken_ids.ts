@@ -1,10 +1,11 @@
 /**
- * TakenIds: warns of the jobs that an upfront flow finds under its ids, and can't use or can't hold back.
+ * TakenIds: warns of the jobs that an upfront flow finds under its ids, and can't use, hold back or list.
  * @module
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import { label, queueOfTally } from "../../actors/job/codec.ts";
 import { waitLabel } from "../../actors/job/stored/wait_labels.ts";
+import { LABELS_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readEach } from "../jobs/read_each.ts";
 
@@ -20,6 +21,7 @@ export async function takenIdWarnings(
   const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
   const taken: string[] = [];
   const free: string[] = [];
+  const unlisted: string[] = [];
   for await (const { id, index } of readEach(system, jobIds, { indexOnly: true })) {
     if ((index.expireAtMs ?? Infinity) <= nowMs) continue;
     const { job, edges, isExisting } = byId.get(id)!;
@@ -27,6 +29,8 @@ export async function takenIdWarnings(
       !index.labels.includes(waitLabel("flow"));
     if (queueOfTally(index.tally) !== job.queue) taken.push(id);
     else if (isFree && edges.length > 0 && !isExisting) free.push(id);
+    const joins = taken.at(-1) !== id && !index.labels.includes(label.state("completed"));
+    if (joins && index.labels.length >= LABELS_MAX) unlisted.push(id);
   }
   return [
     ...naming(
@@ -40,6 +44,12 @@ export async function takenIdWarnings(
       (ids) =>
         `these jobs exist already, and don't wait for their parents in this flow: ${ids}. To make ` +
         "their next attempts wait, amend them with awaitParents: true",
+    ),
+    ...naming(
+      unlisted,
+      (ids) =>
+        "these jobs are in so many flows that lists and bulk actions with the filter flowId won't " +
+        `find them under this one: ${ids}. They run as planned, and the flow itself shows them`,
     ),
   ];
 }

@@ -34,6 +34,12 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.9.0"],
+    test: "test_the_log_says_so_once",
+    failure: /assert 0 == 1/,
+    reason: "wrong: .delay in a tenant's task wrote a warning into the log of every such job",
+  },
+  {
+    releases: ["0.9.0"],
     test: "stored settings that override the file are announced, and can be reset",
     failure: /expected to not match the regular expression \/acme\//,
     reason: "wrong: a reset didn't name the keys whose limits it dropped",

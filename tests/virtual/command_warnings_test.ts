@@ -44,6 +44,24 @@ Deno.test("the filter flowId finds a job under each of its flows", async () => {
   }
 });
 
+Deno.test("a flow that the filter flowId can't find a job under says so, as does the job's log", async () => {
+  for (const tags of [[], ["t1", "t2", "t3"]]) {
+    const { client, pass } = removalNode();
+    const missing: string[] = [];
+    for (let at = 0; at < 50; at++) {
+      const [id, jobs] = [`f${at}`, [job("a", [], { ...LATER, tags })]];
+      const { warnings } = await client.flows.submit({ id, upfront: true, jobs });
+      await pass("1s");
+      const isFound = (await client.jobs({ flowId: id })).jobs.length === 1;
+      assert.equal(/flowId won't find them .*: a\./.test(String(warnings)), !isFound, id);
+      if (!isFound) missing.push(id);
+    }
+    const { lines } = await client.job("a").logs();
+    assert.equal(lines.length, 1);
+    assert.match(JSON.stringify(lines), new RegExp(`under the flow ${missing[0]} `));
+  }
+});
+
 Deno.test("the counts of jobs say which filters they ignore", async () => {
   const { send } = removalNode();
   const warningsOf = async (query: string) =>

@@ -253,6 +253,18 @@ Deno.test("a repair says to repair the fan-outs of its items first, and that cur
   assert.equal(await node.stateOf("u"), "completed");
 });
 
+Deno.test("a repair says when it has too many items with fan-outs to check them all", async () => {
+  for (const [length, isTold] of [[100, false], [110, true]] as const) {
+    const node = uploads(async (ctx, item) => {
+      if (item === "N") await ctx.callEach("embed", ["x"]);
+    });
+    await node.upload("u", { texts: ["N".repeat(length)] });
+    await node.pass("1m");
+    const { err } = await node.orrery(`retry u ${REPAIR}`);
+    assert.equal(/only the first 100 .* were checked .*: "embed"/.test(err), isTold, err);
+  }
+});
+
 Deno.test("the retry of an item warns if it will be deleted before a repair can find it", async () => {
   for (const completed of [0, "3d"]) {
     const { start, orrery, client } = rerunNode({}, () => ({

@@ -81,3 +81,22 @@ Deno.test("an unread strict signal keeps its key when its job continues as new",
   await signal(1, "a");
   assert.deepEqual(await job.result(), [1, 2]);
 });
+
+Deno.test("signals with the right keys get no warning, in whatever order they come", async () => {
+  const keys = [..."abcdefghij"];
+  for (const isStrict of [true, false]) {
+    const { job, signal, pass, log } = await start(async (ctx) => {
+      for (const key of keys) await ctx.waitFor("ok", { key });
+    }, isStrict);
+    await pass("1m");
+    for (const key of keys.toReversed()) assert.doesNotMatch(await signal(1, key), /wait/);
+    await job.result();
+    assert.deepEqual(await log("j"), []);
+  }
+});
+
+Deno.test("a signal with a key is told when the job waits for that signal without any", async () => {
+  const { signal, pass } = await start((ctx) => ctx.waitFor("ok"), true);
+  await pass("1m");
+  assert.match(await signal(1, "a"), /no wait takes the signal "ok" with the key "a"/);
+});

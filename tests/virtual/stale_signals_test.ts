@@ -11,6 +11,9 @@ const RUNS = {
   async invoices(ctx: HandlerContext) {
     for (const key of [0, 1, 2]) await ctx.waitFor("paid", { key, timeout: "1h" });
   },
+  async many(ctx: HandlerContext) {
+    for (let key = 0; key < 60; key++) await ctx.waitFor("paid", { key });
+  },
   async twice(ctx: HandlerContext) {
     for (const name of ["deposit", "rest"]) await ctx.waitFor("paid", { name, key: 0 });
   },
@@ -55,6 +58,17 @@ for (const config of [{}, { defaults: "0.8" }]) {
     assert.match(only(await pay(0)), ENDED);
     assert.match(only(await pay(0)), ENDED);
     assert.match(only(await log("j")), ENDED);
+  });
+}
+
+for (const config of [{}, { defaults: "0.10" }]) {
+  Deno.test(`so is each of 50 repetitions, but no early signal, with ${JSON.stringify(config)}`, async () => {
+    const { pay, pass } = await jobOf("many", { config });
+    const keys = Array.from({ length: 50 }, (_, key) => key);
+    for (const key of keys) assert.deepEqual(await pay(key), []);
+    await pass("1m");
+    for (const key of keys) assert.match(only(await pay(key)), /its wait has already ended/);
+    assert.deepEqual([await pay(55), await pay(50)], [[], []]);
   });
 }
 

@@ -130,6 +130,9 @@ Deno.test("an hour that the clocks skip or repeat has one report, and so has a m
     ["Europe/Berlin", 2, "03-28", ["03-27 at 27T01", "03-28 at 28T01", "03-29 at 29T00"]],
     ["Europe/Berlin", 2, "10-31", ["10-30 at 30T00", "10-31 at 31T00", "11-01 at 01T01"]],
     ["America/Santiago", 0, "09-05", ["09-04 at 04T04", "09-05 at 05T04", "09-06 at 06T03"]],
+    ["America/Nuuk", 23, "03-28", ["03-26 at 27T01", "03-27 at 28T01", "03-28 at 29T00"]],
+    ["America/Scoresbysund", 23, "03-28", ["03-26 at 27T01", "03-27 at 28T01", "03-28 at 29T00"]],
+    ["America/Nuuk", 0, "03-28", ["03-27 at 27T02", "03-28 at 28T01", "03-29 at 29T01"]],
   ] as const;
   for (const [timezone, hour, day, reports] of cases) {
     const now = new Date(Date.parse(`2027-${day}T12:00:00Z`) - 2 * 86_400_000).toISOString();

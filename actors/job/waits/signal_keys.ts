@@ -13,7 +13,7 @@ import { awaitedOf, type JobWaits, type OpenWait, type Signal } from "./state.ts
 
 /** Waits that a warning names. */
 const WAITS_NAMED_MAX = 3;
-/** Ended waits that a job remembers, in its head. A repeated signal usually comes soon. */
+/** Ended waits that a job remembers, in its head. Earlier ones are looked up in its history. */
 const ENDED_KEPT_MAX = 32;
 
 export const DROP_ADVICE = "Drop stale signals with: orrery drop-signals ID NAME --older-than TIME";
@@ -27,11 +27,17 @@ export function isFor(signal: Signal, wait: Pick<OpenWait, "name" | "signal">): 
   return signal.name === wait.signal && (isForAnyKey(signal) || signal.key === keyOf(wait.name));
 }
 
-/** The warning for a strict signal whose name the job awaits, but only with other keys; otherwise undefined. */
+/**
+ * The warning for a strict signal without a key whose name the job awaits only with keys, or the reverse; otherwise
+ * undefined. One with another key than those waits is taken to be early.
+ */
 export function whyNotTaken(signal: Signal, waits: JobWaits): string | undefined {
   if (!signal.strict) return undefined;
   const named = awaitedOf(waits).filter((wait) => wait.signal === signal.name);
   if (named.length === 0 || named.some((wait) => isFor(signal, wait))) return undefined;
+  if (signal.key !== undefined && named.some(({ name }) => keyOf(name) !== undefined)) {
+    return undefined;
+  }
   const names = named.slice(0, WAITS_NAMED_MAX).map(({ name }) => `"${name}"`).join(", ") +
     (named.length > WAITS_NAMED_MAX ? " and others" : "");
   const key = signal.key === undefined ? "without a key" : `with the key "${signal.key}"`;
@@ -61,25 +67,42 @@ function entryOf(signal: string, key: string): string {
   return `${checkOf(signal)} ${checkOf(key)}`;
 }
 
-/** Tells whether the job's waits for this signal have had several keys, and none twice. Otherwise a key may come again. */
-function changesKeys(name: string, { endedSignals = [], open }: JobWaits): boolean {
+/** The entries of the job's remembered and open waits for this signal. */
+function entriesFor(name: string, { endedSignals = [], open }: JobWaits): string[] {
   const prefix = `${checkOf(name)} `;
   const entries = endedSignals.filter((entry) => entry.startsWith(prefix));
   for (const wait of open) {
     const key = wait.signal === name ? keyOf(wait.name) : undefined;
     if (key !== undefined) entries.push(entryOf(name, key));
   }
-  return entries.length > 1 && new Set(entries).size === entries.length;
+  return entries;
+}
+
+/** Tells whether a key of this signal has had several waits. A retry lets the dropped waits begin again. */
+function repeatsKeys(name: string, waits: JobWaits): boolean {
+  const entries = entriesFor(name, waits);
+  return Boolean(waits.dropped?.length) || new Set(entries).size < entries.length;
+}
+
+/** The same, or the signal has had only one key so far, which may then come again. */
+function mayRepeatKeys(name: string, waits: JobWaits): boolean {
+  return entriesFor(name, waits).length <= 1 || repeatsKeys(name, waits);
 }
 
 /** The warning for a signal whose wait has ended, and will hardly begin again; otherwise undefined. */
 export function whyStale(signal: Signal, waits: JobWaits): string | undefined {
   const { name, key } = signal;
-  // A retry lets the dropped waits begin again.
-  if (key === undefined || waits.dropped?.length) return undefined;
-  if (!waits.endedSignals?.includes(entryOf(name, key)) || !changesKeys(name, waits)) {
-    return undefined;
-  }
+  if (key === undefined || !waits.endedSignals?.includes(entryOf(name, key))) return undefined;
+  return mayRepeatKeys(name, waits) ? undefined : staleWarning(name, key);
+}
+
+/** Tells whether a signal that no present wait takes may be for an ended wait that only the job's history knows. */
+export function mayBeForgotten(signal: Signal, waits: JobWaits): boolean {
+  return signal.key !== undefined && waits.endedSignals?.length === ENDED_KEPT_MAX &&
+    !waits.open.some((wait) => isFor(signal, wait)) && !repeatsKeys(signal.name, waits);
+}
+
+export function staleWarning(name: string, key: string): string {
   return `no wait takes the signal "${name}" with the key "${key}", because its wait has already ` +
     "ended. It stays in the mailbox and takes up room, also after continueAsNew. Send repetitions " +
     `with the same Idempotency-Key. ${DROP_ADVICE}`;

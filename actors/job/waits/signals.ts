@@ -13,7 +13,7 @@ import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import { DROP_ADVICE, isForAnyKey, whyNotTaken, whyStale } from "./signal_keys.ts";
+import { DROP_ADVICE, isForAnyKey, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
 import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
@@ -56,6 +56,7 @@ export function receiveSignal(
   };
   const stale = whyStale(signal, change.waits);
   const notTaken = stale ?? whyNotTaken(signal, change.waits);
+  const isUnsure = notTaken === undefined && mayBeForgotten(signal, change.waits);
   change.warnOnce(() => stale);
   change.set({
     mailbox: [...mailbox, signal],
@@ -74,6 +75,7 @@ export function receiveSignal(
       kind: "done",
       ...(isAmbiguous && { keyedWaits }),
       ...(notTaken && { notTaken }),
+      ...(isUnsure && { lookIn: change.history }),
       ...(warns && { crowded: HALF_FULL }),
     });
   }

@@ -44,6 +44,20 @@ def test_a_signal_without_a_key(
         assert str(list(job.logs())).count(warning) == 1
 
 
+def test_signals_in_reverse_order_get_no_warning(caplog: pytest.LogCaptureFixture) -> None:
+    @orrery.handler
+    def agent(ctx: orrery.Context, _: None) -> Any:
+        return [ctx.wait_for("ok", key=key) for key in range(3)]
+
+    with TestNode(strict_signal_keys=True) as node:
+        job = node.client.submit(agent, None)
+        node.run()
+        for key in (2, 1, 0):
+            job.signal("ok", key, key=key)
+        assert job.result() == [0, 1, 2]
+        assert (caplog.messages, list(job.logs())) == ([], [])
+
+
 def test_unread_signals_are_dropped_by_name_key_and_age() -> None:
     @orrery.handler
     def agent(ctx: orrery.Context, _: None) -> Any:

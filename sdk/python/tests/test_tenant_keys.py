@@ -6,20 +6,33 @@ import orrery
 from orrery.testing import TestNode
 
 
-@orrery.task
-def mail() -> None:
-    pass
+def test_the_workers_log_says_so_once_for_each_task(caplog: pytest.LogCaptureFixture) -> None:
+    @orrery.task
+    def forgetful() -> None:
+        pass
 
+    @orrery.task(concurrency_key="smtp")
+    def with_own_key() -> None:
+        pass
 
-@orrery.task
-def notify(names_key: bool) -> None:
-    for _ in range(2):
-        (mail.options(concurrency_key="acme") if names_key else mail).delay()
+    @orrery.task
+    def told() -> None:
+        pass
 
+    @orrery.task
+    def notify() -> None:
+        forgetful.delay()
+        forgetful.s().delay()
+        with_own_key.delay()
+        with_own_key.s().delay()
+        told.options(concurrency_key="acme").delay()
+        told.options(concurrency_key=orrery.NO_KEY).delay()
 
-@pytest.mark.parametrize(("names_key", "lines"), [(False, 1), (True, 0)])
-def test_the_log_says_so_once(names_key: bool, lines: int) -> None:
     with TestNode():
-        job = notify.options(concurrency_key="acme").delay(names_key)
-        job.result()
-        assert str(list(job.logs())).count("perKey.inherit") == lines
+        for tenant in ("acme", "zeta"):
+            job = notify.options(concurrency_key=tenant).delay()
+            job.result()
+            assert list(job.logs()) == []
+    [line] = caplog.messages
+    assert "forgetful was submitted without" in line
+    assert "perKey.inherit" in line

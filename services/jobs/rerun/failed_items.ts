@@ -31,7 +31,7 @@ import { Obstacle } from "./obstacle.ts";
 const SURVEY_MAX = { children: 10_000, chars: 64 * 1024 * 1024 } as const;
 
 /** It reads the histories of so many of them that have fan-outs themselves. */
-const HISTORIES_MAX = 100;
+export const HISTORIES_MAX = 100;
 
 /** What a repair does with an item. */
 export type ItemEffect =
@@ -62,6 +62,8 @@ export interface PlannedRepair {
   readonly revives: boolean;
   /** It retries a child that keeps failed items of its own. */
   readonly isNested: boolean;
+  /** That is unknown, because more than `HISTORIES_MAX` of them have fan-outs. */
+  readonly mayBeNested: boolean;
   /** A version before 0.8.0 has ended the fan-out, and has not stored its options. */
   readonly lacksOptions: boolean;
 }
@@ -152,7 +154,9 @@ async function survey(
   id: ActorId,
   { batch, total, failed }: FanOutResult,
 ): Promise<
-  Pick<PlannedRepair, "items" | "revives" | "isNested"> & { readonly sample: JobState | undefined }
+  Pick<PlannedRepair, "items" | "revives" | "isNested" | "mayBeNested"> & {
+    readonly sample: JobState | undefined;
+  }
 > {
   const items = new Map<ItemEffect, number>();
   const add = (effect: ItemEffect, count: number) => {
@@ -189,7 +193,7 @@ async function survey(
   }
   add("unread-item", failed - seen);
   add("kept-item", total - failed);
-  return { items, revives, isNested, sample };
+  return { items, revives, isNested, mayBeNested: histories > HISTORIES_MAX, sample };
 }
 
 function effectOn({ state, waits }: JobState): ItemEffect {

@@ -8,6 +8,7 @@ import { withoutKey } from "../../../actors/job/attempt/keys.ts";
 import { BACKOFF } from "../../../actors/job/attempt/waits.ts";
 import { cutOf } from "./cut.ts";
 import type { Entry } from "./entries.ts";
+import { HISTORIES_MAX } from "./failed_items.ts";
 import { signalsNowInTime } from "./late_signals.ts";
 import { overlappingStepsOf, possibleLosersOf } from "./neighbours.ts";
 import { type CutHistory, hasTakenEffect, type Plan } from "./plan.ts";
@@ -59,6 +60,7 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
   const unread = namesOf(all.flatMap(({ items, wait }) => items.has("unread-item") ? wait : []));
   const revived = namesOf(all.flatMap(({ revives, wait }) => revives ? wait : []));
   const nested = namesOf(all.flatMap(({ isNested, wait }) => isNested ? wait : []));
+  const unchecked = namesOf(all.flatMap(({ mayBeNested, wait }) => mayBeNested ? wait : []));
   const older = namesOf(all.flatMap(({ lacksOptions, wait }) => lacksOptions ? wait : []));
   const whole = namesOf(
     entries.filter(({ kind, id }) => kind === "each" && !cut.kept.has(id) && !repairs.has(id)),
@@ -79,6 +81,9 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
     nested &&
     `the child jobs of these fan-outs keep failed items of their own: ${nested}. ` +
       "Repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed)",
+    unchecked &&
+    `only the first ${HISTORIES_MAX} child jobs of these fan-outs were checked for failed items of their own: ${unchecked}. ` +
+      "If others have any, they fail again: then repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed)",
     older &&
     `these fan-outs run one item at a time, because a version before 0.8.0 has not stored their options: ${older}. ` +
       "It is faster to retry the failed child jobs first",

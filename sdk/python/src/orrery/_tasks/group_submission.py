@@ -90,7 +90,7 @@ def _call_of(member: Signature[Any] | PlainJob) -> TaskCall | None:
         return member._call_with((), {})
     if getattr(task := member.job["name"], "_is_task", False):
         payload = task._write_payload(member.job.get("payload"), "the payload")
-        return TaskCall(task.name, *task.read_payload(payload))
+        return TaskCall(task, *task.read_payload(payload))
     return None
 
 

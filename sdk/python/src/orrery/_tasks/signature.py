@@ -51,6 +51,7 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
         self, task: _Task, call: TaskCall, options: Mapping[str, Any], immutable: bool
     ) -> None:
         self._task = task
+        self._handler = call.task
         self.task = self.name = task.name
         self.args = tuple(call.args)
         self.kwargs = dict(call.kwargs)
@@ -122,8 +123,8 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
 
     def _call_with(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskCall:
         if self.immutable:
-            return TaskCall(self.name, self.args, self.kwargs)
-        return TaskCall(self.name, (*args, *self.args), {**self.kwargs, **kwargs})
+            return TaskCall(self._handler, self.args, self.kwargs)
+        return TaskCall(self._handler, (*args, *self.args), {**self.kwargs, **kwargs})
 
     def _from_options(self) -> tuple[str, ...]:
         return "link", *self._translated, *from_celery(without_links(self.options))

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from .._client.calls import key_for_id
 from .._handler.attempt import current_attempt
+from .._handler.definition import Handler
 from .._protocol.ids import new_id
 from .._protocol.metadata import metadata_for
 from .._protocol.task_settings import Submission, task_settings
@@ -17,21 +18,21 @@ logger = logging.getLogger("orrery")
 
 
 class TaskCall(NamedTuple):
-    name: str
+    task: Handler[Any, Any]
     args: Sequence[Any]
     kwargs: Mapping[str, Any]
 
 
 def announced(call: TaskCall, options: Mapping[str, Any]) -> Any:
     """Calls the hooks `on_submit`, and returns the options with the id that they were told."""
-    _warn_of_lost_key(call.name, options)
+    _warn_of_lost_key(call.task, options)
     if not (hooks := task_settings.on_submit):
         return options
     if not any(options.get(name) for name in ("id", "idempotency_key", *SHARED_KEYS)):
         options = {**options, "id": new_id()}
     before = metadata_for(options.get("metadata")) or {}
     submission = Submission(
-        options.get("id"), call.name, tuple(call.args), dict(call.kwargs), dict(before)
+        options.get("id"), call.task.name, tuple(call.args), dict(call.kwargs), dict(before)
     )
     for hook in hooks:
         hook(submission)
@@ -67,13 +68,17 @@ def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
         logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
 
 
-def _warn_of_lost_key(name: str, options: Mapping[str, Any]) -> None:
-    """The node can't tell that a job has made this request."""
+def _warn_of_lost_key(task: Handler[Any, Any], options: Mapping[str, Any]) -> None:
+    """The node can't tell that a job has made this request. It may be meant, so it is said once."""
     attempt = current_attempt.get()
-    if attempt is None or "concurrency_key" in options or attempt.is_repeating:
+    if attempt is None or "concurrencyKey" in task.declaration or "concurrency_key" in options:
         return
-    if key := attempt.data.get("concurrencyKey"):
-        attempt.explain_once(
-            f'{name} was submitted without the concurrency key "{key}" of this job, as .delay does'
-            " even with perKey.inherit. To pass it on, use .options(concurrency_key=…)"
+    if attempt.data.get("concurrencyKey") and task._is_first_warning("the concurrency key"):
+        logger.warning(
+            "Job %s (%s): %s was submitted without this job's concurrency key, as .delay does even"
+            " with perKey.inherit. To pass it on, use .options(concurrency_key=…). If you mean it,"
+            " use concurrency_key=orrery.NO_KEY. This is said once for each task",
+            attempt.data["jobId"],
+            attempt.handler.name,
+            task.name,
         )

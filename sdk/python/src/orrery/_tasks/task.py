@@ -183,7 +183,7 @@ class Submitter(Generic[A, R]):
         return Signature(self._task, self._call(args, kwargs), self._options, immutable)
 
     def _call(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> TaskCall:
-        return TaskCall(self._task.name, args, kwargs)
+        return TaskCall(self._task, args, kwargs)
 
     def _submit(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> JobHandle[R]:
         payload = self._task.payload(*args, **kwargs)

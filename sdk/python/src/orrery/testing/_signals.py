@@ -23,7 +23,8 @@ class Signal(NamedTuple):
     def warning(self, waits: list[str]) -> str | None:
         """`waits` are the stored names of the job's present waits for this signal."""
         takers = [wait for wait in waits if self.fits(wait)]
-        if self.is_strict and waits and not takers:
+        is_early = self.key is not None and any(key_of(wait) for wait in waits)
+        if self.is_strict and waits and not takers and not is_early:
             key = "without a key" if self.key is None else f'with the key "{self.key}"'
             return (
                 f'no wait takes the signal "{self.name}" {key} now, because the job waits for'
