@@ -668,7 +668,10 @@ interface WrittenJob<
   readonly retry?: HandlerRetry | OnlyInCalls<Use, RetryWithClasses>;
 }
 
-type CollectRule = Exclude<JobOptions["collect"], false | undefined>;
+type CollectRule = Exclude<JobOptions["collect"], false | undefined> & {
+  /** Refuses items without a `collect.key`, which would all share one list. */
+  readonly requireKey?: boolean;
+};
 
 /** A class may have a method of this name, which is no option. */
 type CollectOption = CollectRule | false | CollectRule & ((...values: never[]) => unknown);

@@ -6,10 +6,10 @@
  */
 import { clusterPlanOf } from "./cluster_plan.ts";
 import { type Plan, planOf } from "./plan.ts";
-import { itemPlanOf } from "./plans/items.ts";
+import { itemPlanOf, orderedItemPlanOf } from "./plans/items.ts";
 import { Random } from "./world/random.ts";
 
-/** Two seeds in three have a cluster. */
+/** Two seeds in three have a cluster, and every other one mixes the items of an ordered key with plain jobs. */
 export function collectPlanOf(seed: number): Plan {
   const plan = seed % 3 === 1 ? planOf(seed) : clusterPlanOf(seed);
   const random = new Random(seed).fork("items");
@@ -18,10 +18,14 @@ export function collectPlanOf(seed: number): Plan {
   const actions = plan.actions.filter((action) => !("id" in action) || ids.has(action.id));
   const faultsAtMs = actions.filter((one) => !("id" in one)).map(({ atMs }) => atMs);
   // Most senders are at work when something happens.
-  const { jobs, senders } = itemPlanOf(
-    random,
-    () => Math.max(0, Math.min(random.pick(faultsAtMs), plan.healAtMs) - random.int(0, 600)),
-  );
+  const atMs = () =>
+    Math.max(0, Math.min(random.pick(faultsAtMs), plan.healAtMs) - random.int(0, 600));
+  const parts = [
+    itemPlanOf(random, atMs),
+    ...seed % 2 === 0 ? [orderedItemPlanOf(random, atMs)] : [],
+  ];
+  const jobs = parts.flatMap((part) => part.jobs);
+  const senders = parts.flatMap((part) => part.senders);
   const others = { schedules: [], flows: [], keyed: [] };
   return { ...plan, ...others, jobs: [...kept, ...jobs], actions, senders };
 }

@@ -7,6 +7,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import { holdBesideItems } from "../order/beside_items.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
@@ -53,9 +54,10 @@ const STAGES: readonly Stage[] = [
   logKeyWarning,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,
-  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these two come last.
+  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these three come last.
   joinOrLeaveKey,
   // A new job needs its key from `passOnKey` to take a place.
+  holdBesideItems,
   holdNewJobs,
 ];
 

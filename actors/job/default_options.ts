@@ -32,3 +32,8 @@ export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undef
     ? undefined
     : Object.fromEntries(names.map((name) => [name, fields[name]]));
 }
+
+/** Tells whether they have the field `collect.requireKey`, whatever its value. */
+export function declaresRequireKey(options: DefaultOptions | undefined): boolean {
+  return Object(options?.collect).requireKey !== undefined;
+}

@@ -4,7 +4,7 @@
  */
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { Item } from "./collect/list.ts";
+import type { Differences, Item, OpenSpec } from "./collect/list.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
 import type { EmitReport } from "./attempt/chunks.ts";
@@ -64,6 +64,10 @@ type JobOrder =
   | {
     readonly kind: "collect";
     readonly items: readonly Item[];
+    /** Of each item. Absent from versions before 0.10.0. */
+    readonly options?: readonly OpenSpec[];
+    /** The list is to close instead, and keeps its time. Versions before 0.10.0 take the items. */
+    readonly closes?: true;
     readonly receipts: readonly Omit<Draft, "shard">[];
   }
   /** It is due, but had to wait for a slot: show it as pending. */
@@ -330,7 +334,14 @@ export type JobReply =
       readonly undoes?: true;
     };
     /** To `collect`: how many of the first items it has taken, and whether it has the next one already. */
-    readonly list?: { readonly taken: number; readonly isNextKnown: boolean };
+    readonly list?: {
+      readonly taken: number;
+      readonly isNextKnown: boolean;
+      /** Of those that it has taken. Absent from versions before 0.10.0. */
+      readonly differences?: Differences;
+      /** It has closed because the message asked for that. */
+      readonly hasClosed?: true;
+    };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
     /** To `signal`: it names no key, although so many waits for it have one. */

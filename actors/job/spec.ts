@@ -76,6 +76,8 @@ export interface ItemList {
   readonly bytesMax: number;
   /** 0: this is the submission of an item, which is the payload. */
   readonly count: number;
+  /** The options in which its items have differed (collect/mixed_options.ts); absent: that is unknown. */
+  readonly mixed?: readonly string[];
   /**
    * Present while it takes items: the ids of those that it has, how many lines of its journal it includes, and its size,
    * which would be dear to count for each item.

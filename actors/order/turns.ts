@@ -243,9 +243,10 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
+  const wantsPlace = ({ spec, turn }: JobState) => turn === undefined && takesPlace(spec);
   const joins = (draft: Omit<Draft, "shard">) =>
     draft.kind === JOB_KIND && hasKey(draft.index.lane) &&
-    isOrdered(queueOfLane(draft.index.lane) ?? "") && takesPlace(decodeJob(draft as Snapshot).spec);
+    isOrdered(queueOfLane(draft.index.lane) ?? "") && wantsPlace(decodeJob(draft as Snapshot));
   if (!drafts.some(joins)) return step;
   const ticket = ticketOf(`${context.unique} new`);
   const places = new Map<ActorId, Place[]>();

@@ -54,6 +54,8 @@ export interface KeyHolder {
   /** Such a job may not exist yet (`reserved`), or waits to be released (`stored`); absent: neither. */
   readonly stage?: "reserved" | "stored";
   readonly reservedAtMs?: number;
+  /** For a list of an ordered key: that key's `PageMark` from before the list began (order/standing_driver.ts). */
+  readonly pageMark?: readonly [series: string, nextPage: number];
 }
 
 /** The relevant fields of the holder's job. */

@@ -12,6 +12,7 @@ import type { Principal } from "../../services/access/permissions.ts";
 import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
+import { isListWarning } from "../../services/jobs/list_warnings.ts";
 import { REMOVAL_WARNINGS } from "../../services/jobs/removal/side_effects.ts";
 import { type AccessRequirement, isWork, isWrite } from "./access_requirements.ts";
 
@@ -54,6 +55,7 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "warnings") {
     const warnings = [
       ...namelessFlowWarnings(value as string[]),
+      ...(value as string[]).filter(isListWarning),
       ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS].filter((text) =>
         (value as string[]).includes(text)
       ),

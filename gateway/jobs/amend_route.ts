@@ -89,7 +89,7 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
         }),
       );
       return "record" in outcome
-        ? jobJson(outcome.record, clock.wallMs())
+        ? jobJson(outcome.record, clock.wallMs(), outcome.warnings)
         : unmetProblem(outcome, "job", id);
     },
   });

@@ -3,6 +3,7 @@
  * @module
  */
 import { AS_LIST, LIST_ITEMS_MAX, NO_ITEMS, notCollected } from "../../actors/job/collect/list.ts";
+import { ITEM_OPTION_ROWS, type ItemOption } from "../../actors/job/collect/option_table.ts";
 import { isClientsId } from "../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -13,7 +14,7 @@ import { duration, whole } from "../schemas/fields.ts";
 import { type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
 const KEY_RULE =
-  `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters. Leave it out only if all items are to share a list`;
+  `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters. Leave it out only if all items are to share a list, which a handler with requireKey forbids`;
 const DECLARED_RULE =
   'must be an object such as {"wait":"5m","size":100}; to collect nothing, leave it out';
 
@@ -50,6 +51,9 @@ export const declaredCollectOption = z.strictObject({
   ...rule.shape,
   key: z.never("can't be declared: give it with each item, as its collect.key").optional(),
   wait: rule.shape.wait.unwrap(),
+  requireKey: z.boolean().optional().meta({
+    description: "Refuses items without a `collect.key`, which would all share one list.",
+  }),
 }, { error: ({ code }) => code === "invalid_type" ? DECLARED_RULE : undefined }).optional();
 
 /** The option of a handler's schedule. */
@@ -62,7 +66,8 @@ export const scheduledCollectOption = z.literal(
 export function collectOf(
   { name, collect, payload }: {
     readonly name: string;
-    readonly collect: NonNullable<z.output<typeof collectOption>>;
+    /** With the fields that the handler declares. */
+    readonly collect: false | z.output<typeof rule> & { readonly requireKey?: boolean };
     /** JSON text. */
     readonly payload: string;
   },
@@ -80,6 +85,12 @@ export function collectOf(
     return refused("collect", notCollected(name, "a flow or a schedule"));
   }
   const { key = null, wait: waitMs, size = LIST_ITEMS_MAX } = collect;
+  if (key === null && collect.requireKey) {
+    return refused(
+      "collect.key",
+      `is required, because the handler ${name} declares requireKey: give the key of the item's list, such as a user's id`,
+    );
+  }
   if (waitMs === undefined) {
     return refused(
       "collect.wait",
@@ -99,29 +110,23 @@ export function collectOf(
   };
 }
 
-const INSTEAD = {
-  id: "an item has no job of its own. To make it safe to repeat, give it an idempotency key",
-  unique: "to add an item only once, give it an idempotency key",
-  debounce: "a list has all items, and is due after collect.wait",
-  throttle: "to limit how often lists run, give their queue a rate",
-  delay: "a list is due after collect.wait",
-  runAt: "a list is due after collect.wait",
-} as const;
+const REFUSED = ITEM_OPTION_ROWS.flatMap(([path, row]) =>
+  row.kind === "refused" ? { path, instead: row.instead } : []
+);
 
 /** What is wrong with the request of an item. An id that one of our clients or `orrery.submit` has generated only names the item. */
 export function errorsOfItem(
   request:
     & { readonly name: string; readonly id?: string | undefined; readonly collect?: unknown }
-    & { readonly [Name in Exclude<keyof typeof INSTEAD, "id">]?: unknown },
+    & { readonly [Name in Exclude<ItemOption, "name" | "id">]?: unknown },
 ): FieldError[] {
   const why = request.collect === undefined ? `, which the handler ${request.name} declares` : "";
-  return (Object.keys(INSTEAD) as (keyof typeof INSTEAD)[])
-    .filter((path) => request[path] !== undefined && !(path === "id" && isGenerated(request.id!)))
-    .map((path) => ({
+  return REFUSED
+    .filter(({ path }) => request[path] !== undefined && request[path] !== false)
+    .filter(({ path }) => path !== "id" || !isGenerated(request.id!))
+    .map(({ path, instead }) => ({
       path,
-      message: `can't be used with collect${why}: ${
-        INSTEAD[path]
-      }. For a job of its own, ${AS_LIST}`,
+      message: `can't be used with collect${why}: ${instead}. For a job of its own, ${AS_LIST}`,
       code: "not-for-items",
     }));
 }

@@ -6,6 +6,7 @@
  */
 import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
+import { ITEM_OPTIONS, type ItemMeaning } from "../../actors/job/collect/option_table.ts";
 import type { DefaultOptions } from "../../actors/job/default_options.ts";
 import { asksForRetries, jobPolicy } from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
@@ -196,6 +197,14 @@ export function dedupRuleOf({ unique, debounce, throttle }: DedupRequest): Dedup
 
 /** A validated request: durations and moments are ms. */
 export type JobRequest = z.output<typeof jobRequestSchema>;
+
+/** The options of a submission, with the fields of `collect` one by one. */
+type SubmissionOption =
+  | Exclude<keyof JobRequest, "collect">
+  | `collect.${keyof Exclude<JobRequest["collect"], false | undefined>}`;
+
+// A new option doesn't compile until it has a row there (collect.O1).
+ITEM_OPTIONS satisfies Record<SubmissionOption, ItemMeaning>;
 
 /** What a request says of a job beside its id and its time, validated. */
 export type JobTemplateRequest = Pick<JobRequest, keyof typeof jobShape>;

@@ -90,8 +90,12 @@ function signalRoute(bodies: BodyReader): Route {
       });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") {
-        const { keyedWaits, notTaken, crowded } = outcome;
-        const warnings = [keyedWaits ? keyMissing(name, keyedWaits) : notTaken, crowded]
+        const { keyedWaits, notTaken, crowded, listWarnings = [] } = outcome;
+        const warnings = [
+          keyedWaits ? keyMissing(name, keyedWaits) : notTaken,
+          crowded,
+          ...listWarnings,
+        ]
           .filter((text) => text !== undefined);
         return new Reply(202, { ...receipt, ...(warnings.length > 0 && { warnings }) });
       }

@@ -10,6 +10,7 @@
 export interface DeclaredRule {
   readonly wait: unknown;
   readonly size?: unknown;
+  readonly requireKey?: unknown;
 }
 
 /** Undefined if the definition has a method of this name. */

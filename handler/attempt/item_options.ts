@@ -17,5 +17,6 @@ export function withDeclaredRule<Options>(handler: unknown, options: Options): O
     unknown
   >;
   // JSON would leave out a key that is undefined by mistake, and all users would share a list. The node refuses null.
-  return { ...options, collect: { ...own, ...("key" in own && { key }), wait, size } };
+  const needsKey = "key" in own || declared?.requireKey === true;
+  return { ...options, collect: { ...own, ...(needsKey && { key }), wait, size } };
 }

@@ -143,7 +143,13 @@ export class NodeBrokers {
         takesItems: true,
       };
       const made = jobTemplate({ name: handler, priority: priority || undefined, queue }, defaults);
-      invariant(made.ok, "a template without a payload is never too large");
+      // A template without a payload is never too large, so only a missing key is left.
+      if (!made.ok) {
+        throw new Error(
+          `the handler ${handler} declares collect.requireKey, and a message has no collect.key: ` +
+            `set sources.${name}.job.name to a handler that passes it to ctx.submit with its key`,
+        );
+      }
       if (covers(namespaces, made.template.queue)) return made.template;
       throw new Error(
         `the queue ${made.template.queue} is outside connections.${broker.name}.namespaces: set ` +

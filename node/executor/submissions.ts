@@ -16,7 +16,7 @@ import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, OptionsOf, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
-import type { RelayDeps } from "../../services/jobs/submit/relay_handler.ts";
+import type { SubmissionDeps } from "../../services/jobs/submit/needs.ts";
 import type { RefusalDeps } from "../sql_jobs/refusal.ts";
 import { relayHandlerWithQuotas } from "../sql_jobs/relays.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
@@ -27,7 +27,7 @@ const RELAYS_MAX = 16;
 /** The capacity for relays on every node, besides its slots. */
 export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 
-export interface SubmissionsOptions extends RelayDeps, Pick<RefusalDeps, "events" | "log"> {
+export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "events" | "log"> {
   readonly config: Pick<Config, "retention" | "limits" | "inherit">;
   readonly quotas: Quotas;
   readonly versions: VersionGate;

@@ -6,11 +6,12 @@
 import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
 import { readRelayTask } from "../../actors/job/submitting/relay.ts";
 import { actorId } from "../../runtime/ids.ts";
-import { type RelayDeps, relayHandler } from "../../services/jobs/submit/relay_handler.ts";
+import type { SubmissionDeps } from "../../services/jobs/submit/needs.ts";
+import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import { Refused } from "../../services/refused.ts";
 import { insertRefused, type RefusalDeps } from "./refusal.ts";
 
-type Deps = RelayDeps & RefusalDeps & { readonly quotas: QuotaAccount };
+type Deps = SubmissionDeps & RefusalDeps & { readonly quotas: QuotaAccount };
 
 /** The handler of all relays. One from SQL that finds its quota full makes a failed job, also if it is repeated. */
 export function relayHandlerWithQuotas(

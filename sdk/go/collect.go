@@ -15,6 +15,9 @@ type Collect struct {
 	Wait time.Duration // the list is due this long after its first item
 	Size int           // a list with so many items is due at once; default and maximum: 1,000
 
+	// RequireKey, in a JobType, refuses items without a Key, which would all share one list.
+	RequireKey bool
+
 	// WholeList says that the payload is a whole list already, and makes an ordinary job of it. The other fields
 	// have no effect beside it. For a JobType that collects, see [WholeList].
 	WholeList bool
@@ -92,16 +95,31 @@ func (c *Collect) withDeclared(declared *Collect) *Collect {
 	}
 	return &Collect{
 		Key: c.Key, Wait: cmp.Or(c.Wait, declared.Wait), Size: cmp.Or(c.Size, declared.Size),
-		WholeList: c.WholeList || declared.WholeList,
+		RequireKey: c.RequireKey || declared.RequireKey, WholeList: c.WholeList || declared.WholeList,
 	}
 }
 
-// value returns the option as the API takes it.
+// value returns the option of a submission. A required key that is missing is null, which every node refuses.
 func (c *Collect) value() any {
+	if c.RequireKey {
+		return c.with(object{"key": nil})
+	}
+	return c.with(object{})
+}
+
+// declaration returns the option of a handler.
+func (c *Collect) declaration() any {
+	if c.RequireKey {
+		return c.with(object{"requireKey": true})
+	}
+	return c.with(object{})
+}
+
+// with returns the option as the API takes it: these fields, and over them those that are set.
+func (c *Collect) with(fields object) any {
 	if c.WholeList {
 		return false
 	}
-	fields := object{}
 	set(fields, "key", c.Key)
 	set(fields, "wait", millis(c.Wait))
 	set(fields, "size", c.Size)

@@ -28,10 +28,13 @@ func TestAWorkerRefusesAHandlerThatDisagreesAboutLists(t *testing.T) {
 
 func TestATransactionGetsTheItemWithItsRule(t *testing.T) {
 	digest := JobType[int, NoResult]{Name: "digest", Collect: &Collect{Wait: time.Second, Size: 100}}
+	keyed := JobType[int, NoResult]{Name: "digest", Collect: &Collect{Wait: time.Second, RequireKey: true}}
 	own := &SubmitOptions{Collect: &Collect{Key: "ann", Size: 5}}
 	for want, job := range map[string]JobRequest{
 		`7 {"collect":{"size":100,"wait":1000}}`:           digest.Request(7, nil),
 		`7 {"collect":{"key":"ann","size":5,"wait":1000}}`: digest.Request(7, own),
+		`7 {"collect":{"key":null,"wait":1000}}`:           keyed.Request(7, &SubmitOptions{Collect: &Collect{Key: ""}}),
+		`8 {"collect":{"key":"ann","size":5,"wait":1000}}`: keyed.Request(8, own),
 		`[7] {"collect":false}`:                            WholeList(digest).Request([]int{7}, nil),
 	} {
 		_, args, err := job.SQL("")

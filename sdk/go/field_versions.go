@@ -10,21 +10,22 @@ import (
 
 // fieldVersions has the first version of the nodes that know each option of a handler or its schedule.
 var fieldVersions = map[string][]int{
-	"priority":         {0, 6, 0},
-	"retry":            {0, 6, 0},
-	"timeout":          {0, 6, 0},
-	"expires":          {0, 6, 0},
-	"sla":              {0, 6, 0},
-	"delivery":         {0, 6, 0},
-	"tags":             {0, 6, 0},
-	"retention":        {0, 6, 0},
-	"concurrencyKey":   {0, 6, 0},
-	"metadata":         {0, 6, 0},
-	"maxPostponements": {0, 8, 0},
-	"collect":          {0, 9, 0},
+	"priority":           {0, 6, 0},
+	"retry":              {0, 6, 0},
+	"timeout":            {0, 6, 0},
+	"expires":            {0, 6, 0},
+	"sla":                {0, 6, 0},
+	"delivery":           {0, 6, 0},
+	"tags":               {0, 6, 0},
+	"retention":          {0, 6, 0},
+	"concurrencyKey":     {0, 6, 0},
+	"metadata":           {0, 6, 0},
+	"maxPostponements":   {0, 8, 0},
+	"collect":            {0, 9, 0},
+	"collect.requireKey": {0, 10, 0},
 }
 
-var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?(\w+)$`)
+var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?([\w.]+)$`)
 
 // withUpgradeAdvice explains why a node takes the job options of a handler or its schedule for
 // unknown fields. It names the option that needs the newest version.
@@ -50,8 +51,8 @@ func withUpgradeAdvice(err error) error {
 		return err
 	}
 	place := "JobType.Defaults and Schedule.Options"
-	if option == "Collect" {
-		place = "a JobType"
+	if strings.HasPrefix(option, "Collect") {
+		option, place = strings.Replace(option, ".requireKey", ".RequireKey", 1), "a JobType"
 	}
 	return fmt.Errorf("%w; in %s, %s needs nodes of %d.%d.%d or later",
 		err, place, option, needed[0], needed[1], needed[2])

@@ -241,12 +241,14 @@ func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
 			return job, nil
 		}
 	}
+	h.warnOfList(ctx, "cancelled", job, res)
 	return job, err
 }
 
 // Revoke cancels the job unless it has started or finished, and returns it either way.
 func (h *JobHandle[R]) Revoke(ctx context.Context) (*Job, error) {
-	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true})
+	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true})
+	h.warnOfList(ctx, "revoked", job, res)
 	return job, err
 }
 
@@ -295,17 +297,30 @@ func (h *JobHandle[R]) retry(ctx context.Context, body []byte) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	return job, h.warn(ctx, "retried", res)
+}
+
+// warn logs the warnings in the response to a command. done completes "the job was".
+func (h *JobHandle[R]) warn(ctx context.Context, done string, res response) error {
 	var accepted Accepted
-	err = h.client.read(res, &accepted)
+	err := h.client.read(res, &accepted)
 	for _, warning := range accepted.Warnings {
-		slog.WarnContext(ctx, "orrery: the job was retried, but "+warning, "job", h.ID)
+		slog.WarnContext(ctx, "orrery: the job was "+done+", but "+warning, "job", h.ID)
 	}
-	return job, err
+	return err
+}
+
+// warnOfList does that for a list, because this handle may be meant as that of one item. job may be nil.
+func (h *JobHandle[R]) warnOfList(ctx context.Context, done string, job *Job, res response) {
+	if job != nil && job.Collected != nil {
+		_ = h.warn(ctx, done, res) // the response has been read once already
+	}
 }
 
 // RunNow runs a scheduled or retrying job now.
 func (h *JobHandle[R]) RunNow(ctx context.Context) (*Job, error) {
-	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/run"})
+	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/run"})
+	h.warnOfList(ctx, "started", job, res)
 	return job, err
 }
 

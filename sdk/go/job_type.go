@@ -78,7 +78,7 @@ func newHandler[P, R, Payload any](
 		declaration["retry"] = t.Retry.fields()
 	}
 	if t.Collect != nil {
-		declaration["collect"] = t.Collect.value()
+		declaration["collect"] = t.Collect.declaration()
 	}
 	if t.Schedule != nil {
 		declaration["schedule"] = t.Schedule.fields()

@@ -63,6 +63,7 @@ import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
 import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
+import { withListWarning } from "./list_warnings.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf, recordOfState, withOwnersReasons } from "./record.ts";
@@ -247,15 +248,19 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     if (command !== "retry") {
       const outcome = await this.#ask(id, { kind: command, ...askedBy(terms) });
-      const cancels = command === "cancel" || command === "revoke";
-      return cancels ? await withFreedDependents(this.#system, outcome) : outcome;
+      if (command === "dismiss" || command === "restore") return outcome;
+      if (command === "run-now") return withListWarning(outcome);
+      const told = await withFreedDependents(this.#system, outcome);
+      const isLeft = command === "revoke" && "record" in told &&
+        told.record.job.state !== "cancelled";
+      return isLeft ? told : withListWarning(told);
     }
     const job = isJobId(id)
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;
     const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
     if (job) warnings.push(...warningsOfTime(job, terms, this.#deps.clock.wallMs()));
-    const outcome = await this.#retry(id, terms, orderOf(job));
+    const outcome = withListWarning(await this.#retry(id, terms, orderOf(job)));
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
   }
@@ -302,7 +307,9 @@ class Jobs implements JobService {
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });
     if (refusal) return refusal;
     await this.#reserveChange(id, { ...changes, ...asked });
-    return await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) });
+    return withListWarning(
+      await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) }),
+    );
   }
 
   async amend(
@@ -314,7 +321,10 @@ class Jobs implements JobService {
     if (!isJobId(id)) return { kind: "missing" };
     const prepared = await prepareAmendment(this.#deps, amendment, { id, ...asked });
     if ("kind" in prepared) return prepared;
-    return await this.#ask(id, { kind: "amend", amendment: prepared, ...askedBy(asked) });
+    const outcome = await this.#ask(id, { kind: "amend", amendment: prepared, ...askedBy(asked) });
+    // Its status, checkpoint and log are no item's.
+    const changesItems = (amendment.payload ?? amendment.retention) !== undefined;
+    return changesItems ? withListWarning(outcome) : outcome;
   }
 
   /** Asks for the room that a job needs with another payload or checkpoint, or in another queue. */

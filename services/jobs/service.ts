@@ -88,6 +88,8 @@ export interface IdempotentNaming {
   readonly key: string;
   /** The request's other fingerprint, if it has two (submit/fingerprint.ts). */
   readonly rounded?: string;
+  /** For an item that names a `collect.wait`: a short fingerprint without that, which a repetition may compute anew. */
+  readonly withoutWait?: string;
 }
 
 /** A job that may be submitted. */
@@ -155,6 +157,8 @@ export type SignalOutcome =
     readonly notTaken?: string;
     /** The warning that the mailbox is filling up. */
     readonly crowded?: string;
+    /** As `listWarningsOf` gives them. */
+    readonly listWarnings?: readonly string[];
   }
   | { readonly kind: "repeated" }
   | {

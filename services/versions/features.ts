@@ -14,12 +14,14 @@ import { isAboutBrokers } from "../../actors/alert/rule.ts";
 import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
 import { isDate } from "../../actors/calendar/state.ts";
+import { DECLARATION_KIND, decodeDeclaration } from "../../actors/declaration/behaviour.ts";
 import { INTRODUCED } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import { isOpen } from "../../actors/job/collect/list.ts";
+import { declaresRequireKey } from "../../actors/job/default_options.ts";
 import { isInKeptPlace } from "../../actors/job/kept_place.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -379,6 +381,14 @@ const TABLE = {
   },
   "purged-receipts": { since: "0.10.0", title: "deleting the receipts of a purged list" },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
+  "require-key": {
+    since: "0.10.0",
+    title: "a handler that declares collect.requireKey",
+    // Earlier versions fail each submission for such a handler.
+    stored: {
+      [DECLARATION_KIND]: (snapshot) => declaresRequireKey(decodeDeclaration(snapshot).options),
+    },
+  },
   "metadata": {
     since: "0.5.0",
     title: "a job's metadata",

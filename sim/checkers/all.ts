@@ -8,6 +8,7 @@ import { expiry, reruns } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 import { breaches, noted } from "./deadlines.ts";
 import { fires, overlaps, skips } from "./fires.ts";
+import { itemOrder } from "./item_order.ts";
 import { items } from "./items.ts";
 import { promised } from "./promised.ts";
 import { flowEnds, order } from "./order.ts";
@@ -62,6 +63,7 @@ export const CHECKERS: readonly Checker[] = [
   covered,
   keyOrder,
   items,
+  itemOrder,
   breaches,
   noted,
   durableReports,

@@ -47,7 +47,7 @@ class Lists {
     const { fail } = this.context;
     if (event.kind === "inserted") {
       const { id, after: { job: { spec: { payload } } } } = event;
-      if (!payload.startsWith('[{"sender"')) return;
+      if (!payload.startsWith('[{"sender"') || payload.includes('"isPlain"')) return;
       if (this.#lists.has(id)) fail(id, "was stored twice");
       this.#lists.set(id, { id, first: JSON.parse(payload)[0], written: payload });
     } else if (event.kind === "moved") {
@@ -65,6 +65,7 @@ class Lists {
 
   #answered({ id, item, sentAtMs }: Extract<SimEvent, { kind: "item-acknowledged" }>): void {
     const { fail, time } = this.context;
+    if (item.isPlain) return;
     const name = nameOf(item);
     const earlier = this.#acknowledged.get(name);
     if (earlier && earlier.job !== id) fail(id, `was named for ${name}, as ${earlier.job} was`);

@@ -47,6 +47,19 @@ export const ITEM_MUTATIONS: readonly Mutation[] = [
     }),
   },
   {
+    name: "followed-list-stays-open",
+    breaks: "a list takes items although a later job has joined its ordered key",
+    collects: true,
+    behaviour: (job) => ({
+      ...job,
+      receive: (state, message, context) => {
+        if (message.kind !== "collect") return job.receive(state, message, context);
+        const { closes: _, ...offered } = message;
+        return job.receive(state, offered, context);
+      },
+    }),
+  },
+  {
     name: "items-added-backwards",
     breaks: "the items of one request join their list in reverse",
     collects: true,

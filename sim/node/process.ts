@@ -33,7 +33,6 @@ import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
 import { UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
-import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { relayHandler } from "../../services/jobs/submit/relay_handler.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { type ActorId, actorId, IdMaker } from "../../runtime/ids.ts";
@@ -52,6 +51,7 @@ import type { WindowBounds } from "../../runtime/wakeups/window_events.ts";
 import type { Observe } from "../record/events.ts";
 import type { Mutation, Signal } from "../mutations/mutation.ts";
 import type { PlannedLimits } from "../plans/limits.ts";
+import { QUEUES } from "../world/queues.ts";
 import type { Random } from "../world/random.ts";
 import type { VirtualTime } from "../world/virtual_time.ts";
 import type { WallClock } from "../world/wall_clock.ts";
@@ -417,7 +417,7 @@ export class SimProcess {
       clock,
       ids: new IdMaker((count) => Uint8Array.from({ length: count }, () => random.int(0, 255))),
       feed: new BufferedFeed({ boot }),
-      queues: new QueueSettingsCache(),
+      queues: QUEUES,
     });
     const own = new Map([[RELAY_HANDLER, relay]]);
     return new SimExecutor({

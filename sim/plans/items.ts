@@ -10,7 +10,7 @@ import {
 } from "../../actors/job/spec.ts";
 import type { Random } from "../world/random.ts";
 import { ORDERED_QUEUE } from "./ordered_keys.ts";
-import { GATHERER, type ItemPayload } from "./planned_item.ts";
+import { GATHERER, type ItemPayload, ORDERED_GATHERER } from "./planned_item.ts";
 import type { PlannedChange, PlannedJob } from "./planned_job.ts";
 
 /** Items that are sent in one request. */
@@ -56,6 +56,29 @@ export function itemPlanOf(
       (_, at) => senderOf(random, { name: `s${at}`, atMs: atMs(), ...random.pick(groups) }),
     ),
   };
+}
+
+/** Senders and handlers that share one ordered key, with two lists and with plain jobs among their items. */
+export function orderedItemPlanOf(
+  random: Random,
+  atMs: () => number,
+): ReturnType<typeof itemPlanOf> {
+  const startMs = atMs();
+  const senders = Array.from({ length: random.int(1, 3) }, (_, at): PlannedSender => {
+    const spec = { ...SPEC_DEFAULTS, name: "quick", queue: ORDERED_QUEUE };
+    const rule = { key: random.pick(["o1", "o1", "o2"]), waitMs: 400, size: 10 };
+    const name = `mixed${at}`;
+    const sender = senderOf(random, { name, atMs: startMs + random.int(0, 300), spec, rule });
+    const share = sender.naming === "none" ? 0 : 0.15;
+    const batches = sender.batches.map((batch) => ({
+      ...batch,
+      items: batch.items.map((item) =>
+        random.chance(share) ? { ...item, isPlain: true as const } : item
+      ),
+    }));
+    return { ...sender, batches };
+  });
+  return { jobs: [gathererOf(ORDERED_GATHERER, startMs + random.int(0, 600))], senders };
 }
 
 function groupOf(random: Random): Pick<PlannedSender, "spec" | "rule"> {

@@ -85,6 +85,8 @@ export type SimEvent =
     readonly id: string;
     readonly item: ItemPayload;
     readonly sentAtMs: number;
+    /** Of its first try. */
+    readonly firstSentAtMs: number;
   }
   /** A team sent a command to the job with this id, whoever owns it. */
   | {

@@ -2,32 +2,20 @@
  * Producers: submit the batches of ordered keys as the gateway does, and repeat a batch until all of it is accepted.
  * @module
  */
-import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
-import {
-  defaultQueueSettings,
-  QueueSettingsCache,
-} from "../../services/jobs/queue_settings_cache.ts";
 import { type SubmitAll, submitOne } from "../../services/jobs/submit/lists.ts";
 import { OrderedSubmissions } from "../../services/jobs/submit/ordered_submissions.ts";
 import type { Machine } from "../node/machine.ts";
 import type { SimProcess } from "../node/process.ts";
-import {
-  ORDERED_QUEUE,
-  type PlannedOrderedJob,
-  type PlannedProducer,
-} from "../plans/ordered_keys.ts";
+import { type PlannedOrderedJob, type PlannedProducer } from "../plans/ordered_keys.ts";
+import { QUEUES } from "./queues.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 
 /** A batch that is not accepted after this time is sent again, even if the earlier try is still under way, ms. */
 export const REPEAT_AFTER_MS = 700;
-
-export const QUEUES = new QueueSettingsCache([
-  { ...defaultQueueSettings(ORDERED_QUEUE), perKey: { ...UNLIMITED, ordered: true } },
-]);
 
 export class Producers {
   readonly #submissions = new WeakMap<SimProcess, OrderedSubmissions>();

@@ -16,7 +16,8 @@ import type { PlannedBatch, PlannedSender } from "../plans/items.ts";
 import type { ItemPayload } from "../plans/planned_item.ts";
 import type { PlannedChange } from "../plans/planned_job.ts";
 import type { Observe } from "../record/events.ts";
-import { QUEUES, REPEAT_AFTER_MS } from "./producers.ts";
+import { REPEAT_AFTER_MS } from "./producers.ts";
+import { QUEUES } from "./queues.ts";
 import type { Random } from "./random.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
@@ -44,13 +45,14 @@ export class Senders {
     const batch = sender.batches[from];
     if (batch === undefined) return;
     let [isOver, answers] = [false, 0];
+    const firstSentAtMs = time.nowMs;
     const goOn = () => {
       if (!isOver) time.after(batch.afterMs, () => this.send(sender, from + 1));
       isOver = true;
     };
     const once = () => {
       if (time.nowMs >= untilMs) return;
-      this.#submit(sender, batch, (id) => {
+      this.#submit(sender, { ...batch, firstSentAtMs }, (id) => {
         if (isOver || answers++ < batch.lostAnswers) return;
         if (batch.command) command({ kind: "command", atMs: time.nowMs, id, ...batch.command });
         goOn();
@@ -66,7 +68,11 @@ export class Senders {
   }
 
   /** `acknowledged` gets the job of the last item. */
-  #submit(sender: PlannedSender, batch: PlannedBatch, acknowledged: (job: string) => void): void {
+  #submit(
+    sender: PlannedSender,
+    { firstSentAtMs, ...batch }: PlannedBatch & { readonly firstSentAtMs: number },
+    acknowledged: (job: string) => void,
+  ): void {
     const { machines, random, observe, time } = this.options;
     const { process, wall } = random.pick(machines);
     const sentAtMs = time.nowMs;
@@ -77,7 +83,13 @@ export class Senders {
           const outcome = await submitOne({ submitAll }, submissionOf(sender, item, wall.nowMs()));
           if (!("record" in outcome)) throw new Error(`an item was answered "${outcome.kind}"`);
           if (process.life.dead) return undefined;
-          observe({ kind: "item-acknowledged", id: outcome.record.id, item, sentAtMs });
+          observe({
+            kind: "item-acknowledged",
+            id: outcome.record.id,
+            item,
+            sentAtMs,
+            firstSentAtMs,
+          });
           return outcome.record.id;
         } catch (error) {
           if (!(error instanceof Fault)) throw error;
@@ -109,6 +121,11 @@ function submissionOf(sender: PlannedSender, item: ItemPayload, nowMs: number): 
     idempotent: { kind: "idempotent", key: name },
     none: { kind: "generated" },
   };
+  if (item.isPlain) {
+    const plain = { runAtMs: nowMs, payload: JSON.stringify([item]), fingerprint: name };
+    const spec = { ...sender.spec, ...plain, collect: false } as const;
+    return { spec, naming: namings.idempotent };
+  }
   const open = NO_ITEMS;
   return {
     spec: {

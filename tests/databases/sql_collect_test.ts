@@ -1,9 +1,11 @@
 /** Items for lists from `orrery.submit`, on a real PostgreSQL. copy_store_test.ts has those that are carried. */
 import assert from "node:assert/strict";
+import { createClient } from "../../sdk/typescript/client.ts";
 import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { only } from "../support/protocol_node.ts";
 import { Workspace } from "../support/workspace.ts";
 import { Application, PAYLOAD_HANDLER } from "./application.ts";
 
@@ -39,6 +41,10 @@ Deno.test("items from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
   await using server = await PostgresProcess.start();
   await using workspace = await Workspace.create();
   await workspace.writeHandler("digest", DIGEST);
+  await workspace.writeHandler(
+    "keyed",
+    DIGEST.replace("digest", "keyed").replace("size: 100", "requireKey: true"),
+  );
   await workspace.writeHandler("payload", PAYLOAD_HANDLER);
   await using app = await Application.connect(server.url);
   let { client, node } = await workspace.serve({ store: server.url });
@@ -70,6 +76,33 @@ Deno.test("items from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
     await untilRead(app);
     const jobs = await client.complete(await client.list("queue=keys"));
     assert.deepEqual(jobs.map(({ result }) => result).sort(), [[1, 3, 5], [2, 4, 6], [7, 8]]);
+  });
+
+  await test.step("the list's log names another wait once, however many items have it", async () => {
+    await submitEach(1, 1, "queue => 'waits'");
+    await submitEach(2, 50, `queue => 'waits', options => '{"collect": {"wait": "1s"}}'`);
+    await untilRead(app);
+    const [list] = await client.list("queue=waits");
+    const { lines } = await createClient({ url: node.url }).job(list!.id).logs();
+    assert.match(only(lines).text, /has another collect.wait/);
+  });
+
+  await test.step("a call without the key that its handler requires makes a failed job", async () => {
+    await app.submit("'keyed', 1, queue => 'keyed'");
+    await untilRead(app);
+    const { state, error } = only(await client.list("queue=keyed"));
+    assert.equal(state, "failed");
+    assert.match(error!.message, /collect.key: is required, because the handler keyed declares/);
+  });
+
+  await test.step("items keep their order among the other calls of an ordered key", async () => {
+    await createClient({ url: node.url }).queues.put("line", { perKey: { ordered: true } });
+    await app.run(
+      `select orrery.submit(case when n = 3 then 'payload' else 'digest' end, n, queue => 'line',
+      options => '{"concurrencyKey": "k"}') from generate_series(1, 5) n`,
+    );
+    await untilRead(app);
+    assert.deepEqual((await listsIn(client, "line")).sort(), [[1, 2], 3, [4, 5]]);
   });
 
   await test.step("the retry of a refused call gives the handler a list", async () => {

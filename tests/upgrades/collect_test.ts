@@ -1,9 +1,11 @@
-/** Collected jobs beside a node of 0.8.0, and after a rollback to it. */
+/** Collected jobs beside nodes of 0.8.0 and 0.9.0, and after a rollback. */
 import assert from "node:assert/strict";
 import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
+import { RefusedError } from "../../sdk/typescript/client/failures.ts";
+import { withUpgradeAdvice } from "../../sdk/typescript/client/field_versions.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import type { Client } from "../support/client.ts";
 import { ClusterRig, SHARDS } from "../support/cluster_rig.ts";
@@ -82,5 +84,46 @@ Deno.test("collect beside 0.8.0", {
       return answer.status === 409 || answer.status === 503 ? undefined : answer;
     }, { what: "a cluster without the older member" });
     assert.deepEqual([status, body.id], [200, id]);
+  });
+});
+
+Deno.test("items beside 0.9.0", {
+  ignore: !await startsRelease("0.9.0") || !await hasRedis(),
+}, async (test) => {
+  const source = await folderOfRelease("0.9.0");
+  await using rig = await ClusterRig.start(["new", "old"], {
+    sourceOf: (name) => name === "old" ? source : undefined,
+  });
+  await rig.untilBalanced();
+  const [newer, old] = rig.nodes.map(({ client }) => client) as [Client, Client];
+
+  await test.step("both fill the same lists, and know each other's receipts", async () => {
+    for (const key of NUMBERS) {
+      const post = (client: Client, payload: number) =>
+        client.post({
+          name: "echo",
+          payload,
+          priority: payload,
+          collect: { key: `${key}`, wait: "1d", size: 3 },
+        }, { "idempotency-key": `n${payload}` });
+      const { id } = (await post(newer, 0)).body;
+      for (const [client, payload] of [[old, 0], [old, 1], [newer, 1]] as const) {
+        assert.equal((await post(client, payload)).body.id, id);
+      }
+      assert.match(JSON.stringify((await post(newer, 2)).body), /has another priority/);
+      assert.deepEqual((await old.reach(id, "completed")).result, [0, 1, 2]);
+    }
+  });
+
+  await test.step("neither takes a worker that requires a key", async () => {
+    const handlers = [{ name: "keyed", collect: { wait: "1m", requireKey: true } }];
+    const answers = await Array.fromAsync(rig.nodes, async ({ process: { url } }) => {
+      const body = JSON.stringify({ worker: { id: "w", handlers } });
+      const headers = { "content-type": "application/json" };
+      return await (await fetch(`${url}/work`, { method: "POST", headers, body })).json();
+    });
+    assert.match(answers[0].detail, /collect.requireKey needs version 0\.10\.0/);
+    const advice = withUpgradeAdvice(new RefusedError(answers[1])).problem.detail;
+    assert.match(advice, /collect.requireKey: upgrade all nodes to 0\.10\.0/);
   });
 });

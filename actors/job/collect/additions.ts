@@ -12,9 +12,11 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { invariant } from "../../../runtime/fault.ts";
+import { draftOfDeadline } from "../../deadline/behaviour.ts";
 import { encodeSpec } from "../codec.ts";
 import { dueWithin } from "../commands/commands.ts";
 import { withBody } from "../commands/respec.ts";
+import { isExpired } from "../deadlines/expiry.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
@@ -31,18 +33,21 @@ import {
   type OpenSpec,
   withAddition,
 } from "./list.ts";
+import { withOptionsOf } from "./mixed_options.ts";
 
 /** The journal with the additions to an open list. */
 export const ITEMS_STREAM = "items";
 
 type Offered = Extract<JobMessage, { readonly kind: "collect" }>;
 
+const NONE_TAKEN = { taken: 0, isNextKnown: false } as const;
+
 /** `collect`: appends the first of the items, as far as the list takes them (collect.A1, collect.A2). */
 export function collect(job: JobState, message: Offered, context: ReducerContext): JobStep {
   const { spec } = job;
   const step = isOpen(spec)
-    ? added(job, { spec, message, nowMs: context.nowMs })
-    : unchanged(job, { kind: "done", list: { taken: 0, isNextKnown: false } });
+    ? offered(job, { spec, message, context })
+    : unchanged(job, { kind: "done", list: NONE_TAKEN });
   return {
     ...step,
     repliedBody: encodeSpec({ ...step.state, spec: withoutItems(step.state.spec) }),
@@ -55,20 +60,34 @@ export function withoutItems(spec: JobSpec): JobSpec {
   return { ...spec, ...open, payload: "null" };
 }
 
-function added(
-  job: JobState,
-  { spec, message: { items, receipts }, nowMs }: {
-    readonly spec: OpenSpec;
-    readonly message: Offered;
-    readonly nowMs: number;
-  },
-): JobStep {
+/** An open list, and the message with items for it. */
+interface Offering {
+  readonly spec: OpenSpec;
+  readonly message: Offered;
+  readonly context: ReducerContext;
+}
+
+/** A list that has expired, and is about to be cancelled, would take new items with it. */
+function offered(job: JobState, offering: Offering): JobStep {
+  const { spec, message: { closes }, context: { nowMs } } = offering;
   const { lines } = spec.collect.open;
   invariant(lines === (job.tail?.lines ?? lines), "a list was read without its tail");
-  const { taken, isNextKnown, isFull } = offer(spec, items);
-  const reply = { kind: "done", list: { taken: taken.length, isNextKnown } } as const;
+  if (!closes && !isExpired(job, nowMs)) return added(job, offering);
+  const list = { ...NONE_TAKEN, ...(closes && { hasClosed: closes }) };
+  return closing(transitionTo(job, {}, { nowMs, reply: { kind: "done", list } }), spec);
+}
+
+function added(job: JobState, { spec: before, message, context }: Offering): JobStep {
+  const { items, options = [], receipts } = message;
+  const { nowMs } = context;
+  const { lines } = before.collect.open;
+  const { taken, isNextKnown, isFull } = offer(before, items);
+  const { list: spec, differences } = withOptionsOf(before, options.slice(0, taken.length));
+  const reply = { kind: "done", list: { taken: taken.length, isNextKnown, differences } } as const;
   if (taken.length === 0 && !isFull) return unchanged(job, reply);
   const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
+  const isPutOff = spec.expiry !== undefined && spec.expiry !== before.expiry;
+  if (isPutOff) inserts.push(draftOfDeadline(spec, context)!);
   const addition = additionOf(taken);
   const longer = taken.length === 0 ? spec : withAddition(spec, addition, lines);
   if (isFull) {
@@ -78,7 +97,8 @@ function added(
   }
   const storedChars = job.tail?.storedChars ?? spec.payload.length;
   const isDoubled = longer.payload.length > 2 * storedChars; // (collect.A3)
-  const tail = isDoubled ? undefined : { lines: lines + 1, storedChars };
+  // Only the body has the options.
+  const tail = isDoubled || spec !== before ? undefined : { lines: lines + 1, storedChars };
   const step = transitionTo(job, { tail }, { nowMs, reply });
   const state = { ...step.state, spec: tail ? withAddition(spec, addition, tail.lines) : longer };
   const body = encodeSpec(state);

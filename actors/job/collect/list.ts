@@ -24,7 +24,9 @@ export interface Item {
 }
 
 /** A job, or a submission, whose list takes items. */
-export type OpenSpec<Spec = JobSpec> = Spec & { readonly collect: Required<ItemList> };
+export type OpenSpec<Spec = JobSpec> = Spec & {
+  readonly collect: ItemList & Required<Pick<ItemList, "open">>;
+};
 
 type Collecting = Partial<Pick<JobSpec, "collect">>;
 
@@ -82,6 +84,14 @@ export function offer({ collect }: OpenSpec, items: readonly Item[]): Offer {
     }
   }
   return { taken: items, isNextKnown: false, isFull: count + items.length === size };
+}
+
+/** What is to be announced about the items that have joined a list (mixed_options.ts). */
+export interface Differences {
+  /** For each item, the options in which it differs. */
+  readonly ofItems: readonly (readonly string[])[];
+  /** Those in which no earlier item of the list has differed. */
+  readonly news: readonly string[];
 }
 
 /** Some items as they are appended to a list. */

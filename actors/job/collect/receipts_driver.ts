@@ -12,6 +12,7 @@ import { type Draft, passiveIndexing, type Snapshot } from "../../../runtime/sna
 import { decoded, withFields } from "../../../runtime/unreadable.ts";
 import { RELAYED_KEPT_MIN_MS } from "../submitting/relay.ts";
 import type { OpenSpec } from "./list.ts";
+import { separatingValuesOf } from "./option_table.ts";
 import { tallyOfReceipts } from "./receipt_tally.ts";
 
 export const RECEIPT_KIND = "item";
@@ -28,6 +29,8 @@ export interface Receipt {
   readonly jobId: string;
   /** As in `JobSpec`; absent: the item came without an Idempotency-Key. */
   readonly fingerprint?: string | undefined;
+  /** As in `IdempotentNaming`. */
+  readonly withoutWait?: string | undefined;
 }
 
 /** Of the latest item: the next one often has the same key. */
@@ -35,14 +38,10 @@ let latest = { shared: "", hash: "" };
 
 /** Names what items must have in common to share a list. A handler can submit what its job's API key may, so that counts too. */
 export function listKeyHash(spec: OpenSpec): string {
-  const { name, queue, concurrencyKey, collect, namespaces, limits } = spec;
   const shared = JSON.stringify([
-    name,
-    queue,
-    concurrencyKey,
-    collect.key,
-    namespaces,
-    limits?.handlers,
+    ...separatingValuesOf(spec),
+    spec.namespaces,
+    spec.limits?.handlers,
   ]);
   if (shared !== latest.shared) latest = { shared, hash: `c${sha256(shared, "base64url")}` };
   return latest.hash;
@@ -87,7 +86,7 @@ export function receiptKeptMs(
 }
 
 export function draftOfReceipt(
-  { jobId, fingerprint }: Receipt,
+  { jobId, fingerprint, withoutWait }: Receipt,
   { id, nowMs, keptMs, queue, goesWithList }: {
     readonly id: ActorId;
     readonly nowMs: number;
@@ -102,7 +101,7 @@ export function draftOfReceipt(
     id,
     kind: RECEIPT_KIND,
     createdAtMs: nowMs,
-    head: JSON.stringify({ j: jobId.slice(jobId.indexOf("@")), f: fingerprint }),
+    head: JSON.stringify({ j: jobId.slice(jobId.indexOf("@")), f: fingerprint, w: withoutWait }),
     body: "null",
     index: { ...index, tally: tallyOfReceipts(queue) },
   };
@@ -111,10 +110,11 @@ export function draftOfReceipt(
 /** Throws a `corrupt` fault. */
 export function decodeReceipt({ id, head }: Snapshot): Receipt {
   return decoded(id, "the receipt of an item", () => {
-    const { j, f } = withFields(JSON.parse(head) as { j: string; f?: string }, {
+    const { j, f, w } = withFields(JSON.parse(head) as { j: string; f?: string; w?: string }, {
       j: "string",
       f: "string?",
+      w: "string?",
     });
-    return { jobId: id.slice(0, id.indexOf("@")) + j, fingerprint: f };
+    return { jobId: id.slice(0, id.indexOf("@")) + j, fingerprint: f, withoutWait: w };
   });
 }

@@ -8,10 +8,12 @@
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
  * pause, get their handler's key instead, may block its ordered key, or take no place in its order.
+ * With its items, it says that their inherited key splits their list.
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
+import { isItem } from "../collect/list.ts";
 import type { JobSpec } from "../spec.ts";
 import { LOG_STREAM } from "../state.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
@@ -75,6 +77,7 @@ function withKeys(
   const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
+  let split: string | undefined;
   const inserts = step.carries!.inserts!.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
@@ -83,14 +86,16 @@ function withKeys(
       const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
       const keyed = keyedJob(spec, { creator, terms, isAwaited });
       warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
+      split ??= whySplit(spec, keyed.spec);
       return isAwaited && creator.turns.length > 0
         ? { ...keyed.spec, callersTurns: turns }
         : keyed.spec;
     })
   );
   const keyed = { ...step, carries: { ...step.carries, inserts } };
-  if (warning === undefined || keyWarning !== undefined) return keyed; // (submit.IK3)
-  const line = `${new Date(nowMs).toISOString()} ${warning}`;
+  const text = [keyWarning === undefined && warning, split].filter(Boolean).join(". Also, "); // (submit.IK3)
+  if (text === "") return keyed;
+  const line = `${new Date(nowMs).toISOString()} ${text}`;
   return withState(keyed, { ...step.state, keyWarning: line });
 }
 
@@ -155,6 +160,16 @@ function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefin
     : "they can't start before the job that has the key's turn has ended, with all its waits and rounds";
   return `that inherit its ordered key "${spec.concurrencyKey}" in the queue ${spec.queue}, so ` +
     `${effect}. If they need no order, ${WITHOUT_PLACE}. If you mean it, name the key in the call`;
+}
+
+/** For an item that has got the key of `heir`. Only the program knows whether items of different tenants belong together. */
+function whySplit(item: JobSpec, { concurrencyKey: key }: JobSpec): string | undefined {
+  if (!isItem(item) || key === item.concurrencyKey || key === item.collect.key) return undefined;
+  return `this job submits items for ${item.name} that inherit its concurrencyKey "${key}", so ` +
+    "they share no list with items that have another concurrencyKey or none, even if their " +
+    "collect.key is the same. For one list, submit them with inheritKey: false (Python: " +
+    "concurrency_key=orrery.NO_KEY, Go: NoConcurrencyKey). For a list per key, name the " +
+    "concurrencyKey in the call";
 }
 
 /** The draft with a changed spec: its own, or for a relay, that of the job which it is to make. */

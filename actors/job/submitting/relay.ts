@@ -9,6 +9,7 @@
  */
 import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { isItem } from "../collect/list.ts";
+import type { Place } from "../../order/page.ts";
 import type { DedupRule } from "../../unique/spec.ts";
 import { type JobSpec, RETENTION_DEFAULT, type RetryPolicy } from "../spec.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
@@ -42,6 +43,13 @@ export interface RelayTask {
   readonly spec: JobSpec;
   /** When the relay was made, ms. */
   readonly atMs: number;
+  readonly neighbours?: Neighbours;
+}
+
+/** The held jobs that join an item's ordered key just before the item, and just after it (order/beside_items.ts). */
+export interface Neighbours {
+  readonly before: readonly Place[];
+  readonly after: readonly Place[];
 }
 
 /** An errand as the relay's payload has it: `body` is a job's stored body, written for `atMs`. */
@@ -85,6 +93,12 @@ export function relayJob(
     ...(spec.parentSpanId !== undefined && { parentSpanId: spec.parentSpanId }),
     ...(spec.submittedBy !== undefined && { submittedBy: spec.submittedBy }),
   };
+}
+
+/** The relay of an item, which has these jobs join too. */
+export function withNeighbours(relay: JobSpec, neighbours: Neighbours): JobSpec {
+  const task: StoredRelayTask = { ...JSON.parse(relay.payload), neighbours };
+  return { ...relay, payload: JSON.stringify(task) };
 }
 
 /** What a job is to make; undefined: it is no relay. */

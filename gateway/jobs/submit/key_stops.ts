@@ -37,8 +37,8 @@ export class KeyStops {
   }
 
   #nameOf(spec: JobSpec): string | null {
-    if (isItem(spec)) return listKeyHash(spec);
     const { queue, concurrencyKey: key } = spec;
-    return key !== null && this.jobs.isOrdered(queue) ? `${queue}/${key}` : null;
+    if (key !== null && this.jobs.isOrdered(queue)) return `${queue}/${key}`;
+    return isItem(spec) ? listKeyHash(spec) : null;
   }
 }

@@ -26,6 +26,9 @@ import {
 } from "../job_request.ts";
 import type { Naming, Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 
+/** In hex: 64 bits. Each receipt stores them. */
+const SHORT_FINGERPRINT_CHARS = 16;
+
 const ONE_AT_A_TIME = invalid([{
   path: "schedule",
   message: "schedules are created one at a time, by POST /job or POST /schedule",
@@ -104,7 +107,7 @@ export class SubmissionParser {
     if (isItem(spec)) {
       const errors = errorsOfItem(request);
       if (errors.length > 0) return invalid(errors);
-      const naming = namingOf(id, idempotencyKey, prints);
+      const naming = withWaitLeftOut(namingOf(id, idempotencyKey, prints), sent);
       const isOfClient = id !== undefined && isClientsId(id);
       const named: Naming = !isOfClient ? naming : {
         ...naming,
@@ -134,6 +137,15 @@ export class SubmissionParser {
       ? { spec, naming: { ...naming, mayBeDeleted: true } }
       : { spec, naming };
   }
+}
+
+/** A wait until a certain moment is shorter in each repetition of an item. */
+function withWaitLeftOut(naming: Naming, sent: unknown): Naming {
+  const { wait, ...collect } =
+    (sent as { readonly collect?: { readonly wait?: unknown } }).collect ?? {};
+  if (naming.kind !== "idempotent" || wait === undefined) return naming;
+  const { exact } = fingerprintsOf({ ...comparedPart(sent), collect });
+  return { ...naming, withoutWait: exact.slice(0, SHORT_FINGERPRINT_CHARS) };
 }
 
 /** What becomes of a submission that made no job, and joined none. */

@@ -119,3 +119,12 @@ def test_tasks_point_to_handlers() -> None:
         orrery.task(**options)
     with TestNode(), pytest.raises(orrery.UnsendableError, match=r"@orrery.handler\(collect="):
         remind.options(**options).delay(1)
+
+
+def test_the_test_node_does_not_model_a_required_key() -> None:
+    @orrery.handler(collect={"wait": "5m", "require_key": True})
+    def keyed(ctx: orrery.Context, numbers: list[int]) -> list[int]:
+        return numbers
+
+    with pytest.raises(NotImplementedError, match="require_key"):
+        TestNode(handlers=[keyed])

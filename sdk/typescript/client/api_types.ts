@@ -5140,6 +5140,8 @@ export interface components {
                     readonly wait: number | string;
                     /** @description A list with so many items is due at once. Defaults to 1000. */
                     readonly size?: number;
+                    /** @description Refuses items without a `collect.key`, which would all share one list. */
+                    readonly requireKey?: boolean;
                 };
                 /** @description The time to clean up after a stop order. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 3600000 ms. */
                 readonly grace?: number | string;

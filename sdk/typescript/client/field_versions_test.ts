@@ -9,6 +9,7 @@ function adviceOn(paths: readonly string[], message = "unknown field"): string {
 }
 
 Deno.test("a refusal of unknown fields names the newest version that one of them needs", () => {
+  assert.match(adviceOn(["handlers[0].collect.requireKey"]), /collect.requireKey: .* 0\.10\.0/);
   assert.match(adviceOn(["fallback"]), /know fallback: upgrade all nodes to 0\.6\.0/);
   assert.match(
     adviceOn(["handlers[0].maxPostponements", "handlers[1].schedule[0].expires"]),

@@ -228,13 +228,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** Runs a scheduled or retrying job now. */
   async runNow({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#ask({ method: "POST", path: `${this.#path}/run`, signal });
+    return await this.#command("started", { method: "POST", path: `${this.#path}/run`, signal });
   }
 
   /** Cancels it; resolves with the job. A running attempt is stopped after that. */
   async cancel({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
     try {
-      return await this.#ask({ method: "DELETE", path: this.#path, signal });
+      return await this.#command("cancelled", { method: "DELETE", path: this.#path, signal });
     } catch (error) {
       // The answer to an earlier attempt was lost: it may have done what was asked.
       if (!(error instanceof RefusedError && error.status === 409 && error.doubtful)) throw error;
@@ -246,7 +246,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** Cancels it unless it has started or finished; resolves with the job either way. */
   async revoke({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#ask({
+    return await this.#command("revoked", {
       method: "POST",
       path: `${this.#path}/revoke`,
       repeatable: true,
@@ -294,9 +294,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       ...(!isPlain && { json }),
       signal,
     });
-    for (const warning of job.warnings ?? []) {
-      console.warn(`orrery: job ${this.id} was retried, but ${warning}`);
-    }
+    this.#warn("retried", job);
     return job;
   }
 
@@ -306,12 +304,17 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     { signal }: CallOptions = {},
   ): Promise<Job<Payload, Result>> {
     const json = withWholeDelay(changes);
-    return await this.#ask({ method: "PATCH", path: this.#path, json, signal });
+    return await this.#command("changed", { method: "PATCH", path: this.#path, json, signal });
   }
 
   /** Sets its payload, status or checkpoint, or adds to its log, in any state. A running attempt doesn't notice. */
   async amend(json: JobAmendment, { signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#ask({ method: "POST", path: `${this.#path}/amend`, json, signal });
+    return await this.#command("amended", {
+      method: "POST",
+      path: `${this.#path}/amend`,
+      json,
+      signal,
+    });
   }
 
   /**
@@ -334,6 +337,18 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     for (const text of starts ? [...warnings, `it starts ${starts.join(", ")}`] : warnings) {
       onWarning(`orrery: purge of job ${this.id}: ${text}`);
     }
+  }
+
+  /** Logs the node's warnings for a list, because this handle may be meant as that of one item. */
+  async #command(done: string, request: ApiRequest): Promise<Job<Payload, Result>> {
+    const job = await this.#ask(request);
+    if (job.collected) this.#warn(done, job);
+    return job;
+  }
+
+  /** `done` completes "the job was". */
+  #warn(done: string, { warnings = [] }: Pick<Job, "warnings">): void {
+    for (const text of warnings) console.warn(`orrery: job ${this.id} was ${done}, but ${text}`);
   }
 
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {

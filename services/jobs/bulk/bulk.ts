@@ -20,6 +20,7 @@ import { canKeepOrder, type FlowOrder, type InOrderDeps, orderOf } from "../in_f
 import { Lineage } from "../in_flow/lineage.ts";
 import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
 import { FLOW_WARNINGS } from "../in_flow/warnings.ts";
+import { bulkListWarningsOf } from "../list_warnings.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
 import { Removal, type RemovalDeps } from "../removal/removal.ts";
@@ -342,6 +343,7 @@ class BulkCall {
       (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
     if (refusal !== undefined) return refusal;
     for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
+    for (const text of bulkListWarningsOf(job.spec, this.request)) this.#warnings.add(text);
   }
 
   resultUpTo(cursor: string | null): BulkResult {

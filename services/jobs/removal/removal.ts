@@ -17,6 +17,7 @@ import { ownRefusalOf } from "../bulk/choice.ts";
 import { Consequences } from "../bulk/consequences.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
+import { bulkListWarningsOf, listWarningsOf } from "../list_warnings.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { eraseInFlow } from "./erasure.ts";
@@ -67,7 +68,8 @@ export async function purgeOne(
   if (job?.upfront === undefined) {
     const outcome = await purgeJob(deps.system, id, asked.onBehalfOf);
     if (outcome.kind === "purged") await deps.receipts?.purged([id]);
-    return outcome;
+    const warnings = job && outcome.kind === "purged" ? listWarningsOf(job.spec) : [];
+    return warnings.length > 0 ? { kind: "purged", warnings } : outcome;
   }
   const removal = new Removal(deps, {
     command: "purge",
@@ -83,6 +85,7 @@ export async function purgeOne(
 export class Removal {
   readonly consequences: Consequences;
   readonly #log = new SideEffectLog();
+  readonly #listWarnings = new Set<string>();
   readonly #flowRefusals = new Map<string, Unmet | undefined>();
   /** The ordinary flows that go on after the cancellation of this page's jobs, and so keep them. */
   #keepers = new Set<string>();
@@ -149,6 +152,8 @@ export class Removal {
     const unmet = await this.#take(going, { plan, around });
     for (const step of going) {
       const { known } = step;
+      const warnings = unmet.has(step) ? [] : bulkListWarningsOf(known.job.spec, request);
+      for (const text of warnings) this.#listWarnings.add(text);
       const kept = this.#whyKept(known);
       // `done` promises that a job is gone (services.PG1), so this refusal says that it was cancelled.
       outcomes.set(known.id, unmet.get(step) ?? (kept && refused(known, REMOVAL_WARNINGS[kept])));
@@ -158,11 +163,12 @@ export class Removal {
   }
 
   sideEffects(otherWarnings: Iterable<string> = []): SideEffects {
-    if (this.request.command !== "purge") return this.#log.summary(otherWarnings);
+    const warnings = [...otherWarnings, ...this.#listWarnings];
+    if (this.request.command !== "purge") return this.#log.summary(warnings);
     const { undos, parents } = this.consequences.preview();
     for (const { id } of parents) this.#log.starts.add(id);
     if (parents.length > 0) this.#log.warnings.add("wakesParents");
-    return { ...this.#log.summary(otherWarnings), ...(undos.length > 0 && { undos }) };
+    return { ...this.#log.summary(warnings), ...(undos.length > 0 && { undos }) };
   }
 
   /** A cancellation must stop running jobs at once, so it can't put them off as a purge does. */

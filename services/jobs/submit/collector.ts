@@ -8,19 +8,28 @@
  * repeated, and through whichever nodes: receipts are read after it is known which lists have closed, and the open one
  * knows its own items. collect.C3. Items keep the order of their calls. When one fails, those behind it fail too, so
  * that they can be repeated in their order.
- * Not here: the list itself (actors/job/collect/).
+ * Not here: the list itself (actors/job/collect/), and its place in an ordered key (list_order.ts).
  * @module
  */
 import { withoutItems } from "../../../actors/job/collect/additions.ts";
 import {
   additionOf,
   closed,
+  type Differences,
   isOpen,
   type Item,
+  NO_ITEMS,
   offer,
   type OpenSpec,
   withAddition,
 } from "../../../actors/job/collect/list.ts";
+import {
+  optionsOfItem,
+  warningOfItem,
+  warningOfList,
+  withOptionsOf,
+} from "../../../actors/job/collect/mixed_options.ts";
+import { differencesOf } from "../../../actors/job/collect/option_table.ts";
 import {
   decodeReceipt,
   draftOfReceipt,
@@ -33,13 +42,16 @@ import {
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { VALUE_BYTES_MAX } from "../../../actors/job/value_limit.ts";
 import { joinKeys } from "../../../actors/order/join_driver.ts";
-import { takesPlace } from "../../../actors/order/turns.ts";
+import { type PageMark, readPageMark } from "../../../actors/order/standing_driver.ts";
+import { keyIdOf } from "../../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
@@ -52,6 +64,7 @@ import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
+import { closingFor, keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -168,6 +181,8 @@ interface Latest {
   readonly jobId: ActorId | null;
   /** False: that job is known to have closed, or there is none. */
   readonly mayBeOpen: boolean;
+  /** As in `KeyHolder`. */
+  readonly pageMark?: PageMark | undefined;
 }
 
 /** The rounds of one key. They take the items that they answer out of `waiting`. */
@@ -187,7 +202,7 @@ class ListsOfKey {
     if (items.length === 0) return;
     this.sent = items.length;
     const isBusy = latest.mayBeOpen
-      ? await this.#offer(deps, latest.jobId!, items) === "busy"
+      ? await this.#offer(deps, latest, items) === "busy"
       : await this.#begin(deps, latest, items) === "busy";
     this.#busyMs = isBusy ? this.#busyMs + BUSY_PAUSE_MS : 0;
     if (this.#busyMs >= BUSY_MS_MAX) {
@@ -200,7 +215,12 @@ class ListsOfKey {
     const found = await system.read(uniqueKeyId(this.hash));
     const holder = found && decodeUniqueKey(found).holder;
     const jobId = holder ? actorId(holder.jobId) : null;
-    return { exists: found !== undefined, jobId, mayBeOpen: jobId !== null };
+    return {
+      exists: found !== undefined,
+      jobId,
+      mayBeOpen: jobId !== null,
+      pageMark: holder?.pageMark,
+    };
   }
 
   /** The first items that fit into one commit. A repetition of one of them waits for its receipt. */
@@ -243,6 +263,11 @@ class ListsOfKey {
     }
     if (outcomes.size === 0) return items;
     await confirm?.(); // (submit.U6)
+    if (records.size > 0 && items.some(({ spec }) => keepsOrder(deps, spec))) {
+      // The try that began the latest list, maybe only just now, may have ended before that took its place.
+      const { jobId } = await this.#readKey(deps);
+      if (jobId !== null && records.has(jobId)) await joinKeyOf(deps, jobId);
+    }
     const others = items.filter((item) => !outcomes.has(item));
     this.waiting.splice(0, items.length, ...others);
     for (const [{ answer }, outcome] of outcomes) {
@@ -252,9 +277,12 @@ class ListsOfKey {
     return others;
   }
 
-  async #offer(deps: SubmissionDeps, jobId: ActorId, items: Request[]): Promise<"busy" | void> {
+  async #offer(deps: SubmissionDeps, latest: Latest, items: Request[]): Promise<"busy" | void> {
     const { system, clock, queues, quotas } = deps;
+    const jobId = latest.jobId!;
     const { spec } = items[0]!;
+    const ordered = items.find((item) => keepsOrder(deps, item.spec))?.spec;
+    const closing = ordered && await closingFor(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
       await reserveChange(quotas, {
@@ -265,6 +293,8 @@ class ListsOfKey {
     const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId).ask({
       kind: "collect",
       items: items.map(({ id, payload }) => ({ id, payload })),
+      options: items.map((item) => optionsOfItem(item.spec)),
+      ...(closing && { closes: true }),
       receipts: this.#receipts(items, { jobId, nowMs: clock.wallMs() }),
     }, { needsRoom: !deps.areAccepted });
     const isGone = asked.kind === "missing" || asked.kind === "crashed" && asked.unreadable;
@@ -273,24 +303,31 @@ class ListsOfKey {
       ? recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })
       : undefined;
     const mayBeOpen = record !== undefined && isOpen(record.job.spec);
-    this.#latest = { exists: true, jobId, mayBeOpen };
+    this.#latest = { ...latest, mayBeOpen };
     if (asked.kind !== "replied" || asked.reply.kind !== "done" || record === undefined) return;
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
-    const { taken, isNextKnown } = asked.reply.list!;
-    this.#answer(taken, (at) => joinedOutcome(items[at]!, record));
+    const { taken, isNextKnown, hasClosed, differences } = asked.reply.list!;
+    const { ofItems, news } = differences ?? differencesFrom(record, items.slice(0, taken));
+    if (news.length > 0) await logInList(deps, jobId, warningOfList(news));
+    if (hasClosed && closing?.warning) await logInList(deps, jobId, closing.warning);
+    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
   /** Has the key admit a new job with the first of the items. */
   async #begin(deps: SubmissionDeps, latest: Latest, items: Request[]): Promise<"busy" | void> {
     const { system, clock, queues, feed } = deps;
+    const first = items[0]!.spec;
+    const isOrdered = keepsOrder(deps, first);
+    const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first)) : undefined;
     const nowMs = clock.wallMs();
     const jobId = actorId(`${this.hash}@${deps.ids.next(nowMs)}`);
-    const first = items[0]!.spec;
-    const { taken, isFull } = offer(first, items);
-    const list = withAddition({ ...first, fingerprint: null }, additionOf(taken), 0);
-    const runAtMs = isFull ? nowMs : nowMs + first.collect.waitMs;
+    // An item that needs a place can't be in a list that takes none.
+    const end = isOrdered ? -1 : items.findIndex((item) => keepsOrder(deps, item.spec));
+    const { taken, isFull } = offer(first, end < 0 ? items : items.slice(0, end));
+    const { list, differences } = newList(items.slice(0, taken.length), nowMs);
+    const runAtMs = isFull ? nowMs : list.runAtMs;
     const spec: JobSpec = { ...isFull ? closed(list) : list, runAtMs };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [{ ...spec, receipts: receiptsIn(taken) }],
@@ -299,7 +336,13 @@ class ListsOfKey {
           kind: "admit",
           instead: latest.jobId,
           ...(!latest.exists && { isNew: true }),
-          holder: { jobId, dueAtMs: runAtMs, untilMs: null, keptToMs: nowMs },
+          holder: {
+            jobId,
+            dueAtMs: runAtMs,
+            untilMs: null,
+            keptToMs: nowMs,
+            ...(pageMark && { pageMark }),
+          },
           spec,
           hasNewId: true,
           receipts: this.#receipts(items.slice(0, taken.length), { jobId, nowMs }),
@@ -312,15 +355,17 @@ class ListsOfKey {
     });
     if (asked === "outrun" || asked === "missing") return void (this.#latest = undefined);
     if (typeof asked === "string") return unreplied(asked);
-    this.#latest = { exists: true, jobId, mayBeOpen: !isFull };
+    this.#latest = { exists: true, jobId, mayBeOpen: !isFull, pageMark };
     const job = newJob(spec, asked.atMs);
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
-    if (takesPlace(spec) && queues.isOrdered(spec.queue)) await joinKeyOf(deps, jobId);
+    if (isOrdered) await joinKeyOf(deps, jobId);
+    const { ofItems, news } = differences;
+    if (news.length > 0) await logInList(deps, jobId, warningOfList(news));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
     const record = recordOfState({ ...job, spec: withoutItems(spec) }, place, { nowMs, queues });
     this.#answer(
       taken.length,
-      (at) => at === 0 ? { kind: "accepted", record } : joinedOutcome(items[at]!, record),
+      (at) => at === 0 ? { kind: "accepted", record } : joinedOutcome(record, ofItems[at - 1]),
     );
   }
 
@@ -333,7 +378,8 @@ class ListsOfKey {
       if (id === undefined) return [];
       const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming : {});
       const goesWithList = naming.kind === "own" && naming.isOfClient;
-      const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined };
+      const withoutWait = naming.kind === "idempotent" ? naming.withoutWait : undefined;
+      const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined, withoutWait };
       return draftOfReceipt(receipt, { id, nowMs, keptMs, queue: spec.queue, goesWithList });
     });
   }
@@ -342,6 +388,18 @@ class ListsOfKey {
   #answer(count: number, outcomeOf: (at: number) => SubmitOutcome): void {
     this.waiting.splice(0, count).forEach(({ answer }, at) => answer.resolve(outcomeOf(at)));
   }
+}
+
+/** The open list that these items begin at `nowMs`, and how the others differ from the first. */
+function newList(items: readonly Request[], nowMs: number): ReturnType<typeof withOptionsOf> {
+  const [first, ...others] = items.map(({ spec }) => spec) as [OpenSpec, ...OpenSpec[]];
+  const empty = {
+    ...first,
+    collect: { ...first.collect, mixed: [] },
+    runAtMs: nowMs + first.collect.waitMs,
+    fingerprint: null,
+  };
+  return withOptionsOf(withAddition(empty, additionOf(items), 0), others);
 }
 
 /** (submit.OS1) The job is stored, so a failure leaves the outcome of its items unknown. */
@@ -365,21 +423,26 @@ async function shownRecord({ deps, spec }: Request, id: ActorId): Promise<JobRec
   return recordOfState({ ...job, spec: withoutItems(job.spec) }, place, { nowMs, queues });
 }
 
-/** An item is told if it has asked for other terms of when it runs, and with how many others. */
-function joinedOutcome({ spec }: Request, record: JobRecord): SubmitOutcome {
-  const outcome = { kind: "merged", how: "collected", record } as const;
-  const { collect, priority } = record.job.spec;
-  if (!collect) return outcome;
-  const others = [
-    collect.waitMs !== spec.collect.waitMs && "collect.wait",
-    collect.size !== spec.collect.size && "collect.size",
-    priority !== spec.priority && "priority",
-  ].filter(Boolean);
-  if (others.length === 0) return outcome;
-  const warning = `the item has joined a list that has another ${others.join(" and ")}, ` +
-    "because a list has the options of its first item. To keep such items apart, give them " +
-    "another collect.key";
-  return { ...outcome, warning };
+/** `differences`: the options in which the item differs from its list. */
+function joinedOutcome(record: JobRecord, differences: readonly string[] = []): SubmitOutcome {
+  const warning = differences.length > 0 && { warning: warningOfItem(differences) };
+  return { kind: "merged", how: "collected", record, ...warning };
+}
+
+/** The owner of a list before 0.10.0 compares nothing. Its log isn't told, because nothing would bound those lines. */
+function differencesFrom({ job: { spec } }: JobRecord, items: readonly Request[]): Differences {
+  const list = spec.collect && { ...spec, collect: { ...spec.collect, open: NO_ITEMS } };
+  return { ofItems: items.map((item) => list ? differencesOf(item.spec, list) : []), news: [] };
+}
+
+/** For whoever gets no answer, and for the list's other items. These are stored by now, so a failure only loses the line. */
+async function logInList(
+  { system, clock }: SubmissionDeps,
+  id: ActorId,
+  text: string,
+): Promise<void> {
+  const lines = [`${new Date(clock.wallMs()).toISOString()} ${text}`];
+  await system.append({ id, stream: LOG_STREAM, lines }).catch(reportIfBug);
 }
 
 function repeatedOutcome(
@@ -388,6 +451,7 @@ function repeatedOutcome(
   record: JobRecord,
 ): SubmitOutcome {
   const isSame = naming.kind !== "idempotent" ||
+    naming.withoutWait !== undefined && naming.withoutWait === receipt.withoutWait ||
     isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded: naming.rounded });
   return isSame ? { kind: "replayed", record } : { kind: "key-reused", id: record.id };
 }

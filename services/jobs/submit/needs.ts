@@ -16,6 +16,7 @@ import type { Receipts } from "./receipts.ts";
 export interface SubmissionDeps {
   readonly system: Pick<
     ActorSystem,
+    | "append"
     | "beginReads"
     | "create"
     | "createAll"

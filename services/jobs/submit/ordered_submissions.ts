@@ -4,6 +4,7 @@
  * Intuition: the submissions of a key go in rounds, one at a time. A round stores its jobs as held, and then has them
  * join the key together. Before that it stores an outbox entry, which has them join later if this node dies in between.
  * A repeated submission joins again with the ticket of the stored job, and only a job's first place counts.
+ * Items wait in the same line, and those that follow one another go to their collector together.
  *
  * Invariants: submit.OS1. A submission is answered only when its job has a place. submit.OS2. When one fails, those
  * behind it fail too, so that they can be repeated in their order.
@@ -12,12 +13,13 @@
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
-import { isItem } from "../../../actors/job/collect/list.ts";
+import { isItem, type OpenSpec } from "../../../actors/job/collect/list.ts";
+import { listKeyHash } from "../../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
 import type { Place } from "../../../actors/order/page.ts";
-import { keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
+import { keyIdOf } from "../../../actors/order/turns.ts";
 import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
@@ -29,6 +31,7 @@ import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { Collector } from "./collector.ts";
 import { LateJoins } from "./late_joins.ts";
+import { keepsOrder } from "./list_order.ts";
 import { layer, type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { namedId, UnorderedSubmissions } from "./submission.ts";
@@ -67,9 +70,8 @@ export class OrderedSubmissions {
   ): void {
     const step = (submission: Submission) => {
       const { spec } = submission;
-      if (isItem(spec)) return this.#collector.submit(deps, spec, submission.naming);
-      const isOrdered = takesPlace(spec) && deps.queues.isOrdered(spec.queue);
-      return isOrdered ? this.#enqueue(deps, submission) : submission;
+      if (keepsOrder(deps, spec)) return this.#enqueue(deps, submission);
+      return isItem(spec) ? this.#collector.submit(deps, spec, submission.naming) : submission;
     };
     const unordered: SubmitAll = (others, answer) =>
       new UnorderedSubmissions(deps).submitAll(others, answer);
@@ -91,7 +93,11 @@ export class OrderedSubmissions {
     this.#waiting.set(key, waiting);
     try {
       await requireFeature({ clock, versions }, "ordered-keys");
-      while (waiting.length > 0) await this.#round(key, waiting.splice(0, roundSize(waiting)));
+      while (waiting.length > 0) {
+        const items = waiting.splice(0, leadingItemsOf(waiting));
+        if (items.length > 0) await this.#collect(items);
+        else await this.#round(key, waiting.splice(0, roundSize(waiting)));
+      }
     } catch (error) {
       const refusal = error instanceof Refused ? error : earlierFailure("overloaded", error);
       for (const { answer } of waiting) answer.reject(refusal); // (submit.OS2)
@@ -99,6 +105,16 @@ export class OrderedSubmissions {
       clock.after(0, () => this.#failures.delete(key));
     }
     this.#waiting.delete(key);
+  }
+
+  /** Answers these items of one list's key. Rejects if one of them has failed. */
+  async #collect(items: readonly Request[]): Promise<void> {
+    const results = await Promise.allSettled(items.map(({ deps, spec, naming, answer }) => {
+      answer.resolve(this.#collector.submit(deps, spec as OpenSpec, naming));
+      return answer.promise;
+    }));
+    const failure = results.find((one) => one.status === "rejected");
+    if (failure !== undefined) throw failure.reason;
   }
 
   /** Answers all of `round`. Rejects if one of them has failed. */
@@ -137,12 +153,21 @@ export class OrderedSubmissions {
   }
 }
 
-/** A job with a unique key joins as soon as that key creates it, so it has a round of its own. */
+/** How many of the first submissions are items that may share a list. */
+function leadingItemsOf(waiting: readonly Request[]): number {
+  const listOf = ({ spec }: Request) => isItem(spec) ? listKeyHash(spec) : undefined;
+  const list = listOf(waiting[0]!);
+  if (list === undefined) return 0;
+  const end = waiting.findIndex((request) => listOf(request) !== list);
+  return end < 0 ? waiting.length : end;
+}
+
+/** A job with a unique key joins as soon as that key creates it, so it has a round of its own. Items have theirs, too. */
 function roundSize(waiting: readonly Request[]): number {
-  const gatedAt = waiting.slice(0, ROUND_JOBS_MAX).findIndex(({ naming }) =>
-    naming.kind === "gated"
+  const end = waiting.slice(0, ROUND_JOBS_MAX).findIndex(({ spec, naming }) =>
+    naming.kind === "gated" || isItem(spec)
   );
-  return gatedAt < 0 ? ROUND_JOBS_MAX : Math.max(gatedAt, 1);
+  return end < 0 ? ROUND_JOBS_MAX : Math.max(end, 1);
 }
 
 function plannedId({ deps, naming }: Request, nowMs: number): ActorId | undefined {

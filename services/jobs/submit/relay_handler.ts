@@ -9,8 +9,9 @@ import { isItem } from "../../../actors/job/collect/list.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
+import { joinKey } from "../../../actors/order/join_driver.ts";
+import { keyIdOf } from "../../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
-import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -18,17 +19,12 @@ import { OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
-/** What relays need of the node. */
-export interface RelayDeps extends SubmissionDeps {
-  readonly system: SubmissionDeps["system"] & Pick<ActorSystem, "append">;
-}
-
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 
 /** The handler; its result says which job there is, and whether it was made for this. */
 export function relayHandler(
-  deps: RelayDeps,
+  deps: SubmissionDeps,
 ): (ctx: unknown, payload: unknown) => Promise<{ readonly id: string; readonly made: boolean }> {
   const submissions = new OrderedSubmissions();
   return async (_ctx, payload) => {
@@ -45,12 +41,14 @@ export function relayHandler(
 
 /** The item's receipt tells a repetition (submit.RH1). */
 async function collectRelayed(
-  deps: RelayDeps,
-  { id, spec }: RelayTask,
+  deps: SubmissionDeps,
+  { id, spec, neighbours }: RelayTask,
   submissions: OrderedSubmissions,
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
+  if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.before); // (order.BI1)
   const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
+  if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.after);
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
   if (spec.submittedBy !== undefined && "warning" in outcome) {
     const line = `${new Date(deps.clock.wallMs()).toISOString()} ${spec.name}: ${outcome.warning}`;
@@ -60,7 +58,7 @@ async function collectRelayed(
 }
 
 /** (submit.RH1) */
-async function isMade({ system }: RelayDeps, { id, spec, atMs }: RelayTask): Promise<boolean> {
+async function isMade({ system }: SubmissionDeps, { id, spec, atMs }: RelayTask): Promise<boolean> {
   const there = await system.read(id);
   return there?.kind === JOB_KIND && there.createdAtMs >= atMs &&
     decodeJob(there).spec.submittedBy === spec.submittedBy;
@@ -68,7 +66,7 @@ async function isMade({ system }: RelayDeps, { id, spec, atMs }: RelayTask): Pro
 
 /** A job that shares a key is called after it, and then as the errand says, unless it has an id of its own. */
 function submitRelayed(
-  deps: RelayDeps,
+  deps: SubmissionDeps,
   { id, gate, spec }: RelayTask,
   submissions: OrderedSubmissions,
 ): Promise<SubmitOutcome> {
@@ -86,7 +84,7 @@ function submitRelayed(
 
 /** Writes to the log of the submitting job. A job from SQL has none, so there it is that of the key's holder. */
 async function logExistingJob(
-  { system, clock }: RelayDeps,
+  { system, clock }: SubmissionDeps,
   { id, gate, spec }: RelayTask,
   { there, outcome }: { readonly there: string; readonly outcome: SubmitOutcome },
 ): Promise<void> {

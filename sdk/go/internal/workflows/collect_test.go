@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"sync"
 	"testing"
 	"time"
 
@@ -73,4 +75,56 @@ func TestATrialReplayGetsLists(t *testing.T) {
 	report := must(orrery.TrialReplay(t.Context(), s.client, orrery.WorkerOptions{Handlers: s.handlers}))
 	equal(t, report.Replayed, 2)
 	equal(t, s.count("[{bare}]")+s.count("[{a} {b}]"), before+2)
+}
+
+func TestAHandlerThatRequiresAKeyTakesNoItemWithoutOne(t *testing.T) {
+	s := newScene(t)
+	digest := orrery.JobType[visit, string]{Name: "digest-" + s.id, Collect: &orrery.Collect{Wait: time.Hour, Size: 1, RequireKey: true}}
+	_, err := digest.Submit(t.Context(), s.client, visit{"a"}, &orrery.SubmitOptions{Collect: &orrery.Collect{Key: ""}})
+	contains(t, fmt.Sprint(err), "a handler with requireKey forbids")
+	s.handlers = append(s.handlers, digest.HandleList(listVisits))
+	t.Cleanup(s.stopWorker)
+	s.replaceWorker()
+	s.job = must(digest.Submit(t.Context(), s.client, visit{"b"}, &orrery.SubmitOptions{Collect: &orrery.Collect{Key: "ann"}}))
+	equal(t, must(s.job.Result(t.Context())), "[{b}]")
+	_, err = orrery.JobType[visit, string]{Name: digest.Name}.Submit(t.Context(), s.client, visit{"c"}, nil)
+	contains(t, fmt.Sprint(err), "declares requireKey")
+}
+
+// sharedLog is read while the tests that run beside this one write to it.
+type sharedLog struct {
+	mutex sync.Mutex
+	text  []byte
+}
+
+func (l *sharedLog) Write(line []byte) (int, error) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.text = append(l.text, line...)
+	return len(line), nil
+}
+
+func (l *sharedLog) String() string {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return string(l.text)
+}
+
+func TestACommandOnAnItemSaysThatItHitsTheOthers(t *testing.T) {
+	s := newScene(t)
+	var logged sharedLog
+	before := slog.Default()
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	t.Cleanup(func() { slog.SetDefault(before) })
+	digest := s.collecting(listVisits)
+	for done, command := range map[string]func(*orrery.JobHandle[string], context.Context) (*orrery.Job, error){
+		"cancelled": (*orrery.JobHandle[string]).Cancel,
+		"revoked":   (*orrery.JobHandle[string]).Revoke,
+		"started":   (*orrery.JobHandle[string]).RunNow,
+	} {
+		options := &orrery.SubmitOptions{Collect: &orrery.Collect{Key: done}}
+		must(digest.Submit(t.Context(), s.client, visit{"a"}, options))
+		must(command(must(digest.Submit(t.Context(), s.client, visit{"b"}, options)), t.Context()))
+		contains(t, logged.String(), "was "+done+", but the job is a list of 2 items")
+	}
 }

@@ -110,3 +110,36 @@ def test_a_trial_replay_gets_lists() -> None:
         assert sorted(seen, key=len) == [EVENTS[:1], EVENTS]
         for job in jobs[:2]:
             job.cancel()
+
+
+def test_a_handler_that_requires_a_key_takes_no_item_without_one() -> None:
+    digest = orrery.handler(
+        uuid.uuid4().hex, collect={"wait": "1h", "size": 1, "require_key": True}
+    )(days)
+    with orrery.Client() as client:
+        with pytest.raises(orrery.RefusedError, match="a handler with requireKey forbids"):
+            client.submit(digest, EVENTS[0])
+        with orrery.Worker([digest]):
+            assert result_of(client.submit(digest, EVENTS[1], collect={"key": "ann"})) == [2]
+            with pytest.raises(orrery.RefusedError, match="declares requireKey"):
+                client.submit(digest.name, EVENTS[2])
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        orrery.JobHandle.cancel,
+        orrery.JobHandle.revoke,
+        orrery.JobHandle.run_now,
+        lambda job: job.update(priority=9),
+    ],
+)
+def test_a_command_on_an_item_says_that_it_hits_the_others(
+    command: Any, caplog: pytest.LogCaptureFixture
+) -> None:
+    digest = collecting()
+    with orrery.Client() as client:
+        command(client.submit(digest, EVENTS[0], collect={"key": "alone"}))
+        assert "is a list" not in caplog.text
+        command([client.submit(digest, one) for one in EVENTS[:2]][1])
+        assert caplog.text.count("the job is a list of 2 items, and this applies to all") == 1

@@ -339,7 +339,7 @@ class AsyncJobHandle(Generic[R]):
 
     async def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""
-        return await self._client._run(self._calls.job("POST", self.id, "/run"))
+        return await self._client._run(self._calls.run_now(self.id))
 
     async def update(self, **changes: Unpack[JobChanges]) -> Job:
         """Changes a job that waits."""

@@ -327,7 +327,11 @@ class Calls:
         return read_job((yield from self.request(method, job_path(job_id) + action, body)))
 
     def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
-        return self.job("PATCH", job_id, body=for_api(changes))
+        job = yield from self.job("PATCH", job_id, body=for_api(changes))
+        return _with_list_warnings_logged(job, "changed")
+
+    def run_now(self, job_id: str) -> Call[Job]:
+        return _with_list_warnings_logged((yield from self.job("POST", job_id, "/run")), "started")
 
     def retry(
         self,
@@ -372,7 +376,7 @@ class Calls:
 
     def cancel(self, job_id: str) -> Call[Job]:
         try:
-            return (yield from self.job("DELETE", job_id))
+            return _with_list_warnings_logged((yield from self.job("DELETE", job_id)), "cancelled")
         except RefusedError as error:
             if error.status == 409 and error.doubtful:
                 job = yield from self.job("GET", job_id)
@@ -401,7 +405,7 @@ class Calls:
     def revoke(self, job_id: str) -> Call[Job]:
         path = f"{job_path(job_id)}/revoke"
         response, _ = yield from self._send("POST", path, None, repeatable=True)
-        return read_job(response.body)
+        return _with_list_warnings_logged(read_job(response.body), "revoked")
 
     def signal(
         self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
@@ -628,6 +632,13 @@ class Calls:
         if item.doubtful and not invalid:
             return Outcome("unknown", job_id, _UNKNOWN)
         return Outcome("refused", job_id, problem)
+
+
+def _with_list_warnings_logged(job: Job, done: str) -> Job:
+    """The handle of a list may be meant as that of one item."""
+    for warning in job.raw.get("warnings", ()) if job.collected else ():
+        logger.warning("Job %s was %s, but %s", job.id, done, warning)
+    return job
 
 
 def _log_purge(job_id: str, answer: Any) -> None:

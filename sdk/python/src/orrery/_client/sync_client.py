@@ -331,7 +331,7 @@ class JobHandle(Generic[R]):
 
     def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""
-        return self._client._run(self._calls.job("POST", self.id, "/run"))
+        return self._client._run(self._calls.run_now(self.id))
 
     def update(self, **changes: Unpack[JobChanges]) -> Job:
         """Changes a job that waits."""

@@ -21,10 +21,11 @@ class CollectingHandler(Handler[Item, R]):
     ) -> None:
         super().__init__(function, name, declared)
         rule = declared["collect"]
-        if not isinstance(rule, Mapping) or rule.keys() - {"size"} != {"wait"}:
+        if not isinstance(rule, Mapping) or rule.keys() - {"size", "require_key", "requireKey"} != {"wait"}:
             raise ValueError(
                 f'{self.name}: collect must have a wait, and may have a size, as in {{"wait": "5m",'
-                f' "size": 100}}, but is {rule!r}. A key is given with each item'
+                f' "size": 100}}, but is {rule!r}. A key is given with each item, and'
+                ' "require_key": True refuses items without one'
             )
 
     @functools.cached_property

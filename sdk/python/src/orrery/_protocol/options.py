@@ -87,6 +87,8 @@ class DeclaredCollect(_HasWait, total=False):
     """A handler's list is due `wait` after its first item, or when it has `size` items."""
 
     size: int
+    require_key: bool
+    """Refuses items without a key, which would all share one list."""
 
 
 class Sla(TypedDict, total=False):
@@ -180,10 +182,17 @@ def with_defaults(request: dict[str, Any], declaration: Mapping[str, Any]) -> di
     """As a node applies a handler's `JobDefaults`: objects are merged field by field."""
     filled = dict(request)
     for name in declaration.keys() & _DEFAULTED:
-        default, own = declaration[name], filled.setdefault(name, declaration[name])
+        default = _as_item_rule(declaration[name]) if name == "collect" else declaration[name]
+        own = filled.setdefault(name, default)
         if isinstance(default, Mapping) and isinstance(own, Mapping):
             filled[name] = {**default, **own}
     return filled
+
+
+def _as_item_rule(declared: Mapping[str, Any]) -> dict[str, Any]:
+    """A required key that the item doesn't give stays null, which every node refuses."""
+    rule = dict(declared)
+    return rule | {"key": None} if rule.pop("requireKey", False) else rule
 
 
 def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:

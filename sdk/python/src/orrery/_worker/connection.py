@@ -38,7 +38,7 @@ _DETOURS_MAX = 5
 _PROBE_SECONDS = 4
 _RETRY_AFTER_SECONDS_MAX = 60
 """A longer one is cut to this, so that the worker notices when its key's rate is raised."""
-_OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.(\w+)")
+_OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.([\w.]+)")
 
 Kind = Literal["poll", "report"]
 """A worker that stops ends its polls before its reports. A heartbeat counts as a report."""

@@ -16,6 +16,7 @@ FIELD_VERSIONS: Final = {
     "metadata": (0, 6, 0),
     "maxPostponements": (0, 8, 0),
     "collect": (0, 9, 0),
+    "collect.requireKey": (0, 10, 0),
 }
 
 
