@@ -10,6 +10,8 @@ import { Fault } from "../runtime/fault.ts";
 import { JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import {
+  isToRerun,
+  type RerunTry,
   type StepTry,
   type StoredWaits,
   type WaitOutcome,
@@ -66,16 +68,10 @@ export function keyOfTry([name, turn, tries]: StepTry): string {
   return `${turn} ${tries} ${name}`;
 }
 
-function withRerun(
-  steps: readonly KeptStep[],
-  rerun: readonly StepTry[] = [],
-): readonly KeptStep[] {
-  if (rerun.length === 0) return steps;
-  const keys = new Set(rerun.map(keyOfTry));
-  return steps.map((step) => {
-    const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
-    return keys.has(tryKeyOf(step)) ? [name, result, turn, { ...effects, again: true }] : step;
-  });
+function withRerun({ step, atMs }: StepLine, rerun: readonly RerunTry[] = []): KeptStep {
+  if (!isToRerun(rerun, tryOf(step), atMs)) return step;
+  const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
+  return [name, result, turn, { ...effects, again: true }];
 }
 
 /** A line of the journal with its number. */
@@ -95,7 +91,7 @@ export function readHistory(
   summary: WaitSummary | undefined,
 ): History {
   const ordered = inOrder(lines.map(({ line }) => line));
-  const steps = ordered.flatMap((line) => "step" in line ? [line.step] : []);
+  const steps = ordered.flatMap((line) => "step" in line ? [withRerun(line, summary?.rerun)] : []);
   if (summary === undefined) return { steps };
   if ((lines[0]?.n ?? 1) > 1) {
     const message =
@@ -134,7 +130,7 @@ export function readHistory(
     ...(summary.cursors && { cursors: summary.cursors }),
     ...(summary.accepted && { accepted: summary.accepted }),
   };
-  return { steps: withRerun(steps, summary.rerun), waits };
+  return { steps, waits };
 }
 
 /** Steps from before the recorded order don't tell which status they have set, so a retry could set it back. */

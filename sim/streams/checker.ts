@@ -2,11 +2,13 @@
  * Checker of streams. It reads the steps' results from the store, and knows nothing of how a stream is stored.
  *
  * Invariant: sim.ST1. A reader that obeys `discard` ends with exactly the chunks of the tries whose results are stored,
- * once and in order. That holds at each `end`, also if the job runs again later.
+ * once and in order. The result of a try that was cut off names a chunk that nobody gets, so it must not be stored.
+ * That holds at each `end`, also if the job runs again later.
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
+import { isToRerun } from "../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
@@ -79,13 +81,12 @@ export class Endings {
     if (finishedAtMs === null) return void this.open.set(id, `${state}, after ${error?.message}`);
     const query = { id: snapshot.id, stream: stepStream(run), after: 0, limit: JOURNAL_LINES_MAX };
     // A retry after undos leaves the results of the undone tries in the journal, and lists them.
-    const undone = new Set(waits?.rerun?.map(String));
     const results = new Map<string, Emitted[] | null>();
     for (const { text } of await this.#inner.journal(query)) {
       const line = decodeLine(text);
       if ("wait" in line) continue;
       const [name, result, turn = 1, effects] = line.step;
-      const counts = !undone.has(String([name, turn, effects?.try ?? 1]));
+      const counts = !isToRerun(waits?.rerun ?? [], [name, turn, effects?.try ?? 1], line.atMs);
       results.set(turn === 1 ? name : `${name} [turn ${turn}]`, counts ? JSON.parse(result) : null);
     }
     const chunks = [...results]

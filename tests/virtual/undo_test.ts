@@ -425,3 +425,33 @@ Deno.test("a step that was undone without a stored result runs only once more", 
   await job.result();
   assert.deepEqual(done, ["book", "undo book", "book", "pay"]);
 });
+
+for (const change of ["throws an error that is caught", "has lost its undo"]) {
+  Deno.test(`so does one that then ${change}`, async () => {
+    const { done, effect, undo } = shop();
+    let calls = 0;
+    const { job, node } = await start({
+      undo,
+      main: async (ctx) => {
+        const book = () => {
+          done.push("book");
+          // The first result can't be stored.
+          if (++calls === 1) return () => {};
+          if (change !== "has lost its undo") throw new Error("no room");
+          return "room";
+        };
+        const options = { undo: { name: "undo", payload: () => "book" } };
+        const isRetried = calls > 0;
+        await ctx.step("book", book, isRetried && change === "has lost its undo" ? {} : options)
+          .catch((error) => isRetried || Promise.reject(error));
+        await ctx.sleep("1h");
+        await ctx.step("pay", effect("pay"));
+      },
+    });
+    await assert.rejects(job.result());
+    await node.pass("1m");
+    await job.retry();
+    await job.result();
+    assert.deepEqual(done, ["book", "undo book", "book", "pay"]);
+  });
+}

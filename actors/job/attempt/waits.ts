@@ -241,7 +241,7 @@ export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted" | 
   /** Likewise, when it was last suspended by a library that doesn't report empty fan-outs. */
   readonly seenWithoutEmpty?: number | undefined;
   readonly signals: number;
-  readonly rerun?: readonly StepTry[] | undefined;
+  readonly rerun?: readonly RerunTry[] | undefined;
   /** The ids of waits that have to begin again. */
   readonly dropped?: readonly string[] | undefined;
 }
@@ -266,3 +266,20 @@ export interface StoredWaits {
 
 /** One try of one use of a step. */
 export type StepTry = readonly [name: string, turn: number, tries: number];
+
+/**
+ * A try that has to run again. It has `beforeMs` if it was undone without being stored: a lost attempt may yet store it,
+ * but otherwise the step's next try gets its number, and must not run again. Older nodes ignore that time.
+ */
+export type RerunTry = readonly [name: string, turn: number, tries: number, beforeMs?: number];
+
+/** Tells whether `rerun` means this try, which was reported at `atMs`. */
+export function isToRerun(
+  rerun: readonly RerunTry[],
+  [name, turn, tries]: StepTry,
+  atMs = 0,
+): boolean {
+  return rerun.some((one) =>
+    one[0] === name && one[1] === turn && one[2] === tries && atMs < (one[3] ?? Infinity)
+  );
+}

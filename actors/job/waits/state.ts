@@ -17,6 +17,7 @@ import {
   ITEMS_PER_PAGE_MAX,
   type OpenWaitRef,
   OUTCOMES_PER_PAGE,
+  type RerunTry,
   type StepCursor,
   type StepTry,
   waitId,
@@ -222,7 +223,7 @@ export interface JobWaits {
   /** What `seen` was when a library that reports empty fan-outs took over, or -1; absent: none has. */
   readonly seenBeforeRevision?: number | undefined;
   /** The stored steps that its next attempt runs again. */
-  readonly rerun?: readonly StepTry[] | undefined;
+  readonly rerun?: readonly RerunTry[] | undefined;
   /** In the order of their steps; absent: none. */
   readonly undos?: readonly StepUndo[] | undefined;
   /** The lines in its journal of undos, which has those before a retry too. */

@@ -18,7 +18,7 @@ import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemIndexOf, undoId } from "../submitting/child_ids.ts";
 import { specOfSubmission } from "../submitting/submission_drafts.ts";
-import { type StepTry, waitId } from "../attempt/waits.ts";
+import { isToRerun, type RerunTry, type StepTry, waitId } from "../attempt/waits.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import { callsToReplace } from "./failed_calls.ts";
 import { presentKeysOf, useKeyOf } from "./step_keys.ts";
@@ -46,7 +46,7 @@ export function storeUndo(
   if (job.running?.token !== token) return refused(job, "the attempt is no longer the current one");
   const change = new WaitsChange(job, nowMs);
   const { undos = [], undoLines = 0, rerun } = change.waits;
-  // A try that was undone without being stored leaves its number to this one, which must not run again.
+  // A try that was undone without being stored leaves its number to this one. Older nodes list it without `beforeMs`.
   const others = rerun?.filter((one) => one[0] !== name || one[1] !== turn || one[2] !== tries);
   if (others?.length !== rerun?.length) change.set({ rerun: others });
   const check = fnv1a(child.job.payload);
@@ -194,7 +194,11 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
   }
   const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
   const failedCalls = callsToReplace(waits, error);
-  const steps = [...rerun, ...undoneStepsOf(waits)];
+  const isStored = (step: StepTry) => undone === undefined || isToRerun(undone.steps, step);
+  const steps = [
+    ...rerun,
+    ...undoneStepsOf(waits).map((step): RerunTry => isStored(step) ? step : [...step, nowMs]),
+  ];
   const stepKeys = presentKeysOf(job, stepsInDoubt(job, ofPresentSteps(undos)));
   return {
     checkpoint: "null",
@@ -235,7 +239,7 @@ function ofPresentSteps(undos: readonly StepUndo[]): StepUndo[] {
 function stepsInDoubt({ waits, begun = [] }: JobState, undos: readonly StepUndo[]): StepUse[] {
   const { rerun = [], cursors = [], stepKeys = [], undone } = waits!;
   const { steps = [], failed = [] } = undone ?? {};
-  const useOf = ([name, turn]: StepTry): StepUse => ({ name, turn });
+  const useOf = ([name, turn]: RerunTry): StepUse => ({ name, turn });
   const renewed = new Set(steps.map(useOf).map(useKeyOf));
   for (const use of failed) renewed.delete(useKeyOf(use));
   for (const use of undos) renewed.add(useKeyOf(use));

@@ -10,7 +10,12 @@ import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { keyOf } from "../../../actors/job/attempt/keys.ts";
 import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
-import { ITEMS_PER_PAGE_MAX, waitId, type WaitKey } from "../../../actors/job/attempt/waits.ts";
+import {
+  isToRerun,
+  ITEMS_PER_PAGE_MAX,
+  waitId,
+  type WaitKey,
+} from "../../../actors/job/attempt/waits.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import { stepOf } from "../../../actors/job/stream/line.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -183,9 +188,7 @@ export function hasTakenEffect(step: Entry, { job, undos }: CutHistory): boolean
   );
   if (isUndone || last === undefined || last.error !== undefined) return isUndone;
   // One that a retry runs again has its new key already.
-  return !job.waits?.rerun?.some((one) =>
-    one[0] === name && one[1] === turn && one[2] === (last.try ?? 1)
-  );
+  return !isToRerun(job.waits?.rerun ?? [], [name, turn, last.try ?? 1], step.delivered?.atMs);
 }
 
 /** Tells whether the step or call of this undo is in the history, and is discarded. */
