@@ -6,6 +6,7 @@
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
 import type { OutboxBehaviour } from "../../actors/outbox/outbox.ts";
 import type { Executor } from "../../dispatch/executor.ts";
+import type { HandlerContext } from "../../handler/define.ts";
 import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import type { flowBehaviour } from "../../actors/flow/behaviour.ts";
@@ -42,10 +43,12 @@ export interface Mutation {
   readonly cluster?: boolean;
   /** True: only the runs with items for lists can reveal it. */
   readonly collects?: boolean;
-  /** True: only the runs with streams can reveal it. Those take no other parts than `wire` and `relay`. */
+  /** True: only the runs with streams can reveal it. Those take no other parts than `wire` and these two. */
   readonly streams?: boolean;
   /** Breaks the requests that a gateway gets, or its responses. */
   readonly relay?: Relay;
+  /** Breaks what a handler's library has noted of a chunk. */
+  readonly afterEmit?: (ctx: HandlerContext) => void;
   /** Breaks the store itself, beneath the recorder. Called once per run. */
   readonly store?: (store: Store) => Store;
   /** Breaks the runtime's view of the store. */

@@ -2,6 +2,8 @@
  * Mutations of streams.
  * @module
  */
+import type { Attempt } from "../../handler/attempt/attempt.ts";
+import { attemptOf } from "../../handler/attempt/context.ts";
 import type { Relay } from "../streams/balancer.ts";
 import type { Mutation } from "./mutation.ts";
 
@@ -39,6 +41,16 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     breaks: "a worker stores a result without saying that its try has emitted",
     streams: true,
     relay: withRequestText((text) => text.replace(/,"emitted":\d+/g, "")),
+  },
+  {
+    name: "late-result-stored",
+    breaks: "a step that has emitted is stored although it returns after its signal has aborted",
+    streams: true,
+    afterEmit(ctx) {
+      for (const scope of (attemptOf(ctx) as Attempt).steps.scope?.withOuter ?? []) {
+        scope.hasChunks = false;
+      }
+    },
   },
 ];
 

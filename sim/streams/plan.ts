@@ -22,6 +22,8 @@ export interface PlannedStep {
   readonly gapMs: number;
   /** The share of its tries that throw, or overrun their time-out and go on emitting. */
   readonly failShare: number;
+  /** When its signal aborts, it returns what it has, without an error, as with the libraries for models. */
+  readonly returnsEarly: boolean;
   readonly timeoutMs?: number;
   readonly retry?: { readonly attempts: number; readonly base: number };
   readonly hasUndo: boolean;
@@ -172,6 +174,7 @@ function drawRun(
         { retry: { attempts: 3, base: random.pick([10, 200, 2_000]) } }),
       hasUndo: depth === 0 && hasUndos && random.chance(0.8),
       isCaught: random.chance(0.2),
+      returnsEarly: random.chance(0.6),
     };
   };
   const part = (prefix: string, depth: number, needsKeys: boolean): Part => {

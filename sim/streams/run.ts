@@ -110,7 +110,7 @@ class World {
     };
     this.endings = new Endings(new MemoryStore(clock, { shards: SHARDS }));
     this.#storeFaults = new StoreFaults(random.fork("store"), 5);
-    this.#handlers = new Handlers(random.fork("handlers"), plan.isStrict);
+    this.#handlers = new Handlers(random.fork("handlers"), plan.isStrict, mutation?.afterEmit);
     const isCut = (address: string) => time.nowMs < (this.#cutUntilMs.get(address) ?? 0);
     this.#hub = new MemoryHub(clock, {
       fate: ({ from, to }) => isCut(from) || isCut(to) ? [] : [random.int(1, 3)],
