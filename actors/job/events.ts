@@ -20,7 +20,7 @@ export interface JobEvent {
   readonly id: ActorId;
   /** The version of the job that the change made. */
   readonly version: number;
-  /** How many versions before that never existed; absent: none. */
+  /** How many versions before that never existed, or have no event; absent: none. */
   readonly skippedVersions?: number | undefined;
   readonly atMs: number;
   readonly before: JobState;

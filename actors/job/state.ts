@@ -143,6 +143,8 @@ export interface JobState {
   readonly breached: readonly ServiceLevel[];
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;
+  /** The version of its last event, if later ones have made none, as those for chunks and cursors don't. */
+  readonly eventVersion?: number;
   /** How often it has run from scratch, or continued as new; absent: once. */
   readonly run?: number;
   /** Its open list has items that the stored body lacks: the lines of their journal, and the size of the stored list. */

@@ -81,14 +81,22 @@ export function refused(state: JobState, why: string): JobStep {
   return unchanged(state, { kind: "refused", state: state.state, why });
 }
 
-/** Lets the change say which versions it leaves out, so that event streams don't miss them. */
-export function noteSkippedVersions(
-  step: JobStep,
-  { context: { skippedVersions } }: JobChange,
-): JobStep {
-  if (skippedVersions === undefined) return step;
+/** Lets the change say which versions before it have no event, so that event streams don't miss them. */
+export function noteSkippedVersions(step: JobStep, { before, context }: JobChange): JobStep {
+  const { nextVersion, skippedVersions: unused = 0 } = context;
+  const lastEvent = before.eventVersion ?? nextVersion - 1 - unused;
+  if (!step.effects.some(isChange)) {
+    return { ...step, state: { ...step.state, eventVersion: lastEvent } };
+  }
+  const skippedVersions = nextVersion - 1 - lastEvent;
+  if (skippedVersions === 0 && before.eventVersion === undefined) return step;
+  const { eventVersion: _, ...state } = step.state;
   const effects = step.effects.map((one) =>
-    one.kind === "changed" ? { ...one, skippedVersions } : one
+    one.kind === "changed" ? { ...one, after: state, skippedVersions } : one
   );
-  return { ...step, effects };
+  return { ...step, state, effects };
+}
+
+function isChange({ kind }: JobEffect): boolean {
+  return kind === "changed";
 }

@@ -16,7 +16,7 @@ import { EVENT_GAP_MS, EVENT_REREAD_MS } from "../limits.ts";
 import type { JobService, StreamedEvent } from "../../services/jobs/service.ts";
 import { recordEventView } from "../jobs/job_view.ts";
 import { type EventStream, message } from "./event_streams.ts";
-import { type Catchup, EventSequencer } from "./event_sequencer.ts";
+import { EventSequencer } from "./event_sequencer.ts";
 
 /** What a job's stream needs. */
 export interface JobStreamOptions {
@@ -87,10 +87,7 @@ class JobEventWriter {
     if (fresh || strange) {
       stream.replay([...strange ? [RESET] : [], this.#state(record), ...past]);
     } else {
-      stream.replay([
-        ...past,
-        ...this.#catchupItems(record, this.#sequencer.catchUp(record.version)),
-      ]);
+      stream.replay([...past, ...this.#catchUp(record)]);
     }
     this.#rereadWithin(this.#sequencer.hasGap ? EVENT_GAP_MS : EVENT_REREAD_MS);
   }
@@ -129,7 +126,7 @@ class JobEventWriter {
     try {
       const record = await jobs.get(id);
       if (record === undefined) return stream.end("bye", { detail: "the job no longer exists" });
-      for (const item of this.#catchupItems(record, this.#sequencer.catchUp(record.version))) {
+      for (const item of this.#catchUp(record)) {
         stream.push(item);
       }
       this.#rereadWithin(this.#sequencer.hasGap ? EVENT_GAP_MS : EVENT_REREAD_MS);
@@ -139,8 +136,9 @@ class JobEventWriter {
     }
   }
 
-  #catchupItems(record: JobRecord, catchup: Catchup): (StreamedEvent | string)[] {
-    const { hasGap, before, includesState, after } = catchup;
+  #catchUp(record: JobRecord): (StreamedEvent | string)[] {
+    const lastEvent = record.job.eventVersion ?? record.version;
+    const { hasGap, before, includesState, after } = this.#sequencer.catchUp(lastEvent);
     return [
       ...hasGap ? [RESET] : [],
       ...before,

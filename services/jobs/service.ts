@@ -183,7 +183,7 @@ export interface StreamedEvent {
   readonly jobId: string;
   /** The job's version that the event made: ordered per job, across restarts. */
   readonly version: number;
-  /** How many versions before that never existed; absent: none. */
+  /** How many versions before that never existed, or have no event; absent: none. */
   readonly skippedVersions?: number | undefined;
   readonly state: JobStateName;
   readonly name: string;

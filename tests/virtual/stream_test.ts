@@ -1,6 +1,7 @@
 /** `ctx.emit` and `GET /job/{id}/stream`: what a reader gets, and what is taken back. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../handler/define.ts";
+import { eventLoopTurn } from "../../sim/world/virtual_time.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 import { storeCallsOf } from "../support/store_calls.ts";
 import { StreamReader } from "../support/stream_reader.ts";
@@ -339,3 +340,42 @@ Deno.test("a stream with a lost or unreadable line is refused, with the remedy",
     assert.match(await response.text(), /stream is lost or unreadable.*fromStart/);
   }
 });
+
+const QUIET_WRITES: Record<string, (ctx: HandlerContext) => Promise<void>> = {
+  chunks: (ctx) => ctx.emit("text"),
+  cursors: (ctx) => ctx.currentStep().saveCursor(1),
+  undos: () => Promise.resolve(),
+};
+
+for (const [what, write] of Object.entries(QUIET_WRITES)) {
+  Deno.test(`a job's ${what} make no event, and so no reset among its events`, async () => {
+    const { submit, world, until, pass } = await scene(async (ctx, pause) => {
+      for (const key of [1, 2, 3]) {
+        await ctx.step("write", async () => {
+          await write(ctx);
+          // The gateway reads a job again whose events have been silent for so long.
+          await pause(key * 12_000);
+        }, { key, ...what === "undos" && { undo: "release" } });
+        ctx.progress(key);
+      }
+    });
+    const { id } = await submit({ name: "main", delay: "1s" });
+    const watch = async (headers = {}) => {
+      const request = new Request(`http://localhost/job/${id}/events`, { headers });
+      const { body } = await until(Promise.resolve(world.gateway.fetch(request)));
+      const seen = { text: "" };
+      const write = (part: string) => void (seen.text += part);
+      void body!.pipeThrough(new TextDecoderStream()).pipeTo(new WritableStream({ write }));
+      return seen;
+    };
+    const readers = [await watch()];
+    await pass(20_000);
+    readers.push(await watch(), await watch({ "last-event-id": "1" }));
+    await pass(120_000);
+    await eventLoopTurn();
+    for (const { text } of readers) {
+      assert.match(text, /"progress":2,[^]*"state":"completed"/);
+      assert.doesNotMatch(text, /^event: reset$/m);
+    }
+  });
+}

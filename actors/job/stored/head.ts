@@ -58,7 +58,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
- * S its stream (stream/state.ts).
+ * S its stream (stream/state.ts) · V version of its last event.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -116,6 +116,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.forgivenPostponements !== undefined) notes.Q = job.forgivenPostponements;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
+  if (job.eventVersion !== undefined) notes.V = job.eventVersion;
   if (firstStartedAtMs !== undefined) {
     notes.g = firstStartedAtMs === null ? null : firstStartedAtMs - birthMs;
   }
@@ -207,6 +208,7 @@ export function decodeHead(
   if (annotations.raw("Q") !== undefined) job.forgivenPostponements = annotations.number("Q", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
   if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
+  if (annotations.raw("V") !== undefined) job.eventVersion = annotations.number("V", 0);
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   if (annotations.raw("u") !== undefined) {
