@@ -31,7 +31,42 @@ function countedTimeline(test: string, failure: RegExp): Difference {
 
 const BOTH = ["0.4.0", "0.5.0"] as const;
 
+/** A test that expects no word about a guess of the defaults "0.9". */
+function silentGuess(test: string, failure: RegExp, what: string): Difference {
+  return { releases: ["0.9.0"], test, failure, reason: `wrong: ${what} without a warning` };
+}
+
 export const DIFFERENCES: readonly Difference[] = [
+  {
+    releases: ["0.9.0"],
+    test: "an inherited key that blocks is logged once",
+    failure: /did not match.*inherit\\\.ordered.*If they need no order/s,
+    reason:
+      "wrong: a warning recommended inherit.ordered, which takes other jobs out of their order",
+  },
+  {
+    releases: ["0.9.0"],
+    test: "test_a_lost_key_is_announced",
+    failure: /assert 'reserve_step_keywords' in /,
+    reason:
+      "wrong: a warning recommended reserve_step_keywords, which takes arguments from functions",
+  },
+  silentGuess(
+    "the recipe for a 429 finishes",
+    /^\+ +text: '.* the job has been postponed 21 times/m,
+    "a job passed its maxPostponements",
+  ),
+  ...[
+    "test_the_option_keeps_the_key_with_the_step",
+    "test_only_a_keyword_that_the_step_could_take_is_in_doubt",
+    "test_a_function_without_a_signature_gets_no_key_or_timeout_of_its_step",
+  ].map((test) =>
+    silentGuess(
+      test,
+      /the function of the step "\w+" doesn\\?'t get/,
+      "a step took a keyword that its function may need",
+    )
+  ),
   {
     releases: ["0.9.0"],
     test: "test_the_log_says_so_once",

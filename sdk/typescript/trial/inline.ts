@@ -2,7 +2,7 @@
  * A trial replay of handlers in this process, for workers and test nodes.
  * @module
  */
-import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
+import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
 import { checkedRun } from "../../../handler/attempt/payload_schema.ts";
@@ -35,8 +35,8 @@ export async function replayInline(
       ended: (outcome) => void chain.end(outcome)?.catch(() => {}),
       timeoutMs: order.timeoutMs,
       graceMs: 0,
-      bigint: declared(definition, "bigint"),
-      strict: declared(definition, "strict") ?? strict,
+      bigint: definition.bigint,
+      strict: definition.strict ?? strict,
     });
   };
   try {

@@ -32,7 +32,7 @@ import type { BegunLists } from "./begun_lists.ts";
 import { CLOCK } from "./clock.ts";
 import type { Events } from "./events.ts";
 import { HandlerCall } from "./handler_call.ts";
-import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
+import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
@@ -138,10 +138,10 @@ export class Attempts {
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
       graceMs: handler?.description.graceMs ?? undefined,
-      bigint: declared(handler?.definition, "bigint"),
-      strict: declared(handler?.definition, "strict") ?? settings.strict,
-      unwind: declared(handler?.definition, "unwind"),
-      retry: declared(handler?.definition, "retry"),
+      bigint: handler?.definition.bigint,
+      strict: handler?.definition.strict ?? settings.strict,
+      unwind: handler?.definition.unwind,
+      retry: handler?.definition.retry,
       sha256,
     });
   }

@@ -3,7 +3,7 @@
  * @module
  */
 import { readCompat } from "../../../runtime/compat_driver.ts";
-import { declared, declaredRule } from "../../../handler/attempt/declared.ts";
+import { declaredRule } from "../../../handler/attempt/declared.ts";
 import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import { scheduleAsJson } from "../../../handler/attempt/json.ts";
@@ -193,10 +193,11 @@ export function stopTimeoutMs(timeout: unknown): number {
 /** A handler as it is announced to the nodes. */
 export function declarationOf({ definition, description }: Handler): DeclaredHandler {
   const { name, retry, timeoutMs, graceMs, options } = description;
-  const schedule = declared(definition, "schedule");
+  // A class may have a method of that name, which is no option.
+  const schedule = typeof definition.schedule === "function" ? undefined : definition.schedule;
   return {
     name,
-    queue: declared(definition, "queue"),
+    queue: definition.queue,
     schedule: schedule && scheduleAsJson(schedule),
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,

@@ -386,7 +386,7 @@ class Steps:
     def _warn_of_lost_argument(self, step: Step, name: str, keyword: str) -> None:
         """Both cures that it names keep the step's key, so that running jobs find their results."""
         line = (
-            f'the function of the step "{name}" doesn\'t get `{keyword}`, although it has **kwargs:'
+            f'the function of the step "{name}" doesn\'t get `{keyword}`, although it may want it:'
             " with reserve_step_keywords, the step has taken it. In place of the step's name, write"
             f" orrery.StepWith(name, {keyword}=…). If the function needs `{keyword}`, also leave"
             " it among the arguments, and otherwise remove it there"
