@@ -99,14 +99,16 @@ func TestAnInterruptedWorkersChunksAreTakenBack(t *testing.T) {
 	equal(t, status, `"writing"`)
 }
 
-// The job's timeout stores the try as failed, and its result then counts as that of the next one.
-func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
+// The job's timeout stores the try as failed, and its result doesn't take the place of that failure.
+func TestAResultInTheGracePeriodIsDroppedWithItsChunks(t *testing.T) {
 	s := newScene(t)
 	s.options.Timeout = 2 * time.Second
 	s.start(func(ctx context.Context) (string, error) {
 		return orrery.StepWith(ctx, "answer", func(ctx context.Context) (string, error) {
 			count := s.note("answer")
-			_ = orrery.Emit(ctx, count)
+			if err := orrery.Emit(ctx, count); count > 1 {
+				return fmt.Sprint(count), err
+			}
 			<-ctx.Done()
 			for !slices.ContainsFunc(must(s.job.Timeline(t.Context())).Entries, func(e orrery.TimelineEntry) bool { return e.Error != nil }) {
 				time.Sleep(25 * time.Millisecond)
@@ -117,5 +119,6 @@ func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
 	})
 	chunks := s.streamed(nil)
 	stored := must(s.job.Result(t.Context()))
-	equal(t, chunks, "answer="+stored+", answer=-"+stored)
+	equal(t, stored != "1", true)
+	equal(t, chunks, "answer="+stored)
 }
