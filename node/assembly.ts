@@ -155,8 +155,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       isOrdered: (queue) => queues.isOrdered(queue),
-      defaultKeyOf: ({ name, queue }): unknown =>
-        declarations.optionsOf(name, queue)?.concurrencyKey,
+      declinesKeys: (queue) => config.queues[queue]?.perKey?.inherit === false,
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
     mayEndWithLog: () => versions.allows("end-with-log"),

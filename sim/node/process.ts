@@ -196,7 +196,7 @@ export class SimProcess {
       keyRules: {
         inherits: () => false,
         isOrdered,
-        defaultKeyOf: () => undefined,
+        declinesKeys: () => false,
         restraintOf: () => undefined,
       },
       isOrdered,

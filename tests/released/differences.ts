@@ -80,9 +80,10 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     releases: ["0.9.0"],
-    test: "stored settings that override the file are announced, and can be reset",
-    failure: /expected to not match the regular expression \/acme\//,
-    reason: "wrong: a reset didn't name the keys whose limits it dropped",
+    test: "the log tells when a handler's default key goes before the inherited one",
+    failure: /did not match the regular expression \/jobs of mail with the concurrencyKey/,
+    reason:
+      "wrong: the key that a handler declares got a warning in the log of every job that used it",
   },
   {
     releases: ["0.8.0"],

@@ -226,7 +226,7 @@ Deno.test("the children of a worker that knows nothing of keys share their tenan
   assert.deepEqual(tenants.sort(), ["acme", "acme", "zeta", "zeta"]);
 });
 
-Deno.test("the log tells when a handler's default key goes before the inherited one", async () => {
+Deno.test("a handler's default key goes before the inherited one, without a warning", async () => {
   const { client, send, pass, log } = commandNode({
     main: (ctx, options: object) => ctx.submit("mail", null, options),
   }, shopWith({ inherit: true }));
@@ -240,9 +240,20 @@ Deno.test("the log tells when a handler's default key goes before the inherited 
   const plain = await client.submit("main", {}, ACME);
   const naming = await client.submit("main", { concurrencyKey: "other" }, ACME);
   await pass("1s");
-  assert.match(
-    `${await log(plain.id)}`,
-    /jobs of mail with the concurrencyKey "smtp" .* its key "acme"/,
-  );
+  const { jobs } = await client.jobs({ name: "mail" });
+  assert.deepEqual(jobs.map(({ concurrencyKey }) => concurrencyKey).sort(), ["other", "smtp"]);
+  assert.deepEqual(await log(plain.id), []);
   assert.deepEqual(await log(naming.id), []);
+});
+
+Deno.test("children escape a limit without a warning only if the file turns inheritance off", async () => {
+  const cases = [[{}, {}, 1], [{}, { inherit: false }, 0], [{ defaults: "0.10" }, {
+    inherit: false,
+  }, 0]] as const;
+  for (const [config, perKey, lines] of cases) {
+    const { client, pass, log } = flood({ ...config, ...shopWith({ concurrency: 2, ...perKey }) });
+    const { id } = await client.submit("main", ["acme", 3], ACME);
+    await pass("10s");
+    assert.equal((await log(id)).length, lines, JSON.stringify([config, perKey]));
+  }
 });

@@ -7,7 +7,7 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, get their handler's key instead, may block its ordered key, or take no place in its order.
+ * pause, may block its ordered key, or take no place in its order.
  * With its items, it says that their inherited key splits their list.
  * @module
  */
@@ -27,8 +27,8 @@ export interface KeyRules {
   /** Tells whether the queue has `perKey.inherit`. */
   inherits(queue: string): boolean;
   isOrdered(queue: string): boolean;
-  /** The `concurrencyKey` that the job's handler declares. */
-  defaultKeyOf(job: Pick<JobSpec, "name" | "queue">): unknown;
+  /** Tells whether the configuration sets the queue's `perKey.inherit` to false, so that it is meant. */
+  declinesKeys(queue: string): boolean;
   /** What holds back the jobs of a key in a queue; undefined: nothing. */
   restraintOf(queue: string, key: string): "limit" | "pause" | undefined;
 }
@@ -117,18 +117,11 @@ function keyedJob(
   if (spec.concurrencyKey !== null) {
     const isPassedOn = keyOrigin === "caller" && turnOf(spec) === turnOf(creator.spec);
     const isInTurn = isAwaited && (isPassedOn || creator.turns.includes(turnOf(spec)));
-    const isOverruled = key !== null && spec.concurrencyKey !== key && rules.inherits(spec.queue) &&
-      spec.concurrencyKey === rules.defaultKeyOf(spec);
-    return {
-      spec: isInTurn ? { ...spec, keyOrigin: "caller" } : spec, // (submit.IK2)
-      warning: isOverruled
-        ? `with the concurrencyKey "${spec.concurrencyKey}" that their handler declares, so they ` +
-          `don't inherit its key "${key}". To give them that key, name it in the call`
-        : undefined,
-    };
+    return { spec: isInTurn ? { ...spec, keyOrigin: "caller" } : spec }; // (submit.IK2)
   }
   if (key === null) return { spec };
   if (!rules.inherits(spec.queue)) {
+    if (rules.declinesKeys(spec.queue)) return { spec };
     const restraint = rules.restraintOf(queue, key) ?? rules.restraintOf(spec.queue, key);
     const warning = restraint &&
       `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +

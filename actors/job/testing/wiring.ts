@@ -48,7 +48,7 @@ export const PLAIN_TERMS: JobTerms = {
   keyRules: {
     inherits: () => false,
     isOrdered: () => false,
-    defaultKeyOf: () => undefined,
+    declinesKeys: () => false,
     restraintOf: () => undefined,
   },
   claimSandbox: () => "ready",
