@@ -120,7 +120,7 @@ function senderOf(
     command: random.chance(0.05) ? random.pick(COMMANDS) : undefined,
   });
   const batches = Array.from({ length: random.int(4, 14) }, batch);
-  return { atMs, naming, spec: { ...spec, concurrencyKey }, rule, batches };
+  return { atMs, naming, spec: { ...spec, concurrencyKey, tags: [name] }, rule, batches };
 }
 
 function gathererOf(id: string, atMs: number): PlannedJob {

@@ -53,3 +53,25 @@ Deno.test("handlers of the folder and of workers get lists, and workers submit i
   );
   assert.deepEqual(await client.job(sent.id).result(), ["a", "b", "c"]);
 });
+
+Deno.test("a source reads no messages for a handler that requires a key, and says why", async () => {
+  // It answers nothing: the source must fail before it asks the broker.
+  using broker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using workspace = await Workspace.create({
+    config: {
+      connections: {
+        main: { type: "amqp", hosts: [`127.0.0.1:${broker.addr.port}`], namespaces: null },
+      },
+      sources: { events: { connection: "main", queue: "events", job: { name: "keyed" } } },
+    },
+  });
+  await workspace.writeHandler(
+    "keyed",
+    `export default { name: "keyed", collect: { wait: "1m", requireKey: true }, run() {} };`,
+  );
+  const node = await workspace.start();
+  const told = /declares collect.requireKey.*set sources.events.job.name/;
+  await eventually(() => node.lines.find((line) => told.test(JSON.stringify(line))), {
+    what: "the source's complaint",
+  });
+});

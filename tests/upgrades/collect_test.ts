@@ -116,14 +116,41 @@ Deno.test("items beside 0.9.0", {
   });
 
   await test.step("neither takes a worker that requires a key", async () => {
-    const handlers = [{ name: "keyed", collect: { wait: "1m", requireKey: true } }];
-    const answers = await Array.fromAsync(rig.nodes, async ({ process: { url } }) => {
-      const body = JSON.stringify({ worker: { id: "w", handlers } });
-      const headers = { "content-type": "application/json" };
-      return await (await fetch(`${url}/work`, { method: "POST", headers, body })).json();
-    });
+    const answers = await Array.fromAsync(
+      rig.nodes,
+      async ({ process }) => (await declareRequiredKey(process.url)).json(),
+    );
     assert.match(answers[0].detail, /collect.requireKey needs version 0\.10\.0/);
     const advice = withUpgradeAdvice(new RefusedError(answers[1])).problem.detail;
     assert.match(advice, /collect.requireKey: upgrade all nodes to 0\.10\.0/);
   });
 });
+
+Deno.test("a node of 0.9.0 doesn't ignore a requireKey that was declared before it came", {
+  ignore: !await startsRelease("0.9.0") || !await hasRedis(),
+}, async () => {
+  const source = await folderOfRelease("0.9.0");
+  await using rig = await ClusterRig.start(["new"], {
+    sourceOf: (name) => name === "old" ? source : undefined,
+  });
+  const newer = rig.nodes[0]!;
+  await (await declareRequiredKey(newer.process.url)).text();
+  await eventually(async () => {
+    const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
+    const sources = { args, env: {}, readFile: () => undefined };
+    const findings = await Array.fromAsync(examine(sources, { rollback: "0.9.0" }));
+    return findings.find(({ message }) => message.includes("collect.requireKey"));
+  }, { what: "the doctor to find the stored declaration" });
+  const { client } = await rig.add("old");
+  await rig.untilBalanced();
+  assert.equal((await client.post({ name: "keyed", payload: 1 })).status, 500);
+  assert.equal((await newer.client.post({ name: "keyed", payload: 1 })).status, 400);
+  await client.reach((await client.submit({ name: "echo" })).id, "completed");
+});
+
+function declareRequiredKey(url: string): Promise<Response> {
+  const handlers = [{ name: "keyed", collect: { wait: "1m", requireKey: true } }];
+  const body = JSON.stringify({ worker: { id: "w", handlers } });
+  const headers = { "content-type": "application/json" };
+  return fetch(`${url}/work`, { method: "POST", headers, body });
+}

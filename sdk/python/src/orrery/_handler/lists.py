@@ -12,6 +12,8 @@ from .definition import Handler
 Item = TypeVar("Item")
 R = TypeVar("R")
 
+_OPTIONAL = frozenset({"size", "require_key"})
+
 
 class CollectingHandler(Handler[Item, R]):
     """A handler whose function takes a `list[Item]`. It is submitted with one `Item`."""
@@ -21,7 +23,7 @@ class CollectingHandler(Handler[Item, R]):
     ) -> None:
         super().__init__(function, name, declared)
         rule = declared["collect"]
-        if not isinstance(rule, Mapping) or rule.keys() - {"size", "require_key", "requireKey"} != {"wait"}:
+        if not isinstance(rule, Mapping) or rule.keys() - _OPTIONAL != {"wait"}:
             raise ValueError(
                 f'{self.name}: collect must have a wait, and may have a size, as in {{"wait": "5m",'
                 f' "size": 100}}, but is {rule!r}. A key is given with each item, and'
