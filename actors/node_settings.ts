@@ -11,7 +11,7 @@ export interface NodeSettings {
     readonly progressResetsPostponements: boolean;
   };
   /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */
-  readonly guessesProgress: boolean;
+  readonly guessesProgress?: boolean;
   readonly inherit: { readonly ordered: boolean; readonly retry: boolean };
   readonly schedules: { readonly flowDeadlinesFromFire: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };

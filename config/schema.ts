@@ -494,7 +494,7 @@ type DeepReadonly<Value> = Value extends (infer Item)[] ? readonly DeepReadonly<
 export type Config = DeepReadonly<
   { [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> } & {
     /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */
-    guessesProgress: boolean;
+    guessesProgress?: boolean;
   }
 >;
 
