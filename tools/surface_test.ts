@@ -41,6 +41,8 @@ const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
     / › HandlerContext › type › step › 3: may now be object$/,
     // It is `any`, which can be read as before; see tests/support/name_uses.ts.
     / › (\w+Options › type|waitFor › 2) › key: (was \w+, is|may now be) anything/,
+    // That function is also a rule, so it can be read and passed on as before; see tests/support/collect_uses.ts.
+    / › (JobDefinition|TestNode\w*) › type › .*collect: may now be function$/,
   ],
   configuration: [
     // Null: the default folder, unless there is one called `handlers`.
