@@ -152,9 +152,13 @@ const OTHERS: Record<string, Maker> = {
       targets: [],
     };
   },
-  // It would end the order of the keys, which the checker takes as given.
-  "reset the queue": ({ isOrdered }) =>
-    isOrdered ? undefined : { line: `POST /queue/${QUEUE}/reset`, may: [], targets: [] },
+  // A real one would end the order of the keys, which the checker takes as given.
+  "reset the queue": ({ isOrdered }) => ({
+    line: `POST /queue/${QUEUE}/reset`,
+    body: isOrdered ? { dryRun: true } : undefined,
+    may: [],
+    targets: [],
+  }),
   "hold the queue": onQueue(`PUT /queue/${QUEUE}/cooldown`, { for: "1m", hold: "h" }),
 };
 

@@ -188,9 +188,12 @@ export class Promises {
         `${id} expired while it waited for its parent`,
       );
     } else if (state === "cancelled") {
+      // A callback that is to run again gives way to that of its flow's next run.
+      const isReplaced = id.includes("/~callback") &&
+        (may.includes("repeat") || old?.waiting?.reason === "flow-parents");
       // A child goes with its parent, when that fails or begins anew.
       this.scene.check(
-        may.includes("cancel") || job.submittedBy,
+        may.includes("cancel") || job.submittedBy || isReplaced,
         "cancelled",
         `nobody has cancelled ${id}`,
       );
