@@ -36,7 +36,8 @@ import type { NodeSettings } from "../actors/node_settings.ts";
 
 /** What a gateway is made with beside its services. */
 export interface GatewayOptions {
-  readonly limits?: Partial<GatewayLimits>;
+  /** Those that differ from `GATEWAY_LIMITS`. */
+  readonly limits: Partial<GatewayLimits>;
   readonly log: GatewayLog;
   readonly clock: Clock;
   /** The node's memory budget. */
@@ -51,8 +52,8 @@ export interface GatewayOptions {
   /** The other options that it declares for its jobs. */
   readonly optionsOf: OptionsOf;
   readonly settings: NodeSettings;
-  /** The settings that a queue has without stored ones; absent: no limits. */
-  readonly configuredQueue?: (name: string) => QueueState;
+  /** The settings that a queue has without stored ones. */
+  readonly configuredQueue: (name: string) => QueueState;
   /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry: DeclaredRetry;
   /** What webhooks may do. */

@@ -49,8 +49,9 @@ const STAGES: readonly Stage[] = [
   noteSkippedVersions,
   // Alerts, webhooks and flows must hear of the job as all the stages above have left it.
   tellSubscribers,
-  // The remaining stages look at the jobs that this commit creates, so they follow all that can create one.
+  // This follows all stages that can create a job.
   passOnKey,
+  // This logs what `passOnKey` has found.
   logKeyWarning,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,

@@ -79,7 +79,7 @@ type ConfiguredOf = (name: string) => QueueSettings;
 /** The routes. A queue that nobody has set or used has the default settings. */
 export function queueRoutes(
   pausesOf: ServiceOf,
-  configuredOf: ConfiguredOf = defaultQueueSettings,
+  configuredOf: ConfiguredOf,
 ): Route[] {
   return [
     listRoute(pausesOf, configuredOf),

@@ -2,6 +2,7 @@
  * Setup: a gateway over fakes, and short ways to ask it.
  * @module
  */
+import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import { incidentBehaviour } from "../../actors/alert/incident/behaviour.ts";
 import { settingsBehaviour } from "../../actors/alert/settings/behaviour.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -13,7 +14,6 @@ import { Alerts } from "../../services/alerts/alert_service.ts";
 import { createFlowService } from "../../services/flows/flow_service.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { BacklogService } from "../../services/backlogs/backlog_service.ts";
-import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { timedPauseBehaviour } from "../../actors/timed_pause/behaviour.ts";
 import { TimedPausesInForce } from "../../actors/timed_pause/in_force.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
@@ -30,7 +30,7 @@ import { FakeJobService } from "./fake_jobs.ts";
 import { keyServiceFor } from "./keys.ts";
 import { webhookServiceOn } from "./webhooks.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { NO_SEALING, PLAIN_FLOWS } from "../../services/testing/wiring.ts";
+import { NO_SEALING, PLAIN_FLOWS, plainQueueCache } from "../../services/testing/wiring.ts";
 import { idleWorkers } from "../../dispatch/testing/wiring.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { createRecordService } from "../../services/records/record_service.ts";
@@ -126,7 +126,7 @@ export function fakeServices(
     store: new MemoryStore(clock, { shards: 1 }),
     history,
     jobs,
-    queues: new QueueSettingsCache([]),
+    queues: plainQueueCache([]),
     versions: OPEN_GATE,
     workersFor: () => 0,
   });
@@ -178,6 +178,8 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     memory: new MemoryBudget(clock),
     versions: OPEN_GATE,
     settings: PLAIN_SETTINGS,
+    limits: {},
+    configuredQueue: defaultQueueSettings,
     retention: RETENTION_DEFAULT,
     webhooks: { allowHttp: false, secretFiles: false },
     retryOf: () => undefined,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
 import { VersionGate } from "../versions/version_gate.ts";
 import { BacklogService } from "./backlog_service.ts";
+import { plainQueueCache } from "../testing/wiring.ts";
 
 /** Beside a node of `version`. */
 function setup(version: string) {
@@ -19,7 +19,7 @@ function setup(version: string) {
       list: () => Promise.resolve({ records: [], cursor: null }),
       get: () => Promise.resolve(undefined),
     },
-    queues: new QueueSettingsCache([]),
+    queues: plainQueueCache([]),
     versions: new VersionGate(() => [{ node: "b", version }]),
     workersFor: () => 0,
   });

@@ -10,12 +10,12 @@ import { BufferedFeed, jobChangeOf } from "../events/buffered_feed.ts";
 import { AUDIT_IDS_MAX } from "../limits.ts";
 import { createJobService } from "./job_service.ts";
 import { BULK_COMMANDS_IN_FLIGHT_MAX } from "./concurrently.ts";
-import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache.ts";
+import { defaultQueueSettings } from "./queue_settings_cache.ts";
 import type { JobNaming, JobService, QueueSettings, StreamedEvent } from "./service.ts";
 import { submitOne } from "./submit/lists.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
-import { PLAIN_JOBS } from "../testing/wiring.ts";
+import { PLAIN_JOBS, plainQueueCache } from "../testing/wiring.ts";
 
 const GENERATED = { kind: "generated" } as const;
 
@@ -23,7 +23,7 @@ function setup() {
   const system = new FakeSystem(NOW_MS).host(plainJobBehaviour()).host(queueBehaviour);
   const { clock } = system;
   const feed = new BufferedFeed({ boot: "boot-1" });
-  const queues = new QueueSettingsCache();
+  const queues = plainQueueCache();
   const ids = new IdMaker((count) => new Uint8Array(count));
   const handlers = () => [];
   const service = createJobService({ ...PLAIN_JOBS, system, clock, ids, feed, queues, handlers });

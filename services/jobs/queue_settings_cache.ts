@@ -77,10 +77,10 @@ export class QueueSettingsCache {
   readonly #listeners = new Set<Listener>();
 
   constructor(
-    configured: readonly QueueSettings[] = [],
-    private readonly namespaces: readonly NamespaceSlots[] = [],
+    configured: readonly QueueSettings[],
+    private readonly namespaces: readonly NamespaceSlots[],
     /** The `perKey.inherit` of queues that are neither configured nor stored. */
-    private readonly inheritsKeys = false,
+    private readonly inheritsKeys: boolean,
   ) {
     this.#configured = new Map(configured.map((settings) => [settings.name, settings]));
     this.#settings = new Map(this.#configured);

@@ -10,10 +10,9 @@ import { BufferedFeed } from "../events/buffered_feed.ts";
 import { createFlowService } from "../flows/flow_service.ts";
 import { createJobService } from "./job_service.ts";
 import { submitOne } from "./submit/lists.ts";
-import { QueueSettingsCache } from "./queue_settings_cache.ts";
 import type { JobNaming } from "./service.ts";
 import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
-import { PLAIN_FLOWS, PLAIN_JOBS } from "../testing/wiring.ts";
+import { PLAIN_FLOWS, PLAIN_JOBS, plainQueueCache } from "../testing/wiring.ts";
 
 const LARGE = JSON.stringify("x".repeat(250_000));
 const FULL = { name: "Refused", reason: "storage-full" };
@@ -30,7 +29,7 @@ function setup() {
   const ids = new IdMaker((count) => new Uint8Array(count));
   const deps = { system, clock: system.clock, ids, quotas };
   const feed = new BufferedFeed({ boot: "boot-1" });
-  const queues = new QueueSettingsCache();
+  const queues = plainQueueCache();
   const jobs = createJobService({ ...PLAIN_JOBS, ...deps, feed, queues, handlers: () => [] });
   const submit = async (naming: JobNaming, payload = LARGE, queue = "team") =>
     (await submitOne(jobs, {

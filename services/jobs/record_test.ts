@@ -5,19 +5,20 @@ import { contextOf, jobIn, NOW_MS, specOf } from "../../actors/job/testing/sampl
 import { draftOfQueue } from "../../actors/queue/behaviour.ts";
 import type { WaitCause } from "../../dispatch/wait_causes_driver.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
-import { defaultQueueSettings, QueueSettingsCache } from "./queue_settings_cache.ts";
+import { defaultQueueSettings } from "./queue_settings_cache.ts";
 import { recordOf, recordOfState, waitingOf } from "./record.ts";
+import { plainQueueCache } from "../testing/wiring.ts";
 
 const { id } = contextOf();
 const open = {
   nowMs: NOW_MS,
-  queues: new QueueSettingsCache(),
+  queues: plainQueueCache(),
   causeOf: (): WaitCause => ({ kind: "slot" }),
 };
 const atLimit = { nowMs: NOW_MS, causeOf: (): WaitCause => ({ kind: "concurrency" }) };
 const paused = {
   nowMs: NOW_MS,
-  queues: new QueueSettingsCache([{ ...defaultQueueSettings("default"), paused: true }]),
+  queues: plainQueueCache([{ ...defaultQueueSettings("default"), paused: true }]),
 };
 const late = { runAtMs: NOW_MS - 1_001 };
 
@@ -49,14 +50,14 @@ Deno.test("waitingOf() speaks of slots only after a second", () => {
 });
 
 Deno.test("waitingOf() names the queue's limit where it has one", () => {
-  const queues = new QueueSettingsCache([{ ...defaultQueueSettings("default"), concurrency: 5 }]);
+  const queues = plainQueueCache([{ ...defaultQueueSettings("default"), concurrency: 5 }]);
   const waiting = waitingOf(jobIn("pending", late), { ...atLimit, queues });
   assert.equal(waiting?.reason, "concurrency-limit");
   assert.match(waiting?.detail ?? "", /at most 5 jobs at once/);
 });
 
 Deno.test("waitingOf() names the slots that the queue shares with others of its namespace", () => {
-  const queues = new QueueSettingsCache([], [{ name: "default", slots: 3 }, {
+  const queues = plainQueueCache([], [{ name: "default", slots: 3 }, {
     name: "mail",
     slots: 1,
   }]);
@@ -67,7 +68,7 @@ Deno.test("waitingOf() names the slots that the queue shares with others of its 
 
 Deno.test("waitingOf() says what jobs of its key were refused for, and names no limit that has room", () => {
   const rate = { limit: 5, perMs: 1_000 };
-  const queues = new QueueSettingsCache([{
+  const queues = plainQueueCache([{
     ...defaultQueueSettings("default"),
     concurrency: 5,
     rate,

@@ -6,13 +6,12 @@ import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { actorId, IdMaker, type NodeName } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../events/buffered_feed.ts";
 import { VersionGate } from "../versions/version_gate.ts";
-import { QueueSettingsCache } from "./queue_settings_cache.ts";
 import { submitDeduplicated } from "./submit/deduplicated_submission.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { readSharedKey, RETRY_WAIT_MS } from "./submit/shared_key.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 import { plainJobBehaviour } from "../../actors/job/testing/wiring.ts";
-import { PLAIN_SUBMISSIONS } from "../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../testing/wiring.ts";
 
 const GATE = { mode: "unique", key: "k", windowMs: null, onConflict: "reject" } as const;
 const hash = sharedKeyHash(GATE);
@@ -26,7 +25,7 @@ async function setup(name?: string) {
     clock: system.clock,
     ids: name ? { next: () => actorId(name) } : new IdMaker((count) => new Uint8Array(count)),
     feed: new BufferedFeed({ boot: "boot-1" }),
-    queues: new QueueSettingsCache(),
+    queues: plainQueueCache(),
   };
   const submit = async (queue: string) => {
     const outcome = await submitDeduplicated(deps, specOf({ queue }), GATE);

@@ -8,6 +8,8 @@ import type { JobServiceDeps } from "../jobs/job_service.ts";
 import type { SubmissionDeps } from "../jobs/submit/needs.ts";
 import type { ScheduleServiceDeps } from "../schedules/schedule_service.ts";
 import type { Sealing } from "../secrets/encryption.ts";
+import { type NamespaceSlots, QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
+import type { QueueSettings } from "../jobs/service.ts";
 
 /** No job is for remote workers, and none gets an incarnation. */
 export const PLAIN_SUBMISSIONS = {
@@ -37,3 +39,11 @@ export const PLAIN_SCHEDULES = {
 
 /** Secrets are stored as they are. */
 export const NO_SEALING: Sealing = { sealer: () => null, open: (text) => text };
+
+/** The queues of a node whose children don't inherit keys. */
+export function plainQueueCache(
+  configured: readonly QueueSettings[] = [],
+  namespaces: readonly NamespaceSlots[] = [],
+): QueueSettingsCache {
+  return new QueueSettingsCache(configured, namespaces, false);
+}

@@ -6,7 +6,6 @@ import { type JobSpec, RETRY_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spe
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
 import { UnorderedSubmissions } from "../../services/jobs/submit/submission.ts";
-import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { IdMaker } from "../../runtime/ids.ts";
@@ -15,7 +14,7 @@ import type { PlannedKeyed } from "../plans/keys.ts";
 import type { Observe } from "../record/events.ts";
 import type { Random } from "./random.ts";
 import type { VirtualTime } from "./virtual_time.ts";
-import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../services/testing/wiring.ts";
 
 export class KeyClients {
   readonly #ids: IdMaker;
@@ -50,7 +49,7 @@ export class KeyClients {
         clock,
         ids: this.#ids,
         feed: new BufferedFeed({ boot: process.boot }),
-        queues: new QueueSettingsCache(),
+        queues: plainQueueCache(),
       };
       try {
         const outcome = await submitOne(new UnorderedSubmissions(deps), {

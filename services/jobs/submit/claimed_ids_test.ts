@@ -9,11 +9,10 @@ import type { JobNaming } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { firstTakenId, TAKEN_BY_OTHERS, whyClaimed } from "./claimed_ids.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
-import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 function setup() {
   const system = new FakeSystem(NOW_MS);
@@ -27,7 +26,7 @@ function setup() {
     clock: system.clock,
     ids,
     feed,
-    queues: new QueueSettingsCache(),
+    queues: plainQueueCache(),
   };
   /** Submits as a team, whose jobs go to the queue of its name; null: as who may do everything. */
   const as = async (team: string | null, naming: JobNaming, fingerprint: string | null = null) => {

@@ -21,9 +21,8 @@ import { BufferedFeed } from "../../events/buffered_feed.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
-import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 type Action =
   /** So many submissions at once. */
@@ -113,7 +112,7 @@ class World {
       clock: system.clock,
       ids: this.#ids,
       feed: new BufferedFeed({ boot: "boot-1" }),
-      queues: new QueueSettingsCache(),
+      queues: plainQueueCache(),
     };
     return await Promise.all(Array.from({ length: count }, async () => {
       const payload = String(++this.#submitted);

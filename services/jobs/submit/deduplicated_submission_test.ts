@@ -14,10 +14,9 @@ import { BufferedFeed } from "../../events/buffered_feed.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
-import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 const UNIQUE: DedupRule = {
   mode: "unique",
@@ -40,7 +39,7 @@ function setup() {
     clock: system.clock,
     ids,
     feed,
-    queues: new QueueSettingsCache(),
+    queues: plainQueueCache(),
   };
   const submit = (gate: DedupRule, payload = "null", runAtMs = system.nowMs) =>
     submitDeduplicated(deps, specOf({ payload, runAtMs }), gate);

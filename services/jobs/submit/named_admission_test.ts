@@ -13,7 +13,6 @@ import { actorId, IdMaker } from "../../../runtime/ids.ts";
 import type { OnCreated } from "../../../runtime/system/actor_system.ts";
 import { plainCopyOf } from "../../decorate.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
-import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { submitOne } from "./lists.ts";
 import { admitNamed } from "./named_admission.ts";
@@ -22,7 +21,7 @@ import { RESERVATION_MS } from "./shared_key.ts";
 import { UnorderedSubmissions } from "./submission.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 const gate: DedupRule = { mode: "unique", key: "post-7", windowMs: null, onConflict: "reject" };
 
@@ -34,7 +33,7 @@ function setup() {
     clock: system.clock,
     ids: new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count))),
     feed: new BufferedFeed({ boot: "boot-1" }),
-    queues: new QueueSettingsCache(),
+    queues: plainQueueCache(),
   };
   /** `beforeInsert` runs between the reservation and the job's insert. */
   const submit = (id: string, beforeInsert?: () => Promise<unknown>) => {

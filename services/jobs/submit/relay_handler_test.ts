@@ -9,11 +9,10 @@ import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
-import { QueueSettingsCache } from "../queue_settings_cache.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { relayHandler } from "./relay_handler.ts";
 import { plainJobBehaviour } from "../../../actors/job/testing/wiring.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 const parent = actorId("order-7");
 const GATE: DedupRule = { mode: "unique", key: "k", windowMs: null, onConflict: "keep" };
@@ -39,7 +38,7 @@ function setup() {
     ...PLAIN_SUBMISSIONS,
     clock: fake.clock,
     feed: new BufferedFeed({ boot: "b" }),
-    queues: new QueueSettingsCache(),
+    queues: plainQueueCache(),
   };
   const handler = relayHandler({ ...deps, system, ids: { next: () => actorId("unused") } });
   const relay = (id: string, gate: DedupRule | null = null, atMs = fake.nowMs) => {

@@ -6,12 +6,12 @@ import { actorId, isActorId } from "../../../runtime/ids.ts";
 import { BufferedFeed } from "../../events/buffered_feed.ts";
 import { FakeSystem } from "../../../gateway/testing/fake_system.ts";
 import { flushPromises } from "../../../gateway/testing/setup.ts";
-import { defaultQueueSettings, QueueSettingsCache } from "../queue_settings_cache.ts";
+import { defaultQueueSettings } from "../queue_settings_cache.ts";
 import type { JobNaming } from "../service.ts";
 import { submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { idempotentJobId, UnorderedSubmissions } from "./submission.ts";
-import { PLAIN_SUBMISSIONS } from "../../testing/wiring.ts";
+import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../testing/wiring.ts";
 
 const idempotent = { kind: "idempotent", key: "order-7" } as const;
 const generated = { kind: "generated" } as const;
@@ -30,7 +30,7 @@ function setup(system: SubmissionDeps["system"] = new FakeSystem(NOW_MS)) {
     clock: new FakeSystem(NOW_MS).clock,
     ids: { next: () => actorId(`made-${++made}`) },
     feed,
-    queues: new QueueSettingsCache([{ ...defaultQueueSettings("slow"), paused: true }]),
+    queues: plainQueueCache([{ ...defaultQueueSettings("slow"), paused: true }]),
   };
   return { deps, published };
 }
