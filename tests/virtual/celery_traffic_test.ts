@@ -67,6 +67,8 @@ Deno.test("a full storage quota refuses no remote control, until it is changed i
   for (let count = 0; count < 5; count++) await node.submit(large);
   const message = REPLY.payload.message + large.payload;
   const reply = await node.submit({ ...REPLY, payload: { message } });
+  await node.submit(EVENT_LOG);
+  await node.ask(`POST /job/${EVENT_LOG.id}/amend`, { log: Array(100).fill("x".repeat(4_000)) });
   const refused = [
     await node.until(node.send("POST /job", large)),
     await node.until(node.send(`PATCH /job/${reply.id}`, { queue: "shop.work" })),
