@@ -271,7 +271,9 @@ export type StepTry = readonly [name: string, turn: number, tries: number];
  * A try that has to run again. It has `beforeMs` if it was undone without being stored: a lost attempt may yet store it,
  * but otherwise the step's next try gets its number, and must not run again. Older nodes ignore that time.
  */
-export type RerunTry = readonly [name: string, turn: number, tries: number, beforeMs?: number];
+export type RerunTry =
+  | StepTry
+  | readonly [name: string, turn: number, tries: number, beforeMs: number];
 
 /** Tells whether `rerun` means this try, which was reported at `atMs`. */
 export function isToRerun(
