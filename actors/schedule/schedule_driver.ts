@@ -71,7 +71,7 @@ export class ScheduleDriver {
       }
       case "warn-late":
         return this.options.log("warn", CAUGHT_UP_LATE, {
-          event: effect.isFlow ? "flow.late" : "schedule.late",
+          ...effect.isFlow ? { event: "flow.late" } : { event: "schedule.late" },
           schedule: scheduleIdOf(snapshot.id),
           jobId: effect.jobId,
           lateMs: effect.lateMs,

@@ -122,7 +122,10 @@ Deno.test("every GraphQL field keeps what is another team's: unseen, unchanged, 
       assert.doesNotMatch(other, /red secret/, name);
       assert.equal(await both.ofRed(), before, name);
       if (!names) continue;
-      const none = await ask("blue", request("none-one", queue === "red" ? "none" : queue));
+      const ofNone = request("none-one", queue === "red" ? "none" : queue);
+      // Such a request names only the team's own queue. A second reset of that has nothing to change.
+      if (JSON.stringify(ofNone) === JSON.stringify(request("red-one", queue))) continue;
+      const none = await ask("blue", ofNone);
       assert.equal(unlike(other), unlike(none), name);
     }
   }

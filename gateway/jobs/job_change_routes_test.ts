@@ -12,7 +12,8 @@ async function withJob(request: Readonly<Record<string, unknown>> = {}) {
 
 Deno.test("PATCH /job/{id} changes what is named and answers the job", async () => {
   const { ask, clock } = await withJob({ timeout: "5s", expires: "1m", concurrencyKey: "k" });
-  const before = jobResponseSchema.parse((await ask("GET /job/job-1")).json);
+  const { expires, ...before } = jobResponseSchema.parse((await ask("GET /job/job-1")).json);
+  assert.equal(expires, 60_000);
   const body = {
     payload: { to: "x" },
     priority: 9,

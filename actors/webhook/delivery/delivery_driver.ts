@@ -116,8 +116,10 @@ export class WebhookDeliveryDriver {
     }
     if (effect.kind !== "deliver") {
       const { kind, name: webhook, problem } = effect;
-      const event = kind === "stalled" ? "webhook.stalled" : "webhook.failing";
-      return this.#warn(ALL_WAIT[kind], { event, webhook, problem });
+      const named = kind === "stalled"
+        ? { event: "webhook.stalled" }
+        : { event: "webhook.failing" };
+      return this.#warn(ALL_WAIT[kind], { ...named, webhook, problem });
     }
     const { admission, send } = this.options;
     const id = webhookActorId(effect.spec.name);
