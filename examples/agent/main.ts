@@ -52,8 +52,8 @@ print(`The model is "${models().chat.modelId}".`);
 
 const node = await runDevNode([
   Deno.args[0] ?? pathOf("."),
-  "--defaults",
-  "0.10",
+  "--config",
+  pathOf("cluster.json"),
   "--http",
   "127.0.0.1:0",
 ]);

@@ -1,6 +1,7 @@
 /** What the example agent makes of a provider's replies and refusals. */
 import assert from "node:assert/strict";
 import { chat } from "../../examples/agent/chat.ts";
+import config from "../../examples/agent/cluster.json" with { type: "json" };
 import { startMockProvider } from "../../examples/agent/mock_provider.ts";
 import { createTestNode } from "../../testing.ts";
 import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
@@ -58,6 +59,25 @@ Deno.test("the example agent and its provider", async (test) => {
       assert.equal((await handle.emitted()).join(""), job.result ?? "");
     });
   }
+});
+
+Deno.test("the example's node keeps a long backlog of chats alive under a rate limit", async () => {
+  const periods = new Set<number>();
+  const { server, env } = startMockProvider({
+    intercept() {
+      const period = Math.floor(+node.now / 60_000);
+      if (periods.has(period)) return refusal(429, {}, { "retry-after": "60" })();
+      periods.add(period);
+      return stream(HALF, end("stop"))();
+    },
+  });
+  await using _ = server;
+  for (const [name, value] of Object.entries(env)) Deno.env.set(name, value);
+  const node = createTestNode({ handlers: [chat], patienceMs: 120_000, config });
+  const jobs = await Promise.all(
+    Array.from({ length: 25 }, () => node.client.submit(chat, { question: "Why?" })),
+  );
+  for (const job of jobs) assert.equal(await job.result(), "Half");
 });
 
 for (const defaults of WITH_AND_WITHOUT) {
