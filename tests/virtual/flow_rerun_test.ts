@@ -90,6 +90,27 @@ for (const upfront of [false, true]) {
     assert.equal((await get(idOf("a"))).result, "new b a");
   });
 
+  for (const option of [{ fromStart: true }, { fromStep: "work" }]) {
+    const name = `with ${
+      Object.keys(option)
+    }, parents in ${kind} that were taken ahead of their batch`;
+    Deno.test(`${name} count once, as in the dry run`, async () => {
+      for (const pause of ["1s", "2m"]) {
+        const { run, jobsOf, client, pass, ran } = pipeline();
+        await run({ upfront, jobs: jobsOf(CHAIN, upfront) });
+        const request = { flowId: "f", limit: 1, ...option };
+        let counts = {};
+        for await (const one of client.matching(request).progress("retry")) {
+          counts = { matched: one.matched, refused: one.refused, spared: one.spared ?? 0 };
+          await pass(pause);
+        }
+        await pass("2m");
+        assert.deepEqual(counts, { matched: 3, refused: 0, spared: 0 }, pause);
+        assert.deepEqual(ran, ["source", "b", "a"], pause);
+      }
+    });
+  }
+
   Deno.test(`the jobs of ${kind} go on waiting for a parent that fails in its rerun`, async () => {
     const { run, jobsOf, told, pass, get, ran, terms } = pipeline();
     const graph = { ...CHAIN, note: [{ key: "source", onFailure: "ignore" } as const] };

@@ -104,7 +104,7 @@ export interface BulkDeps extends Pick<InOrderDeps, "versions">, Pick<RemovalDep
 /** Applies the command to up to `limit` jobs. Rejects with `Fault` when the first page fails. */
 export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<BulkResult> {
   const { system, clock } = deps;
-  const passes = new Passes(request.cursor);
+  const passes = new Passes(request.cursor, canKeepOrder(deps));
   const call = new BulkCall(deps, request, passes);
   if (request.ids !== undefined) {
     await call.take(named(system, request), request.ids);
@@ -154,8 +154,6 @@ class BulkCall {
   #flowJobs = 0;
   readonly #needless: Partial<Record<Needless, number>> = {};
   readonly #first: string[] = [];
-  /** The jobs that were taken ahead of their pages. */
-  readonly #ahead = new Set<ActorId>();
   /** When the request's first batch began. */
   readonly #sinceMs: number;
   readonly #refusals: Refusals;
@@ -192,9 +190,9 @@ class BulkCall {
     const lineage = this.#newLineage();
     const looksAhead = command === "retry" && !dryRun && !isLastPage;
     const all = looksAhead ? await lineage.withLaterAncestors(found) : found;
-    const page = all.filter(({ id }) => !this.#ahead.has(id));
+    const page = all.filter(({ id }) => !this.passes.wasTakenAhead(id));
     await this.take(page, page.map(({ id }) => id), { isLastPage, lineage });
-    for (const { id } of all.slice(found.length)) this.#ahead.add(id);
+    this.passes.notePage({ own: found, ahead: all.slice(found.length) });
   }
 
   #newLineage(): Lineage {

@@ -2,12 +2,18 @@
  * Passes: how often a bulk request goes through its jobs, and the cursor that remembers it.
  *
  * Intuition: one pass is usually enough, and its cursor is the store's. But a job is put off while a selected job on
- * another page waits for it (plan.ts), and a further pass then comes back for it.
+ * another page waits for it (plan.ts), and a further pass then comes back for it. A retry does the opposite: it takes a
+ * parent ahead of its page (../in_flow/lineage.ts), and that page must then leave it out.
  *
  * Invariant: removal.P1. The passes end: after a repeated pass that removes nothing comes the last one, which puts
  * nothing off.
  * @module
  */
+import { sha256 } from "../../../runtime/builtin_module_driver.ts";
+
+/** A cursor has room for so many jobs that were taken ahead. Any others count again, as refused or spared. */
+const AHEAD_IN_CURSOR_MAX = 40;
+const DIGEST_CHARS = 14;
 
 interface Pass {
   readonly kind: "first" | "repeated" | "last";
@@ -22,10 +28,25 @@ export class Passes {
   /** The store's cursor; undefined: a pass begins. */
   position: string | undefined;
   #pass: Pass = { kind: "first" };
+  /** Digests of the ids of jobs that were taken ahead of pages which are still to come. */
+  #ahead = new Set<string>();
 
-  constructor(cursor: string | undefined) {
-    if (!cursor?.startsWith("{")) this.position = cursor;
-    else ({ position: this.position, pass: this.#pass } = JSON.parse(cursor));
+  /** `cursorHasAhead`: all nodes can read a retry's cursor that names such jobs. */
+  constructor(cursor: string | undefined, private readonly cursorHasAhead = false) {
+    if (cursor?.startsWith("{")) {
+      const { position, pass, ahead } = JSON.parse(cursor);
+      [this.position, this.#pass, this.#ahead] = [position, pass, new Set(ahead)];
+    } else this.position = cursor;
+  }
+
+  wasTakenAhead(id: string): boolean {
+    return this.#ahead.size > 0 && this.#ahead.has(digestOfId(id));
+  }
+
+  /** After a page: `own` are its jobs, and `ahead` those of later pages that were taken with it. */
+  notePage({ own, ahead }: Readonly<Record<"own" | "ahead", readonly { id: string }[]>>): void {
+    if (this.#ahead.size > 0) own.forEach(({ id }) => this.#ahead.delete(digestOfId(id)));
+    for (const { id } of ahead) this.#ahead.add(digestOfId(id));
   }
 
   /** Only the first pass counts the jobs that are refused or spared, because later ones meet them again. */
@@ -69,7 +90,14 @@ export class Passes {
   /** For the next call, after {@link advance}. */
   get cursor(): string {
     const { position } = this;
-    const isPlain = position !== undefined && this.isFirst && !this.hasPutOff;
-    return isPlain ? position : JSON.stringify({ position, pass: this.#pass });
+    const ahead = this.cursorHasAhead && this.#ahead.size > 0
+      ? [...this.#ahead].slice(0, AHEAD_IN_CURSOR_MAX)
+      : undefined;
+    const isPlain = position !== undefined && this.isFirst && !this.hasPutOff && !ahead;
+    return isPlain ? position : JSON.stringify({ position, pass: this.#pass, ahead });
   }
+}
+
+function digestOfId(id: string): string {
+  return sha256(id).slice(0, DIGEST_CHARS);
 }
