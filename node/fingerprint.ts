@@ -2,7 +2,9 @@
  * Fingerprint: a digest by which `doctor` knows that the node at an address is the one that has a given store.
  *
  * Intuition: a node on a shared store has a session there, under its instance id. An embedded store can't be read while
- * a node has it open, but it can be open only once, so its file stands for that node. Neither tells a stranger anything.
+ * a node has it open, but it can be open only once, so its file stands for that node. Anybody may read the
+ * digest, so it must never be made of a path or an address: by trying, a stranger can find the numbers of the file's
+ * device and inode, which are of no use.
  * @module
  */
 import { statSync } from "node:fs";
