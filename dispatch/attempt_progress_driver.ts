@@ -5,31 +5,38 @@
 import { hasResult, type StepEffects } from "../actors/job/attempt/attempt.ts";
 import { sha256 } from "../runtime/builtin_module_driver.ts";
 
+/** A job that only counts its refusals may store a checkpoint before its call, and another after it. */
+const COUNTING_CHECKPOINTS_MAX = 2;
+
 export class AttemptProgress {
   /** Of the checkpoint with which the attempt began. That may be large, and a worker's attempt doesn't keep it. */
   readonly #digest: string;
+  #lastDigest: string;
+  #checkpointChanges = 0;
   #hasStep = false;
-  #hasCheckpoint = false;
 
   constructor(checkpoint: string) {
-    this.#digest = digestOf(checkpoint);
+    this.#digest = this.#lastDigest = digestOf(checkpoint);
   }
 
   get isMade(): boolean {
-    return this.#hasStep || this.#hasCheckpoint;
+    // Only the last checkpoint counts: a handler may write the same ones in each attempt.
+    return this.#hasStep || this.#lastDigest !== this.#digest;
   }
 
+  /** Its progress is no more than a count of refusals would leave (job.PP3). */
   get isOnlyCheckpoint(): boolean {
-    return this.#hasCheckpoint && !this.#hasStep;
+    return this.isMade && !this.#hasStep && this.#checkpointChanges <= COUNTING_CHECKPOINTS_MAX;
   }
 
   stepStored(effects: StepEffects | undefined): void {
     this.#hasStep ||= hasResult(effects);
   }
 
-  /** Only the last one counts: a handler may write the same checkpoints in each attempt. */
   checkpointStored(value: string): void {
-    this.#hasCheckpoint = digestOf(value) !== this.#digest;
+    const digest = digestOf(value);
+    if (digest !== this.#lastDigest) this.#checkpointChanges++;
+    this.#lastDigest = digest;
   }
 }
 

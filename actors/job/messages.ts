@@ -86,7 +86,7 @@ type JobOrder =
     readonly news?: JobNews;
     /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. Older owners ignore this. */
     readonly hasProgressed?: true;
-    /** That progress is a checkpoint alone. Older owners ignore this. */
+    /** That progress is only a checkpoint or two, which may count refusals. Older owners ignore this. */
     readonly hasOnlyCheckpoint?: true;
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */

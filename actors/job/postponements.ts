@@ -4,14 +4,14 @@
  *
  * Intuition: under a tight rate limit good jobs are refused again and again too, so progress begins the counts anew. The
  * success of just any other job is no progress, or steady traffic would keep a job that is always refused alive for
- * ever. What tells a rate limit from such a job is that refused jobs get through. A checkpoint proves nothing, because a
- * job may count its refusals in it.
+ * ever. What tells a rate limit from such a job is that refused jobs get through. A checkpoint or two prove nothing,
+ * because a job may count its refusals in them. More in one attempt are pages of its work.
  *
  * Invariants: job.PP1. Only the postponements that a handler asks for count, not those of its library or its node.
  * job.PP2. A job has progress when it stores a step's result or a new checkpoint, and when it asks for a cooldown after
  * another job of that cooldown has passed: has had a cooldown, and then progress of its own or a success.
  * job.PP3. A job passes its limit without a warning only if the nodes have chosen `progressResetsPostponements`
- * themselves, and its progress is more than a checkpoint. A checkpoint never resets the count of cooldowns.
+ * themselves, and its progress is more than a checkpoint or two. Those never reset the count of cooldowns.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
@@ -31,7 +31,7 @@ export type DeclaredMaxPostponements = (job: Pick<JobSpec, "name" | "queue">) =>
 
 type Counts = Pick<JobState, "postponements" | "forgivenPostponements" | "cooldowns">;
 
-/** `checkpoint`: the attempt has stored a new checkpoint, and no step's result. `work`: any other progress (job.PP2). */
+/** `checkpoint`: the attempt has stored a checkpoint or two, and no step's result. `work`: any other progress (job.PP2). */
 export type Progress = "checkpoint" | "work";
 
 /** Returns the job that has last passed in this cooldown's queue or key (job.PP2). */
@@ -126,8 +126,8 @@ const REMEDIES: Readonly<Record<Progress | "none", string>> = {
   checkpoint: "A new checkpoint doesn't reset the count. If the job may go on, raise the limit, " +
     "and retry it",
   work: "Its work was making progress, which doesn't reset the count. If the job may go on, " +
-    "raise the limit, and retry it. If your jobs store steps only when they get further, and " +
-    "not when they are refused, jobs.progressResetsPostponements on the nodes can spare such jobs",
+    "raise the limit, and retry it. If your jobs store steps and checkpoints only when they get " +
+    "further, and not when they are refused, jobs.progressResetsPostponements on the nodes can spare such jobs",
 };
 
 /** The error of a job that has exceeded its limit. `ignored`: its progress, which didn't reset its count. */

@@ -124,6 +124,25 @@ for (const defaults of ALL) {
     assertLines(lines, guesses ? [/asked for 4 cooldowns/, PASSED] : []);
   });
 
+  Deno.test(`${name}, an import that stores several pages between its cooldowns gets no warning`, async () => {
+    const inPages = async (ctx: HandlerContext, refusal: number) => {
+      for (const page of [1, 2, 3]) await ctx.checkpoint(3 * refusal + page);
+    };
+    const unlimited = await refused({ defaults }, inPages, { pause: "queue", limit: null });
+    assert.deepEqual([unlimited.state, unlimited.lines], ["scheduled", []]);
+    const config = { defaults, jobs: { progressResetsPostponements: true } };
+    const advised = await refused(config, inPages, { pause: "queue" });
+    assert.deepEqual([advised.state, advised.lines], ["scheduled", []]);
+  });
+
+  Deno.test(`${name}, checkpoints around a call that is always refused don't hide its cooldowns`, async () => {
+    const around = async (ctx: HandlerContext, refusal: number) => {
+      for (const phase of ["calling", "refused", "refused"]) await ctx.checkpoint([phase, refusal]);
+    };
+    const { lines } = await refused({ defaults }, around, { pause: "queue", limit: null });
+    assertLines(lines, [/asked for 4 cooldowns/]);
+  });
+
   Deno.test(`${name}, nodes that say what progress means for postponements warn only of checkpoints`, async () => {
     const saying = (value: boolean) => ({ defaults, jobs: { progressResetsPostponements: value } });
     const outcomeOf = async (value: boolean, count: typeof inSteps) => {

@@ -150,3 +150,18 @@ def test_a_job_that_counts_its_refusals_fails_or_is_announced(
     if error is not None:
         assert "raise the limit" in error["message"]
         assert ("progress_resets_postponements" in error["message"]) == in_steps
+
+
+@pytest.mark.parametrize(("pages", "warnings"), [(2, 1), (3, 0)])
+def test_several_checkpoints_in_an_attempt_are_more_than_a_count(pages: int, warnings: int) -> None:
+    @orrery.handler(max_postponements=3)
+    def imports(ctx: orrery.Context, payload: None) -> None:
+        first = ctx.last_checkpoint or 0
+        for page in range(pages):
+            ctx.checkpoint(first + page + 1)
+        ctx.postpone("10s")
+
+    with TestNode(progress_resets_postponements=True) as node:
+        job = node.client.submit(imports, None)
+        node.advance("2m")
+        assert len(job.logs()) == warnings

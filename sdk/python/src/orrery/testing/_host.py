@@ -27,7 +27,7 @@ from ._frozen import check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
 from ._lists import refuse_item
-from ._postponements import REMEDIES, Progress, passed_limit_line
+from ._postponements import COUNTING_CHECKPOINTS_MAX, REMEDIES, Progress, passed_limit_line
 from ._requests import not_modelled
 from ._stored_job import StoredJob
 from ._submissions import submit
@@ -73,6 +73,7 @@ class Host:
         declared = handler.declaration.get("maxPostponements", math.inf)
         self._max_postponements = job.request.get("maxPostponements", declared)
         self._first_checkpoint = job.history.checkpoint.get("checkpoint", "null")
+        self._checkpoint_changes = 0
         self._has_stored_step = False
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
@@ -144,7 +145,9 @@ class Host:
                 self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])
             case "checkpoint":
                 _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
+                before = history.checkpoint.get("checkpoint", "null")
                 history.store_checkpoint(report)
+                self._checkpoint_changes += history.checkpoint.get("checkpoint", "null") != before
                 self._log_once(job.stream.checkpoint_warnings())
             case "step":
                 _check_value(report["result"], f"the result of step {json.dumps(report['name'])}")
@@ -274,7 +277,8 @@ class Host:
         counts.has_cooldown = self._pauses_others(end) or (counts.has_cooldown and not is_own)
         if not has_progress:
             return "none"
-        is_only_checkpoint, defaults = is_own and not self._has_stored_step, self._jobs.defaults
+        has_worked = self._has_stored_step or self._checkpoint_changes > COUNTING_CHECKPOINTS_MAX
+        is_only_checkpoint, defaults = is_own and not has_worked, self._jobs.defaults
         if defaults.progress_resets_postponements:
             is_guess = is_only_checkpoint or defaults.guesses_progress
             counts.forgiven, counts.count = (counts.forgiven + counts.count if is_guess else 0), 0

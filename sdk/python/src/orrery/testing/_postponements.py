@@ -7,7 +7,10 @@ Place = tuple[str, str | None]
 """The queue of a cooldown, and its key."""
 
 Progress = Literal["none", "checkpoint", "work"]
-"""`checkpoint`: an attempt has stored a new checkpoint, and no step's result."""
+"""`checkpoint`: an attempt has stored a checkpoint or two, and no step's result."""
+
+COUNTING_CHECKPOINTS_MAX = 2
+"""A job that only counts its refusals may store one before its call, and another after it."""
 
 REMEDIES: dict[Progress, str] = {
     "none": "Remove the cause, and retry the job",
@@ -17,8 +20,8 @@ REMEDIES: dict[Progress, str] = {
     ),
     "work": (
         "Its work was making progress, which doesn't reset the count. If the job may go on, raise"
-        " the limit, and retry it. If your jobs store steps only when they get further, and not"
-        " when they are refused, progress_resets_postponements can spare such jobs"
+        " the limit, and retry it. If your jobs store steps and checkpoints only when they get"
+        " further, and not when they are refused, progress_resets_postponements can spare such jobs"
     ),
 }
 
