@@ -29,7 +29,7 @@ export async function installationOf(
     body: fresh,
     index,
   };
-  const made = await system.create(draft);
+  const made = await system.create({ ...draft, needsRoom: false });
   if (made.kind === "created") return fresh;
   const other = await system.read(ID);
   if (other !== undefined) return other.body;

@@ -39,8 +39,8 @@ export async function joinKey(
     if (kind === "replied") return;
     if (kind === "crashed" && asked.unreadable) throw new UnreadableRecord(key, "an ordered key");
     // The message creates a missing key, unless its owner is an older node or the store refuses it.
-    if (kind === "missing") await system.create(draftOfOrderedKey(key, clock.wallMs()));
-    else await delay(JOIN_PAUSE_MS, { clock });
+    if (kind !== "missing") await delay(JOIN_PAUSE_MS, { clock });
+    else await system.create({ ...draftOfOrderedKey(key, clock.wallMs()), needsRoom: false });
   }
   throw new Fault("job.submit", "timeout", { message: "the ordered key could not be reached" });
 }

@@ -14,6 +14,7 @@ import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import type { NewActor } from "../../runtime/system/actor_system.ts";
 import {
   isTold,
   ITEMS_PER_MESSAGE_MAX,
@@ -47,7 +48,7 @@ export interface OutboxSystem {
     ): void;
   };
   /** Inserts an actor unless it exists. Rejects with a `Fault`, as does `read`. */
-  create(draft: Omit<Draft, "shard">): Promise<unknown>;
+  create(draft: NewActor): Promise<unknown>;
   read(id: ActorId): Promise<Snapshot | undefined>;
 }
 
@@ -190,6 +191,7 @@ export function tellOrMake(
     if (make === undefined) return onTold("missing");
     const draft = make();
     if (draft === null) return onTold("committed");
-    system.create(draft).then(() => send(settle), () => onTold("failed"));
+    // Accepted work and alerts must go on in a full store (store.S9).
+    system.create({ ...draft, needsRoom: false }).then(() => send(settle), () => onTold("failed"));
   });
 }

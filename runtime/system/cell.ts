@@ -283,7 +283,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       step,
       needsRoom: envelope.needsRoom || step.needsRoom,
     });
-    if (this.#blank === "assumed") this.host.insert(before);
+    if (this.#blank === "assumed") this.host.insert(before, transition);
     const carried = this.behaviour.insertsNewIds?.(envelope.message)
       ? transition.carries?.inserts
       : undefined;

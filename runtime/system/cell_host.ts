@@ -34,8 +34,11 @@ export interface CellHost<Effect> {
   context(id: ActorId, nextVersion: number, nowMs: number): ReducerContext;
   /** Reads the cell's snapshot; answers with `loaded` or `loadFailed`. */
   load(cell: HostedCell): void;
-  /** Inserts the actor unless it exists, ahead of the writes of this round. Their outcomes tell what became of it. */
-  insert(blank: Snapshot): void;
+  /**
+   * Inserts the actor unless it exists, ahead of the writes of this round. Their outcomes tell what became of it. A full
+   * store refuses it only together with its `first` change (store.S9).
+   */
+  insert(blank: Snapshot, first: Pick<Transition, "needsRoom">): void;
   /** Re-acquires the shard, reads the actor, then calls `done`; repeats until the store answers (system.C3). */
   readBehindFence(
     id: ActorId,

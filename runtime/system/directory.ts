@@ -195,7 +195,11 @@ export class Directory {
       hasValidLease: () => ownership.hasValidLease,
       context: (id, nextVersion, nowMs) => this.#context(id, nextVersion, nowMs),
       load: (cell) => this.loader.load(cell),
-      insert: (draft) => this.#options.commits.submit({ kind: "insert", draft }, () => {}),
+      insert: (draft, { needsRoom }) =>
+        this.#options.commits.submit(
+          { kind: "insert", draft, ...(!needsRoom && { needsRoom: false }) },
+          () => {},
+        ),
       readBehindFence: (id, shard, done) => void this.#readBehindFence({ id, shard }, done),
       fenced: (shard, epoch) => ownership.fenced(shard, epoch),
       perform,

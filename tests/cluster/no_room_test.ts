@@ -165,3 +165,61 @@ Deno.test("at a full storage quota, requests are refused, or have their reason",
   running.node = await workspace.start();
   assert.deepEqual(await surprises("quota", /has a storage quota of 1 MiB/), []);
 });
+
+Deno.test("accepted work finishes on a full Redis, also if it needs a record of its own", {
+  ignore: !isInstalled("redis-server"),
+}, async (test) => {
+  await using redis = await RedisProcess.start();
+  await using workspace = await workspaceOf();
+  const ordered = { queue: "default.ordered" };
+  const calls: Record<string, object> = {
+    "the first job of a limited queue": { queue: "limited" },
+    "the first job of a limited key": { queue: "keyed", concurrencyKey: "a" },
+    "the first job of an ordered key": { ...ordered, concurrencyKey: "a" },
+    "the first item of a key": { collect: { key: "new", wait: 1 } },
+    "the first item of an ordered key": { ...ordered, concurrencyKey: "b", collect: { wait: 1 } },
+    "a job with an id": { id: "own", expires: "1h" },
+    "a job with an id and an ordered key": { id: "own-ordered", ...ordered, concurrencyKey: "c" },
+    "the first job of a unique key": { unique: { key: "new" } },
+  };
+  await workspace.writeHandler(
+    "sender",
+    `export default { name: "sender", isolation: "inline", async run(ctx, options) {
+      await ctx.waitFor("go");
+      await ctx.submit("noop", 1, options);
+    } };`,
+  );
+  const limited = {
+    limited: { rate: { limit: 100, per: "1s" } },
+    keyed: { perKey: { concurrency: 1 } },
+  };
+  await workspace.configure({ ...CONFIG, queues: { ...CONFIG.queues, ...limited } });
+  const { client } = await workspace.serve({ store: redis.url });
+  const senders = await Array.fromAsync(
+    Object.values(calls),
+    (options, at) => client.submit({ name: "sender", payload: { ...options, tags: [`t${at}`] } }),
+  );
+  const { ask } = sceneOf(client, "");
+  await ask("PUT /alerts/channels/mine", { type: "webhook", url: "http://127.0.0.1:1/" });
+  await ask("PUT /alerts/rules/mine", { on: ["job.failed"], channels: ["mine"] });
+  const failing = await client.submit({ name: "failing", delay: "1h", retry: { attempts: 1 } });
+  await redis.send("CONFIG SET maxmemory 1");
+  for (const { id } of senders) await ask(`POST /job/${id}/signal/go`, {});
+  await client.complete(senders);
+
+  for (const [at, name] of Object.keys(calls).entries()) {
+    await test.step(name, async () => {
+      await eventually(async () => (await client.list(`tag=t${at}&state=completed`))[0], {
+        what: "its completion",
+      });
+    });
+  }
+
+  await test.step("the first alert of a rule", async () => {
+    await ask(`POST /job/${failing.id}/run`);
+    await eventually(
+      async () => JSON.stringify(await ask("GET /alerts")).includes("job.failed") || undefined,
+      { what: "the alert" },
+    );
+  });
+});

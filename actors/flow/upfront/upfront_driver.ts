@@ -89,7 +89,9 @@ export class UpfrontDriver {
         const time = planned.relative && { delayMs: spec.runAtMs - nowMs };
         const upfront = { flows: [{ id, ...place }], isParked: true, ...time } as const;
         const draft = draftOfState(parked({ ...newJob(spec, nowMs), upfront }), jobId);
-        if ((await this.system.create(draft)).kind === "created") return undefined;
+        // Its flow has been accepted (store.S9).
+        const { kind } = await this.system.create({ ...draft, needsRoom: false });
+        if (kind === "created") return undefined;
       }
       const joined = await this.#ask(jobId, {
         kind: "join-flow",

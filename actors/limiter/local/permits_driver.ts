@@ -195,7 +195,9 @@ export class PermitsDriver implements Admission {
     const ref: ActorRef<LimiterMessage, LimiterReply> = system.ref(LIMITER_KIND, limiter);
     let outcome = await this.#askUnlessLost(ref, message);
     if (outcome.kind === "missing") {
-      await system.create(draftOfLimiter(queue, { id: limiter, nowMs: clock.wallMs() }));
+      const draft = draftOfLimiter(queue, { id: limiter, nowMs: clock.wallMs() });
+      // Without it, the queue's jobs could never run and make room (store.S9).
+      await system.create({ ...draft, needsRoom: false });
       outcome = await this.#askUnlessLost(ref, message);
     }
     return outcome.kind === "replied" ? outcome.reply : undefined;

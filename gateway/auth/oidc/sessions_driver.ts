@@ -112,7 +112,9 @@ export class Sessions {
     const { subject, name } = person;
     const facts = { subject, name, groups, sealed: await sealed(tokens, token) };
     const times = { endsAtMs: nowMs + lengthMs, checkAtMs: nowMs + recheckMs };
-    await system.create(draftOfSession(idOf(token), { facts, ...times }, nowMs));
+    const draft = draftOfSession(idOf(token), { facts, ...times }, nowMs);
+    // Whoever is to make room in a full store must be able to sign in.
+    await system.create({ ...draft, needsRoom: false });
     return { token, seconds: lengthMs / 1_000 };
   }
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { sessionBehaviour } from "../../../actors/session/behaviour.ts";
 import { fakeNodes } from "../../../runtime/cluster/testing/fake_nodes.ts";
 import type { InstanceId } from "../../../runtime/ids.ts";
+import type { NewActor } from "../../../runtime/system/actor_system.ts";
 import { Problem } from "../../http/problem.ts";
 import { SESSION_UNCONFIRMED_MS } from "../../limits.ts";
 import { FakeSystem } from "../../testing/fake_system.ts";
@@ -93,6 +94,14 @@ async function refused(node: Sessions, headers: Headers): Promise<number> {
   assert.ok(found instanceof Problem, JSON.stringify(found));
   return found.status;
 }
+
+Deno.test("a session needs no room, so that an operator can sign in to a full store", async () => {
+  const { a, system } = cluster();
+  const needs: unknown[] = [];
+  system.beforeCreate = (draft: NewActor) => void needs.push(draft.needsRoom);
+  await signedIn(a);
+  assert.deepEqual(needs, [false]);
+});
 
 Deno.test("a session is known on every node, as one caller until something changes", async () => {
   const { a, b, system } = cluster();

@@ -11,11 +11,12 @@ import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { admitted } from "./room.ts";
 
 /** The rounds of one entry. */
 const ROUNDS_MAX = 64;
 
-type Deps = Pick<SubmissionDeps, "system" | "clock">;
+type Deps = Pick<SubmissionDeps, "system" | "clock" | "areAccepted">;
 
 interface SharedEntry {
   readonly news: AddressedNews[];
@@ -60,12 +61,12 @@ export class LateJoins {
 }
 
 async function insert(
-  { system, clock }: Deps,
+  { system, clock, ...deps }: Deps,
   news: readonly AddressedNews[],
   ticket: string,
 ): Promise<ActorId> {
   const times = { nowMs: clock.wallMs(), afterMs: JOIN_ANYWAY_AFTER_MS };
   const entry = draftOfNews(news, { owner: news[0]!.key, ticket, ...times });
-  await system.create(entry);
+  await system.create(admitted(entry, deps));
   return entry.id;
 }

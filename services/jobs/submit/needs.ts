@@ -38,7 +38,7 @@ export interface SubmissionDeps {
   readonly quotas?: QuotaAccount | undefined;
   /** Absent: receipts stay for their full time. */
   readonly receipts?: Pick<Receipts, "mayBePurged" | "purged"> | undefined;
-  /** The submissions were accepted earlier, and waited in relays. A full store still adds them to their keys. */
+  /** The submissions were accepted earlier, and waited in relays. A full store still takes them. */
   readonly areAccepted?: true;
   /** Tells whether remote workers run such a job: it enters their lane at once. */
   readonly isForWorkers: IsForWorkers;

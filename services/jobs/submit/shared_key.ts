@@ -22,6 +22,7 @@ import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { admitted } from "./room.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
 export const BUSY_MS_MAX = 5_000;
@@ -129,17 +130,17 @@ export async function storedKey(
 
 /** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */
 export async function askForKey(
-  { system, clock, areAccepted }: SharedKeyDeps,
+  { system, clock, ...deps }: SharedKeyDeps,
   { hash, found }: { readonly hash: string; readonly found: Pick<SharedKeyState, "exists"> },
   message: Extract<UniqueKeyMessage, ReadHolder>,
 ): Promise<AskOutcome<UniqueKeyReply>> {
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
-  const ask = () => key.ask(message, { needsRoom: message.kind === "admit" && !areAccepted });
+  const ask = () => key.ask(message, { needsRoom: message.kind === "admit" && !deps.areAccepted });
   if (found.exists) return await ask();
   const first = system.mayRefuseActors ? undefined : await ask();
   if (first !== undefined && first.kind !== "missing" && first.kind !== "busy") return first;
   // Its owner is an older node, or something refuses new records: then this rejects with the reason.
-  await system.create(draftOfUniqueKey(key.id, clock.wallMs()));
+  await system.create(admitted(draftOfUniqueKey(key.id, clock.wallMs()), deps));
   return first?.kind === "busy" ? first : await ask();
 }
 

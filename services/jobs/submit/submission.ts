@@ -35,6 +35,7 @@ import { answerWith, layer, submitOne } from "./lists.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota } from "../reserve_quota.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { admitted } from "./room.ts";
 
 /** Tries to find a free generated id, or to catch a job that is swept between insert and read. */
 const NAMING_TRIES_MAX = 3;
@@ -136,7 +137,7 @@ export class UnorderedSubmissions {
       ? { ...made, waiting: "key" }
       : routed(made, isForWorkers);
     const turn = this.holding && { ticket: this.holding.ticket, isHeld: true };
-    const draft = draftOfState(turn ? { ...job, turn } : job, id);
+    const draft = admitted(draftOfState(turn ? { ...job, turn } : job, id), this.deps);
     const { receipt } = naming;
     const insert = {
       submission,
@@ -161,7 +162,7 @@ export class UnorderedSubmissions {
       const mayExist = naming.mayBeDeleted || deadline && await system.read(id) !== undefined;
       if (mayExist) return await this.#meetExisting(insert);
     }
-    if (deadline !== undefined) await system.create(deadline); // (deadline.DL2)
+    if (deadline !== undefined) await system.create(admitted(deadline, this.deps)); // (deadline.DL2)
     return await this.#insertAlone(insert);
   }
 
