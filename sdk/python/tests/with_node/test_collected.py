@@ -143,3 +143,20 @@ def test_a_command_on_an_item_says_that_it_hits_the_others(
         assert "is a list" not in caplog.text
         command([client.submit(digest, one) for one in EVENTS[:2]][1])
         assert caplog.text.count("the job is a list of 2 items, and this applies to all") == 1
+
+
+@pytest.mark.parametrize("is_unique", [False, True])
+def test_submit_many_returns_the_warnings(is_unique: bool) -> None:
+    name = uuid.uuid4().hex
+    with orrery.Client() as client:
+        # A job with a unique key goes another way than the others.
+        own: Any = {"unique": {"key": name}} if is_unique else {"collect": {"wait": "1h"}}
+        jobs: Any = [
+            {"name": name, "payload": 1, **own},
+            {"name": name + "-other" * is_unique, "payload": 2, "priority": 5, **own},
+        ]
+        first, second = client.submit_many(jobs)
+        assert first.warnings == ()
+        assert len(second.warnings) == 1
+        assert (name if is_unique else "another priority") in second.warnings[0]
+        client.job(first.id or "").cancel()

@@ -90,6 +90,8 @@ class Outcome:
     kind: Literal["accepted", "exists", "refused", "unknown"]
     id: str | None
     problem: Mapping[str, Any] | None = None
+    warnings: tuple[str, ...] = field(default=(), compare=False)
+    """Possible mistakes in an accepted job, such as an option in which it differs from its list."""
 
 
 @dataclass
@@ -570,7 +572,8 @@ class Calls:
         self, request: Mapping[str, Any], first: FirstAttempt | None
     ) -> Call[Outcome]:
         try:
-            return Outcome("accepted", (yield from self._submit(request, None, first=first)).id)
+            submitted = yield from self._submit(request, None, first=first)
+            return Outcome("accepted", submitted.id, warnings=submitted.warnings)
         except RefusedError as error:
             if _is_id_taken(error.problem):
                 return Outcome("exists", request.get("id"), error.problem)
@@ -593,7 +596,7 @@ class Calls:
                     kind: Any = "unknown" if error.doubtful or item.doubtful else "refused"
                     item.outcome = Outcome(kind, item.request["id"], error.problem)
                 return
-            accepted = {job["index"]: job.get("id") for job in response.body["jobs"]}
+            accepted = {job["index"]: job for job in response.body["jobs"]}
             problems = {problem["index"]: problem for problem in response.body["errors"]}
             again = []
             for at, item in enumerate(items):
@@ -603,7 +606,7 @@ class Calls:
                 if unknown:
                     item.retry_age.start(began)
                 item.doubtful = item.doubtful or doubtful or unknown
-                item.outcome = yield from self._outcome(item, problem, accepted.get(at))
+                item.outcome = yield from self._outcome(item, problem, accepted.get(at, {}))
                 if status in (429, 503) or (
                     unknown and (problem or {}).get("repeatable") is not False
                 ):
@@ -614,11 +617,12 @@ class Calls:
             yield backoff(attempt)
 
     def _outcome(
-        self, item: _BulkItem, problem: Mapping[str, Any] | None, accepted_id: str | None
+        self, item: _BulkItem, problem: Mapping[str, Any] | None, accepted: Mapping[str, Any]
     ) -> Call[Outcome]:
         job_id = item.request["id"]
         if problem is None:
-            return Outcome("accepted", accepted_id or job_id)
+            warnings = tuple(accepted.get("warnings", ()))
+            return Outcome("accepted", accepted.get("id") or job_id, warnings=warnings)
         if _is_id_taken(problem):
             ours = not item.has_own_id or (
                 item.doubtful and (yield from self._is_same(job_id, item.request))
