@@ -6,6 +6,7 @@
 import type { Declarer, LiveVersion } from "../actors/declaration/live.ts";
 import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
+import { sharedFormOf } from "../actors/job/default_options.ts";
 import type { HandlerInfo } from "../dispatch/executor.ts";
 import { PeerAnnouncements } from "../dispatch/peer_announcements_driver.ts";
 import type { VersionGate } from "../services/versions/version_gate.ts";
@@ -61,6 +62,7 @@ export class NodeDeclarations {
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
       mayStoreOptions: () => versions.allows("handler-options"),
+      refusalOfRequiredKey: () => versions.refusal("require-key"),
       isAlone: () => nodes.isOnlyNode,
     });
     this.#monitor = new ScheduleMonitor({
@@ -101,7 +103,7 @@ export class NodeDeclarations {
       name,
       ...(retry !== undefined && { retry }),
       ...(queue !== undefined && { queue }),
-      ...(options !== undefined && { options }),
+      ...(options !== undefined && { options: sharedFormOf(options)! }),
       ...(schedule !== undefined && { schedule }),
     }));
     this.#own = { handlers, sinceMs: this.#options.host.clock.wallMs() };

@@ -23,7 +23,12 @@ export const DEFAULT_OPTIONS = [
 ] as const;
 
 /** A handler's {@link DEFAULT_OPTIONS}, as JSON in the form of a request. */
-export type DefaultOptions = { readonly [Name in typeof DEFAULT_OPTIONS[number]]?: unknown };
+export type DefaultOptions = { readonly [Name in DefaultOptionName]?: unknown } & {
+  /** Only {@link sharedFormOf} sets it. */
+  readonly requireKey?: true;
+};
+
+export type DefaultOptionName = typeof DEFAULT_OPTIONS[number];
 
 /** Those among a handler's fields; undefined: it has none. */
 export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undefined {
@@ -33,7 +38,22 @@ export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undef
     : Object.fromEntries(names.map((name) => [name, fields[name]]));
 }
 
-/** Tells whether they have the field `collect.requireKey`, whatever its value. */
+/**
+ * The options as nodes store and exchange them. Versions before 0.10.0 fail every submission if `collect` has a field
+ * that they don't know, but pass over an unknown option. So `collect.requireKey` stands beside `collect`.
+ */
+export function sharedFormOf(options: DefaultOptions | undefined): DefaultOptions | undefined {
+  const { requireKey, ...collect } = Object(options?.collect);
+  if (requireKey === undefined) return options;
+  return { ...options, collect, ...(requireKey && { requireKey }) };
+}
+
+/** The options as their handler has declared them, from either form. */
+export function declaredFormOf({ requireKey, ...options }: DefaultOptions): DefaultOptions {
+  return requireKey ? { ...options, collect: { ...Object(options.collect), requireKey } } : options;
+}
+
+/** For options in the form of {@link sharedFormOf}. */
 export function declaresRequireKey(options: DefaultOptions | undefined): boolean {
-  return Object(options?.collect).requireKey !== undefined;
+  return options?.requireKey === true;
 }

@@ -5,7 +5,12 @@
  * (tests/virtual/job_options_test.ts).
  * @module
  */
-import { DEFAULT_OPTIONS, type DefaultOptions } from "../../actors/job/default_options.ts";
+import {
+  declaredFormOf,
+  DEFAULT_OPTIONS,
+  type DefaultOptionName,
+  type DefaultOptions,
+} from "../../actors/job/default_options.ts";
 import { QUEUE_DEFAULT, RETRY_RULES, TAGS_MAX } from "../../actors/job/spec.ts";
 import { z } from "../../deps.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
@@ -135,7 +140,7 @@ export const declaredOptionsShape = {
 /** A handler's {@link DefaultOptions}. */
 export const defaultOptionsSchema = z.object(declaredOptionsShape).pick(
   Object.fromEntries(DEFAULT_OPTIONS.map((name) => [name, true])) as Record<
-    keyof DefaultOptions,
+    DefaultOptionName,
     true
   >,
 );
@@ -151,7 +156,7 @@ export function withDefaults<Own extends JobOptions>(
   let defaults = validated.get(declared);
   // They were checked when they were declared.
   if (defaults === undefined) {
-    validated.set(declared, defaults = defaultOptionsSchema.parse(declared));
+    validated.set(declared, defaults = defaultOptionsSchema.parse(declaredFormOf(declared)));
   }
   const value = { ...own };
   for (const name of DEFAULT_OPTIONS) Object.assign(value, { [name]: own[name] ?? defaults[name] });

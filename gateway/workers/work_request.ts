@@ -7,7 +7,7 @@
 import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { PAUSE_SCOPES, postponedReport } from "../../actors/job/attempt/postponement.ts";
-import { defaultOptionsIn } from "../../actors/job/default_options.ts";
+import { defaultOptionsIn, sharedFormOf } from "../../actors/job/default_options.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
   type JobRequestCall,
@@ -476,7 +476,7 @@ function workerOf(
   ) => ({
     name,
     ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
-    ...given({ options: defaultOptionsIn(sent.handlers[at]!) }),
+    ...given({ options: sharedFormOf(defaultOptionsIn(sent.handlers[at]!)) }),
     ...scheduleFields(schedule),
   } satisfies WorkerHandler));
   return {

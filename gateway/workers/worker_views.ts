@@ -3,6 +3,7 @@
  * @module
  */
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
+import { declaredFormOf } from "../../actors/job/default_options.ts";
 import { JOB_STATES } from "../../actors/job/state.ts";
 import { z } from "../../deps.ts";
 import { errorReport } from "../jobs/job_view.ts";
@@ -210,7 +211,10 @@ export function workerListView({ workers, unserved, unservedLimit, unreachable }
       { worker, state, paused, connectedAtMs, lastSeenAtMs, running, jobs, recent, probation },
     ) => ({
       ...worker,
-      handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => handler),
+      handlers: worker.handlers.map(({ schedulePayload: _, ...handler }) => ({
+        ...handler,
+        ...(handler.options && { options: declaredFormOf(handler.options) }),
+      })),
       key: worker.key.name,
       state: state === "working" ? state : "stopping" as const,
       paused,

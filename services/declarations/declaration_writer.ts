@@ -34,8 +34,10 @@ import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
+import type { VersionRefusal } from "../versions/version_gate.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
 import { watchForMixedCollect } from "./mixed_collect.ts";
+import { watchForIgnoredKeys } from "./required_keys.ts";
 
 /** The pause after a write that failed or had to wait, ms. */
 const RETRY_AFTER_MS = 1_000;
@@ -60,6 +62,8 @@ export interface DeclarationWriterDeps {
   readonly mayWrite: () => boolean;
   /** False while a node would take a version with job options for another one. */
   readonly mayStoreOptions: () => boolean;
+  /** Null while every node knows `collect.requireKey`. */
+  readonly refusalOfRequiredKey: () => VersionRefusal | null;
   /** True while there are no other nodes. */
   readonly isAlone: () => boolean;
 }
@@ -68,6 +72,7 @@ export interface DeclarationWriterDeps {
 export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
   readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
+  readonly #checkKeys: ReturnType<typeof watchForIgnoredKeys>;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
   /** Since when something has been gone (monotonic, ms), in the last pass and in this one. */
@@ -80,6 +85,7 @@ export class DeclarationWriter {
   constructor(deps: DeclarationWriterDeps) {
     this.#deps = deps;
     this.#checkCollect = watchForMixedCollect(deps.log);
+    this.#checkKeys = watchForIgnoredKeys(deps.log);
   }
 
   get isBusy(): boolean {
@@ -119,6 +125,7 @@ export class DeclarationWriter {
     if (!mayWrite()) return this.#writeIn(RETRY_AFTER_MS);
     const live = [...declarations.live()];
     this.#checkCollect(live);
+    this.#checkKeys(declarations.requiringKeys(), this.#deps.refusalOfRequiredKey());
     this.#notes = new Map(live.map(ownerKey).map((key) => [key, this.#notes.get(key) ?? {}]));
     for (const one of live) {
       try {

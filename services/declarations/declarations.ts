@@ -31,7 +31,7 @@ import {
   type LiveDeclaration,
   liveDeclarations,
 } from "../../actors/declaration/live.ts";
-import type { DefaultOptions } from "../../actors/job/default_options.ts";
+import { declaresRequireKey, type DefaultOptions } from "../../actors/job/default_options.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
@@ -121,6 +121,13 @@ export class Declarations {
       one.isLive && (one.namespaces?.some((team) => covers(namespaces, team)) ?? true)
     );
     return owner && live.get(ownerKey({ ...owner, handler: name }))?.versions[0]?.handler.retry;
+  }
+
+  /** The names of the handlers whose declaration in force has `collect.requireKey`. */
+  requiringKeys(): string[] {
+    return [...this.#current().byHandler]
+      .filter(([, all]) => all.some(({ options }) => declaresRequireKey(options)))
+      .map(([name]) => name);
   }
 
   live(): Iterable<LiveDeclaration> {

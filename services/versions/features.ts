@@ -384,7 +384,7 @@ const TABLE = {
   "require-key": {
     since: "0.10.0",
     title: "a handler that declares collect.requireKey",
-    // Earlier versions fail each submission for such a handler.
+    // Earlier versions accept its items without a key.
     stored: {
       [DECLARATION_KIND]: (snapshot) => declaresRequireKey(decodeDeclaration(snapshot).options),
     },

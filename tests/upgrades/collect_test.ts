@@ -12,7 +12,9 @@ import { ClusterRig, SHARDS } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { startsRelease } from "../support/live_releases.ts";
 import { folderOfRelease } from "../support/previous_release.ts";
+import { Workspace } from "../support/workspace.ts";
 
+const KEYED = { name: "keyed", collect: { wait: "1m", requireKey: true } };
 const NUMBERS = Array.from({ length: 20 }, (_, at) => at);
 
 function add(client: Client, payload: number) {
@@ -126,31 +128,42 @@ Deno.test("items beside 0.9.0", {
   });
 });
 
-Deno.test("a node of 0.9.0 doesn't ignore a requireKey that was declared before it came", {
-  ignore: !await startsRelease("0.9.0") || !await hasRedis(),
-}, async () => {
-  const source = await folderOfRelease("0.9.0");
-  await using rig = await ClusterRig.start(["new"], {
-    sourceOf: (name) => name === "old" ? source : undefined,
+for (const declarer of ["a worker", "a node"]) {
+  Deno.test(`a node of 0.9.0 takes items for ${declarer}'s handler with requireKey`, {
+    ignore: !await startsRelease("0.9.0") || !await hasRedis(),
+  }, async () => {
+    const source = await folderOfRelease("0.9.0");
+    await using folder = await Workspace.create();
+    const declared = JSON.stringify(KEYED).slice(1, -1);
+    await folder.writeHandler("keyed", `export default { ${declared}, run() {} };`);
+    await using rig = await ClusterRig.start(["new"], {
+      sourceOf: (name) => name === "old" ? source : undefined,
+      args: { new: declarer === "a node" ? ["--handlers", folder.path("handlers")] : [] },
+    });
+    const newer = rig.nodes[0]!;
+    if (declarer === "a worker") await (await declareRequiredKey(newer.process.url)).text();
+    await eventually(async () => {
+      const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
+      const sources = { args, env: {}, readFile: () => undefined };
+      const findings = await Array.fromAsync(examine(sources, { rollback: "0.9.0" }));
+      return findings.find(({ message }) => message.includes("collect.requireKey"));
+    }, { what: "the doctor to find the stored declaration" });
+    const { client } = await rig.add("old");
+    await rig.untilBalanced();
+    const item = { name: "keyed", payload: 1, collect: { key: "ann" } };
+    const [first, second] = [await client.post(item), await newer.client.post(item)];
+    assert.deepEqual([first.status, second.body.id], [202, first.body.id]);
+    assert.equal((await newer.client.post({ name: "keyed", payload: 1 })).status, 400);
+    const warning = await eventually(
+      () => newer.process.lines.find(({ event }) => event === "declaration.key-not-required"),
+      { what: "the warning" },
+    );
+    assert.match(JSON.stringify(warning), /keyed declares collect.requireKey.*old \(0\.9\.0\)/);
   });
-  const newer = rig.nodes[0]!;
-  await (await declareRequiredKey(newer.process.url)).text();
-  await eventually(async () => {
-    const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
-    const sources = { args, env: {}, readFile: () => undefined };
-    const findings = await Array.fromAsync(examine(sources, { rollback: "0.9.0" }));
-    return findings.find(({ message }) => message.includes("collect.requireKey"));
-  }, { what: "the doctor to find the stored declaration" });
-  const { client } = await rig.add("old");
-  await rig.untilBalanced();
-  assert.equal((await client.post({ name: "keyed", payload: 1 })).status, 500);
-  assert.equal((await newer.client.post({ name: "keyed", payload: 1 })).status, 400);
-  await client.reach((await client.submit({ name: "echo" })).id, "completed");
-});
+}
 
 function declareRequiredKey(url: string): Promise<Response> {
-  const handlers = [{ name: "keyed", collect: { wait: "1m", requireKey: true } }];
-  const body = JSON.stringify({ worker: { id: "w", handlers } });
+  const body = JSON.stringify({ worker: { id: "w", handlers: [KEYED] } });
   const headers = { "content-type": "application/json" };
   return fetch(`${url}/work`, { method: "POST", headers, body });
 }
