@@ -78,6 +78,8 @@ export interface ItemList {
   readonly count: number;
   /** The options in which its items have differed (collect/mixed_options.ts); absent: that is unknown. */
   readonly mixed?: readonly string[];
+  /** The tags of later items that the first lacks, up to one more than `TAGS_MAX`; absent: none is known. */
+  readonly laterTags?: readonly string[];
   /**
    * Present while it takes items: the ids of those that it has, how many lines of its journal it includes, and its size,
    * which would be dear to count for each item.

@@ -63,7 +63,7 @@ import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
 import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
-import { withListWarning } from "./list_warnings.ts";
+import { missedItemWarningsOf, withListWarning } from "./list_warnings.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf, recordOfState, withOwnersReasons } from "./record.ts";
@@ -355,7 +355,14 @@ class Jobs implements JobService {
     return isJobId(id) ? await purgeOne(this.#deps, id, askedBy(asked)) : { kind: "missing" };
   }
 
-  bulk(request: BulkRequest): Promise<BulkResult> {
+  async bulk(request: BulkRequest): Promise<BulkResult> {
+    const missed = await missedItemWarningsOf(this.#system, request);
+    const result = await this.#applyToAll(request);
+    if (missed.length === 0) return result;
+    return { ...result, warnings: [...result.warnings ?? [], ...missed] };
+  }
+
+  #applyToAll(request: BulkRequest): Promise<BulkResult> {
     const { system, clock, versions, receipts } = this.#deps;
     if (request.descendants) return purgeWithDescendants({ system, clock, receipts }, request);
     return applyToAll({

@@ -154,6 +154,8 @@ export interface JobFilter {
   readonly name?: string;
   readonly queue?: string;
   readonly tag?: string;
+  /** One of `laterTagsOf` a list. Only the node itself asks for this (list_warnings.ts). */
+  readonly laterTag?: string;
   readonly scheduleId?: string;
   readonly flowId?: string;
   readonly concurrencyKey?: string;

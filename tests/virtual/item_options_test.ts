@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { NO_ITEMS } from "../../actors/job/collect/list.ts";
 import { ITEM_OPTION_ROWS, type ItemMeaning } from "../../actors/job/collect/option_table.ts";
 import { listKeyHash } from "../../actors/job/collect/receipts_driver.ts";
-import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
+import { SPEC_DEFAULTS, TAGS_MAX } from "../../actors/job/spec.ts";
 import { defineJob, type JobDefinition } from "../../mod.ts";
 import { checkRollback } from "../../node/doctor/rollback.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
@@ -246,6 +246,39 @@ Deno.test("a bulk action warns if it may hit items that it doesn't mean", async 
   assert.match(only(await told(users, "POST /jobs/cancel", { ids: [] })), /lists of several items/);
 });
 
+Deno.test("a bulk action by the tag of a later item says that it leaves that item", async () => {
+  const { ask } = await protocolNode();
+  const add = (queue: string, tags: string[]) =>
+    ask("POST /job", { name: "greet", queue, payload: 1, tags, collect: { wait: "5m" } });
+  const purge = async (filter: Json, line = "POST /jobs/purge") => {
+    const body = { ...line.endsWith("purge") && { queued: true }, ...filter };
+    const { matched, warnings = [] } = await ask<{ matched: number; warnings?: string[] }>(
+      line,
+      body,
+    );
+    return { matched, warnings };
+  };
+  for (const user of [1, 2, 3]) await add("few", ["all", `user:${user}`]);
+  for (
+    const told of [
+      await purge({ tag: "user:2" }),
+      await purge({ tag: "user:3", dryRun: true }),
+      await purge({ tag: "user:2", queue: "few" }, "POST /jobs/cancel"),
+    ]
+  ) {
+    assert.equal(told.matched, 0);
+    assert.match(only(told.warnings), /leaves out lists in which only a later item has this tag/);
+  }
+  for (const filter of [{ tag: "user:4" }, { tag: "user:2", queue: "other" }]) {
+    assert.deepEqual(await purge(filter), { matched: 0, warnings: [] });
+  }
+  for (let user = 1; user <= 2 * TAGS_MAX; user++) await add("many", [`user:${user}`]);
+  const last = await purge({ tag: `user:${2 * TAGS_MAX}` });
+  assert.match(only(last.warnings), /may leave out items with this tag/);
+  assert.match(only((await purge({ tag: "user:1" })).warnings), /had different tags/);
+  assert.deepEqual(await purge({ tag: "user:2" }), { matched: 0, warnings: [] });
+});
+
 Deno.test("a command on an item's handle says that it hits the other items", async () => {
   const commands: Record<string, (job: JobHandle) => Promise<unknown>> = {
     cancel: (job) => job.cancel(),
@@ -300,8 +333,10 @@ Deno.test("a definition's requireKey applies while no node knows the handler", a
 });
 
 Deno.test("a worker's requireKey applies, and a submission can't switch it off", async () => {
-  const { workerOf, send, until } = await protocolNode();
+  const { workerOf, ask, send, until } = await protocolNode();
   await workerOf("w", { handlers: [{ name: "greet", collect: keyed.collect }] }).work({});
+  const { workers } = await ask<{ workers: { handlers: Json[] }[] }>("GET /workers");
+  assert.deepEqual(only(only(workers).handlers).options, { collect: keyed.collect });
   for (const collect of [undefined, { requireKey: false }]) {
     assert.equal((await until(send("POST /job", { name: "greet", collect }))).status, 400);
   }

@@ -6,6 +6,7 @@
  * @module
  */
 import type { JobSpec } from "../spec.ts";
+import { withTagsOf } from "./later_tags.ts";
 import type { Differences, OpenSpec } from "./list.ts";
 import { differencesOf, ITEM_OPTION_ROWS, withLatestExpiry } from "./option_table.ts";
 
@@ -21,7 +22,7 @@ export function withOptionsOf(
 ): { readonly list: OpenSpec; readonly differences: Differences } {
   const ofItems = items.map((item) => {
     const options = differencesOf(item, list);
-    list = withLatestExpiry(list, item);
+    list = withTagsOf(withLatestExpiry(list, item), item);
     return options;
   });
   const { mixed = [] } = list.collect;

@@ -28,7 +28,7 @@ const WHAT = "job body";
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
- * q it keeps its place · M the options in which its items have differed.
+ * q it keeps its place · M the options in which its items have differed · T the tags of its later items.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLO_");
 /**
@@ -73,6 +73,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   const annotated = annotate(JSON.stringify(options), {
     C: collect && [collect.key, collect.waitMs, collect.size, collect.bytesMax, collect.count],
     M: collect ? collect.mixed : undefined,
+    T: collect ? collect.laterTags : undefined,
     m: spec.namespaces,
     j: spec.submitter,
     h: retry.asked === false ? 1 : undefined,
@@ -166,7 +167,8 @@ function decodeList(annotations: Fields, fields: Fields): ItemList | false {
   if (!isRead) throw annotations.wrong("C", "key and four numbers");
   const [waitMs, size, bytesMax, count] = numbers as [number, number, number, number];
   const mixed = annotations.raw("M") !== undefined && { mixed: annotations.texts("M") };
-  const list = { key, waitMs, size, bytesMax, count, ...mixed };
+  const tags = annotations.raw("T") !== undefined && { laterTags: annotations.texts("T") };
+  const list = { key, waitMs, size, bytesMax, count, ...mixed, ...tags };
   if (fields.raw("O") === undefined) return list;
   const [ids, lines, bytes] = fields.list("O");
   if (typeof ids === "string" && typeof lines === "number" && typeof bytes === "number") {

@@ -14,6 +14,7 @@ import {
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
+import { laterTagsOf } from "../collect/later_tags.ts";
 import { isOpen } from "../collect/list.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import { isInKeptPlace, LABEL_KEPT_PLACE } from "../kept_place.ts";
@@ -52,6 +53,7 @@ export const label = {
   name: (name: string): string => `name=${name}`,
   queue: (queue: string): string => `queue=${queue}`,
   tag: (tag: string): string => `tag=${tag}`,
+  laterTag: (tag: string): string => `later-tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
   /** Counts the due jobs in a handler's lanes, by queue. Names have no spaces. */
@@ -375,6 +377,7 @@ export function failureIn({ labels }: Indexing): string | undefined {
 function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   const { spec, running } = job;
   const labels = spec.tags.map(label.tag);
+  if (spec.collect) labels.push(...laterTagsOf(spec).map(label.laterTag));
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   const flowId = spec.flowId ?? job.upfront?.flows[0]?.id;
   if (flowId !== undefined) labels.push(label.flow(flowId));
