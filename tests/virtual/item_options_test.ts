@@ -171,6 +171,25 @@ Deno.test("items that begin a list together are told too, also if they fill it",
   assert.match(only(await lines()), /another set of tags/);
 });
 
+Deno.test("a job's log says once that its items differ, however many they are", async () => {
+  const sender = defineJob({
+    name: "sender",
+    async run(ctx) {
+      for (const number of [1, 2, 3]) await ctx.submit("digest", number, { priority: 5 });
+    },
+  });
+  const { node, client, add, lines } = scene(undefined, [sender]);
+  await add(0);
+  for (const senders of [1, 2]) {
+    await (await client.submit(sender, null)).result();
+    await node.pass("1m");
+    assert.equal(
+      (await lines()).filter((line) => line.includes("digest: the item")).length,
+      senders,
+    );
+  }
+});
+
 Deno.test("a list expires only when all its items have", async () => {
   const inHours = (hours: number) => (nowMs: number) =>
     new Date(nowMs + hours * HOUR_MS).toISOString();

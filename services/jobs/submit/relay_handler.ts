@@ -22,14 +22,18 @@ import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 
+/** How many warnings a node remembers, so that a job with many items doesn't get a line for each. */
+const LOGGED_MAX = 200;
+
 /** The handler; its result says which job there is, and whether it was made for this. */
 export function relayHandler(
   deps: SubmissionDeps,
 ): (ctx: unknown, payload: unknown) => Promise<{ readonly id: string; readonly made: boolean }> {
   const submissions = new OrderedSubmissions();
+  const logged = new Set<string>();
   return async (_ctx, payload) => {
     const errand = readRelayTask(payload);
-    if (isItem(errand.spec)) return await collectRelayed(deps, errand, submissions);
+    if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
     if (await isMade(deps, errand)) return { id: errand.id, made: true };
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
@@ -43,7 +47,10 @@ export function relayHandler(
 async function collectRelayed(
   deps: SubmissionDeps,
   { id, spec, neighbours }: RelayTask,
-  submissions: OrderedSubmissions,
+  { submissions, logged }: {
+    readonly submissions: OrderedSubmissions;
+    readonly logged: Set<string>;
+  },
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
   if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.before); // (order.BI1)
@@ -51,8 +58,14 @@ async function collectRelayed(
   if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.after);
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
   if (spec.submittedBy !== undefined && "warning" in outcome) {
-    const line = `${new Date(deps.clock.wallMs()).toISOString()} ${spec.name}: ${outcome.warning}`;
-    await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines: [line] });
+    const text = `${spec.name}: ${outcome.warning}`;
+    const key = `${spec.submittedBy} ${outcome.record.id} ${text}`;
+    if (!logged.has(key)) {
+      const lines = [`${new Date(deps.clock.wallMs()).toISOString()} ${text}`];
+      await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines });
+      if (logged.size >= LOGGED_MAX) logged.clear();
+      logged.add(key);
+    }
   }
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
 }
