@@ -41,9 +41,10 @@ Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
   assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);
 });
 
-Deno.test("the defaults of 0.10 are those of 0.9 without their guesses", () => {
+Deno.test("the defaults of 0.10 are those of 0.9 without their guesses, and with one more option", () => {
   const declined = { inherit: { ordered: true }, jobs: { progressResetsPostponements: false } };
-  assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined }));
+  const handlers = { dropCancelledResults: true };
+  assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined, handlers }));
   assert.equal(load({ defaults: "0.9" }).inherit.ordered, false);
 });
 

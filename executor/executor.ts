@@ -281,6 +281,7 @@ class NodeExecutor implements Executor {
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,
         stepsRestartTimeout: order.timeoutMs === null && info?.stepsRestartTimeout,
+        dropCancelledResults: info?.dropCancelledResults,
       });
     } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });

@@ -57,6 +57,8 @@ export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unw
   readonly timeoutMs: number | null;
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
+  /** As in `HandlerDefaults`. */
+  readonly dropCancelledResults?: boolean | undefined;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
@@ -198,7 +200,8 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout }: InlineCode,
+    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout, dropCancelledResults }:
+      InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -213,6 +216,7 @@ export class InlineRunner {
       maxAttempts: attempt.order.maxAttempts,
       timeoutMs: attempt.timeoutMs,
       stepsRestartTimeout,
+      dropCancelledResults,
       graceMs: attempt.graceMs,
       fence,
       scheduledForMs,

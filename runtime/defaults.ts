@@ -30,7 +30,12 @@ const TABLES = {
     alerts: { keepRequireTls: true },
   },
   "0.10": {
-    handlers: { strict: true, timeout: "10m", stepsRestartTimeout: true },
+    handlers: {
+      strict: true,
+      timeout: "10m",
+      stepsRestartTimeout: true,
+      dropCancelledResults: true,
+    },
     inherit: { concurrencyKey: true, retry: true },
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
     jobs: {
@@ -66,6 +71,8 @@ export interface HandlerDefaults {
   readonly timeoutMs: number | null;
   /** Each stored result of a step begins that timeout anew. */
   readonly stepsRestartTimeout: boolean;
+  /** Drops what a step that has emitted returns after a cancellation. Absent: that is stored, with a warning. */
+  readonly dropCancelledResults?: boolean | undefined;
 }
 
 /** Its sections, with their fields. */
@@ -74,6 +81,7 @@ type Table = Readonly<Record<string, object>> & {
     readonly strict: boolean;
     readonly timeout: string;
     readonly stepsRestartTimeout?: boolean;
+    readonly dropCancelledResults?: boolean;
   };
 };
 

@@ -235,6 +235,8 @@ function handlerOf(
         { stepsRestartTimeout: true }),
       file,
       ...(rules.defaults?.strict && { isStrictByDefault: true }),
+      ...(rules.defaults?.dropCancelledResults !== undefined &&
+        { dropCancelledResults: rules.defaults.dropCancelledResults }),
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),
       ...(queue === undefined ? {} : { queue }),

@@ -131,6 +131,7 @@ export class Attempt implements StepHost, CheckpointHost {
       strict,
       retry: parts.retry,
       unwind: parts.unwind,
+      dropCancelledResults: facts.dropCancelledResults,
       nextTurn,
       host: this,
       log: this.log,

@@ -30,6 +30,8 @@ export interface AttemptFacts {
   readonly timeoutMs?: number | null;
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
+  /** As in `HandlerDefaults`. */
+  readonly dropCancelledResults?: boolean | undefined;
   /** Absent: the default. */
   readonly graceMs?: number | undefined;
   readonly fence: number;

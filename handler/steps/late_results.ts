@@ -1,20 +1,51 @@
 /**
- * LateResults: what the job's log says of a step that returns after its signal has aborted.
+ * LateResults: whether the result of a step that returns after its signal has aborted is stored, and what the log says.
  *
  * Intuition: the libraries for models end a stream without an error at an abort, so such a result may be half an
- * answer. But it may also be that of a payment, which must not be repeated. Only chunks tell the two apart.
+ * answer. But it may also be that of a payment, which must not be repeated. Only chunks tell the two apart. After a
+ * cancellation, half an answer may be just what a stop button wants, so an option decides.
  *
- * Invariant: handler.LR1. A late result isn't stored if its step, or a step inside it, has emitted.
+ * Invariant: handler.LR1. A late result isn't stored if its step, or a step inside it, has emitted, unless its job
+ * was cancelled and `dropCancelledResults` is off.
  * @module
  */
 import { JSON } from "../attempt/primordials.ts";
+import type { StepScope } from "./scope.ts";
 
-export function lateResultDropped(step: string): string {
+/** `line` is for the job's log. There is none if the program has asked for the result to be stored. */
+type LateResult =
+  | { readonly isStored: true; readonly line?: string }
+  | { readonly isStored: false; readonly line: string };
+
+/** `abort` has told the step to stop. */
+export function judgeLateResult(
+  { name, hasChunks }: StepScope,
+  abort: AbortSignal,
+  dropCancelledResults: boolean | undefined,
+): LateResult {
+  if (!hasChunks) return { isStored: true, line: lateResultStored(name) };
+  if (dropCancelledResults || abort.reason?.reason !== "cancelled") {
+    return { isStored: false, line: lateResultDropped(name) }; // (handler.LR1)
+  }
+  if (dropCancelledResults === false) return { isStored: true };
+  return { isStored: true, line: cancelledResultStored(name) };
+}
+
+function cancelledResultStored(step: string): string {
+  return `the step ${
+    JSON.stringify(step)
+  } has emitted, and returned after its job was cancelled. ` +
+    "Its result may be incomplete, but it is stored, so a retry doesn't run the step again. To " +
+    "drop such results, set dropCancelledResults to true, on the worker or in the node's " +
+    "`handlers`. To keep them without this warning, set it to false";
+}
+
+function lateResultDropped(step: string): string {
   return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
     "Its result may be incomplete, so it is not stored, and a retry runs the step again";
 }
 
-export function lateResultStored(step: string): string {
+function lateResultStored(step: string): string {
   return `the step ${JSON.stringify(step)} returned after it was told to stop, and its result is ` +
     "stored, so a retry doesn't run it again. If the result may be incomplete, use orrery retry " +
     "with --from-step, and end the step with ctx.currentStep().signal.throwIfAborted()";

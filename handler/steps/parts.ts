@@ -89,6 +89,8 @@ export interface StepParts {
   readonly spans?: CodeSpans | undefined;
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;
+  /** As in `HandlerDefaults`. */
+  readonly dropCancelledResults?: boolean | undefined;
   readonly unwind?: Unwind | undefined;
   /** The handler's rules. */
   readonly retry?: RetryWithClasses | undefined;

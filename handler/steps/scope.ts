@@ -63,8 +63,8 @@ export class StepScope {
   emitted: number | undefined;
   /** It, or a step inside it, has emitted. An inner step may have done so in an earlier attempt. */
   hasChunks = false;
-  /** Its function has returned after its signal had aborted. */
-  isLate = false;
+  /** Its function has returned after its signal had aborted, and the job's log gets this once the result is stored. */
+  lateWarning: string | undefined;
   /** It has read where an earlier try stopped. */
   resumes = false;
   hasReadCheckpoint = false;

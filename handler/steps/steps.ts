@@ -46,7 +46,7 @@ import {
   type StoredStep,
   type StoredTry,
 } from "./step_history.ts";
-import { lateResultDropped, lateResultStored } from "./late_results.ts";
+import { judgeLateResult } from "./late_results.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
@@ -528,8 +528,8 @@ export class Steps {
       }
       await this.writer.store(scope, result, {
         stored: () => {
-          if (scope.isLate) {
-            this.#parts.lost(lateResultStored(scope.name));
+          if (scope.lateWarning !== undefined) {
+            this.#parts.lost(scope.lateWarning);
           }
           running.noteStored(scope);
           ended();
@@ -589,7 +589,6 @@ export class Steps {
     const { bigint, lost } = this.#parts;
     const value = await outsideOfSection(() => scope.run(fn));
     const abort = scope.abortOf(this.#parts.signal());
-    scope.isLate = abort !== undefined;
     this.#parts.host.begun?.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
@@ -606,9 +605,14 @@ export class Steps {
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
     }
     if (!scope.hasFailed) {
-      if (abort === undefined || !scope.hasChunks) return result;
-      lost(lateResultDropped(scope.name));
-      throw abort.reason; // (handler.LR1)
+      if (abort === undefined) return result;
+      const late = judgeLateResult(scope, abort, this.#parts.dropCancelledResults);
+      if (!late.isStored) {
+        lost(late.line);
+        throw abort.reason;
+      }
+      scope.lateWarning = late.line;
+      return result;
     }
     if (scope.failure instanceof StepTimeoutError && undo === undefined) {
       lost(

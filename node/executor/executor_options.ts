@@ -26,6 +26,7 @@ export function executorOptionsOf(
       strict: handlers.strict,
       timeoutMs: handlers.timeoutMs,
       stepsRestartTimeout: handlers.stepsRestartTimeout,
+      dropCancelledResults: handlers.dropCancelledResults,
     },
     sandboxes,
     dedicatedSandboxes: executors.dedicatedWorkers,

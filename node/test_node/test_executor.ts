@@ -269,6 +269,7 @@ export class TestExecutor implements Executor {
       timeoutMs,
       stepsRestartTimeout: this.#defaults.stepsRestartTimeout && order.timeoutMs === null &&
         handler.hasDefaultTimeout,
+      dropCancelledResults: this.#defaults.dropCancelledResults,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

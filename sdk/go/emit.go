@@ -18,7 +18,8 @@ const chunkCharsMax = 256 << 10
 // The goroutines of a step may call Emit side by side, until the step's function returns.
 //
 // Once ctx has ended, Emit returns its cause. A step that has emitted, itself or in a step inside it, fails with
-// that cause even if its function then returns a result, because the result may be incomplete.
+// that cause even if its function then returns a result, because the result may be incomplete. After a cancellation
+// of the job, it does so only with [WorkerOptions].DropCancelledResults.
 func Emit(ctx context.Context, value any) error {
 	a, err := attemptIn(ctx, "Emit")
 	if err != nil {

@@ -8,7 +8,12 @@ import (
 
 // This file decides about a step whose function returns a result after its context has ended. A library may end a
 // stream without an error then, so the result may be half an answer. But it may also be that of a payment, which
-// must not be repeated. Only chunks tell the two apart.
+// must not be repeated. Only chunks tell the two apart. After a cancellation, half an answer may be just what a stop
+// button wants, so an option decides.
+
+// cancelledResults is what the worker's options say of a step that has emitted, and returns after a cancellation.
+// With neither field, its result is stored with a warning.
+type cancelledResults struct{ drop, keep bool }
 
 const ifIncomplete = "If the result may be incomplete, use orrery retry with --from-step, and let the step return ctx.Err() as its error"
 
@@ -34,6 +39,9 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 	if cause == nil || !step.output.hasChunks || step.isAbandoned {
 		return nil
 	}
+	if cause == ErrCancelled && !isOverrun && !a.worker.cancelled.drop {
+		return nil
+	}
 	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
 		"Its result may be incomplete, so it is not stored, and a retry runs the step again", step.name))
 	return cause
@@ -41,7 +49,13 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 
 // logLateResult is called when the step's result is stored. The caller holds a.mu.
 func (a *attempt) logLateResult(step *runningStep) {
-	if step.output.isLate {
+	switch {
+	case !step.output.isLate, step.output.hasChunks && a.worker.cancelled.keep:
+	case step.output.hasChunks:
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after its job was cancelled. "+
+			"Its result may be incomplete, but it is stored, so a retry doesn't run the step again. To drop such results, "+
+			"set the worker's DropCancelledResults. To keep them without this warning, set NoDropCancelledResults", step.name))
+	default:
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q returned after it was told to stop, and its result is stored, "+
 			"so a retry doesn't run it again. "+ifIncomplete, step.name))
 	}

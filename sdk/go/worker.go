@@ -42,6 +42,11 @@ type WorkerOptions struct {
 	StepsRestartTimeout   bool
 	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
 
+	// DropCancelledResults drops what a step that has emitted returns after its job was cancelled.
+	// Without it, that result is stored, and the job's log warns that it may be incomplete.
+	DropCancelledResults   bool
+	NoDropCancelledResults bool // stores it without the warning, and declines the DropCancelledResults of Defaults
+
 	// Defaults, with the value "0.10", sets the options that this release recommends, unless you set
 	// them. Give the nodes the same.
 	Defaults string
@@ -72,6 +77,7 @@ type Worker struct {
 	listeners  listeners
 	lease      time.Duration
 	strict     bool
+	cancelled  cancelledResults
 	timeout    time.Duration // the default of its handlers
 	compat     compat
 	log        *slog.Logger
@@ -152,6 +158,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		strict:        options.Strict,
+		cancelled:     cancelledResults{drop: options.DropCancelledResults, keep: options.NoDropCancelledResults},
 		timeout:       options.Timeout,
 		compat:        compat,
 		log:           cmp.Or(options.Logger, slog.Default()),

@@ -81,6 +81,8 @@ export class Handlers {
         await delay(timeoutMs + random.int(0, 300), { clock });
       }
       if (step.returnsEarly && signal.aborted) {
+        // That result is stored, as for a stop button, so its chunks must stay.
+        if (signal.reason?.reason === "cancelled") return emitted;
         return own.hasChunks ? [...emitted, [++this.#chunks, "the rest that was cut off"]] : [];
       }
       if (at === before + after) return emitted;

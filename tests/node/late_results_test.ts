@@ -18,51 +18,59 @@ const handler = (name: string, isolation: string) =>
     });
   } };`;
 
-Deno.test("late results in sandboxes and inline", async (test) => {
-  await using workspace = await Workspace.create({ config: { timings: { drainTimeout: "1s" } } });
-  await workspace.writeHandler("sandboxed", handler("sandboxed", ""));
-  await workspace.writeHandler("inline", handler("inline", 'isolation: "inline",'));
-  let node = await workspace.start();
-  let client = createClient({ url: node.url });
+const DROPPED = /has emitted, and returned after it was told to stop/;
+const WARNED = /returned after its job was cancelled.*may be incomplete.*dropCancelledResults/;
 
-  /** Resolves when the first tries wait for their signals. */
-  const begin = () =>
-    Promise.all(["sandboxed", "inline"].flatMap((name) =>
-      [true, false].map(async (emits) => {
-        const job = await client.submit(name, { emits });
-        await eventually(async () => (await job.get()).progress === 50 || undefined, {
-          what: `the step of ${name}`,
-        });
-        return { id: job.id, emits };
-      })
-    ));
-  const check = async (jobs: Awaited<ReturnType<typeof begin>>) => {
-    for (const { id, emits } of jobs) {
-      const job = client.job(id);
-      assert.equal(await job.result(), emits ? "whole" : "half");
-      assert.deepEqual(await job.emitted(), emits ? ["whole"] : []);
-      assert.match(
-        await (await fetch(`${node.url}/job/${id}/logs`)).text(),
-        emits ? /has emitted, and returned after/ : /its result is stored.*may be incomplete/,
-      );
-    }
-  };
+for (const drops of [undefined, true, false]) {
+  Deno.test(`late results in sandboxes and inline, with dropCancelledResults: ${drops}`, async (test) => {
+    await using workspace = await Workspace.create({
+      config: { timings: { drainTimeout: "1s" }, handlers: { dropCancelledResults: drops } },
+    });
+    await workspace.writeHandler("sandboxed", handler("sandboxed", ""));
+    await workspace.writeHandler("inline", handler("inline", 'isolation: "inline",'));
+    let node = await workspace.start();
+    let client = createClient({ url: node.url });
 
-  await test.step("after a cancellation and a retry", async () => {
-    const jobs = await begin();
-    for (const job of jobs.map(({ id }) => client.job(id))) {
-      await job.cancel();
-      await job.ended();
-      await job.retry();
-    }
-    await check(jobs);
+    /** Resolves when the first tries wait for their signals. */
+    const begin = () =>
+      Promise.all(["sandboxed", "inline"].flatMap((name) =>
+        [true, false].map(async (emits) => {
+          const job = await client.submit(name, { emits });
+          await eventually(async () => (await job.get()).progress === 50 || undefined, {
+            what: `the step of ${name}`,
+          });
+          return { id: job.id, emits };
+        })
+      ));
+    const check = async (jobs: Awaited<ReturnType<typeof begin>>, isDropped: boolean) => {
+      for (const { id, emits } of jobs) {
+        const job = client.job(id);
+        const text = emits && isDropped ? "whole" : "half";
+        assert.equal(await job.result(), text);
+        assert.deepEqual(await job.emitted(), emits ? [text] : []);
+        const log = await (await fetch(`${node.url}/job/${id}/logs`)).text();
+        if (!emits) assert.match(log, /its result is stored.*may be incomplete/);
+        else if (isDropped || drops === undefined) assert.match(log, isDropped ? DROPPED : WARNED);
+        else assert.doesNotMatch(log, /returned after/);
+      }
+    };
+
+    await test.step("after a cancellation and a retry", async () => {
+      const jobs = await begin();
+      for (const job of jobs.map(({ id }) => client.job(id))) {
+        await job.cancel();
+        await job.ended();
+        await job.retry();
+      }
+      await check(jobs, drops === true);
+    });
+
+    await test.step("after the node has stopped", async () => {
+      const jobs = await begin();
+      await node.end("SIGTERM");
+      node = await workspace.start();
+      client = createClient({ url: node.url });
+      await check(jobs, true);
+    });
   });
-
-  await test.step("after the node has stopped", async () => {
-    const jobs = await begin();
-    await node.end("SIGTERM");
-    node = await workspace.start();
-    client = createClient({ url: node.url });
-    await check(jobs);
-  });
-});
+}

@@ -127,6 +127,12 @@ Deno.test("an answer is whole, or its job fails", async (test) => {
     await assertWhole(jobs);
   });
 
+  await test.step("empty finish reasons and a last chunk without choices fail nothing", async () => {
+    const word = { choices: [{ delta: { content: WHOLE }, finish_reason: "" }] };
+    const reply = () => replyOf([word, end("stop"), { choices: [] }], close);
+    await assertWhole(await ask(PRINTED, reply, { retry: { attempts: 1 } }));
+  });
+
   await test.step("the limit of tokens fails the attempt", async () => {
     const options = { retry: { attempts: 1 } };
     for (const job of await ask(PRINTED, () => replyOf([HALF, end("length")], close), options)) {

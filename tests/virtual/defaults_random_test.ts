@@ -26,11 +26,11 @@ const OF_0_9 = [
   "progressResetsPostponements",
   "inherit.ordered",
 ] as const;
-type Option = typeof OF_0_9[number];
+type Option = typeof OF_0_9[number] | "dropCancelledResults";
 const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = {
   "0.8": OF_0_8,
   "0.9": OF_0_9,
-  "0.10": [...OF_0_8, "stepsRestartTimeout"],
+  "0.10": [...OF_0_8, "stepsRestartTimeout", "dropCancelledResults"],
 };
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 
@@ -56,6 +56,7 @@ const actions = fc.record({
     "slow",
     "refused",
     "ordered",
+    "stopped",
   ),
   queue: fc.constantFrom(...QUEUES),
   retry: retries,
@@ -108,6 +109,13 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
     for (const delay of kind === "ordered" ? ["30m", "1m"] : []) {
       await ctx.submit("child", false, { queue: "ordered", delay });
     }
+    if (kind === "stopped") {
+      await ctx.step(name, async () => {
+        await ctx.emit("half");
+        const stop = new Promise((end) => ctx.signal.addEventListener("abort", end));
+        await Promise.all([stop, node.client.job(ctx.jobId).cancel()]);
+      });
+    }
     if (kind === "throw") throw fails ? new RangeError("for good") : new Error("for now");
   }
   const handler = (name: string, run: JobDefinition["run"]): JobDefinition => ({
@@ -138,6 +146,7 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
       handlers: {
         timeout: spell("timeout", "10m"),
         stepsRestartTimeout: spell("stepsRestartTimeout", true),
+        dropCancelledResults: spell("dropCancelledResults", true),
       },
       inherit: { ordered: spell("inherit.ordered", false) },
       jobs: {
@@ -169,7 +178,8 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
   const jobs: string[] = [];
   for (const { id } of (await client.jobs({ limit: 100 })).jobs) {
     const { name, queue, state, concurrencyKey, error, result } = await client.job(id).get();
-    jobs.push(JSON.stringify([name, queue, state, concurrencyKey, error?.name, result]));
+    const chunks = state === "cancelled" ? await client.job(id).emitted() : [];
+    jobs.push(JSON.stringify([name, queue, state, concurrencyKey, error?.name, result, chunks]));
   }
   return { attempts: attempts.sort(), jobs: jobs.sort(), keys: keys.size };
 }

@@ -440,6 +440,8 @@ async def work(settings: dict[str, Any]) -> None:
         concurrency=settings["concurrency"],
         lease=timedelta(milliseconds=settings["leaseMs"]),
         stop_timeout=timedelta(milliseconds=settings["stopMs"]),
+        defaults=settings.get("defaults"),
+        drop_cancelled_results=settings.get("dropCancelledResults"),
     )
     workers.append(worker)
     async with worker:

@@ -155,11 +155,19 @@ def test_a_default_client_beside_a_worker_with_another_url_is_announced(
 
 
 @pytest.mark.parametrize(
-    "option", ["reserve_step_keywords", "steps_restart_timeout", "exit_when_refused"]
+    ("option", "defaults"),
+    [
+        ("reserve_step_keywords", "0.9"),
+        ("steps_restart_timeout", "0.9"),
+        ("exit_when_refused", "0.9"),
+        ("drop_cancelled_results", "0.10"),
+    ],
 )
 @pytest.mark.parametrize("is_declined", [False, True])
-def test_a_flag_can_decline_an_option_of_the_defaults(option: str, is_declined: bool) -> None:
+def test_a_flag_can_decline_an_option_of_the_defaults(
+    option: str, defaults: str, is_declined: bool
+) -> None:
     add_worker_arguments(parser := argparse.ArgumentParser())
-    flags = ["--defaults", "0.9", *[f"--no-{option.replace('_', '-')}"] * is_declined]
+    flags = ["--defaults", defaults, *[f"--no-{option.replace('_', '-')}"] * is_declined]
     worker = orrery.Worker([idle], **worker_options(parser.parse_args(flags)))
     assert getattr(worker._defaults, option) is not is_declined

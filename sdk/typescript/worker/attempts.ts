@@ -137,6 +137,7 @@ export class Attempts {
       },
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
+      dropCancelledResults: settings.dropCancelledResults,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,

@@ -44,6 +44,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "defaults",
   "timeout",
   "stepsRestartTimeout",
+  "dropCancelledResults",
 ];
 
 /** A checked handler. */
@@ -70,6 +71,7 @@ export interface Settings {
   readonly defaults: WorkerOptions["defaults"];
   readonly strict: boolean;
   readonly stepsRestartTimeout: boolean;
+  readonly dropCancelledResults: boolean | undefined;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -99,6 +101,11 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(typeof strict === "boolean", "`strict` must be true or false");
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
   check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
+  const { dropCancelledResults = table?.dropCancelledResults } = options;
+  check(
+    dropCancelledResults === undefined || typeof dropCancelledResults === "boolean",
+    "`dropCancelledResults` must be true or false",
+  );
   const { library, onReconnect = () => {} } = options;
   check(typeof onReconnect === "function", "`onReconnect` must be a function");
   check(
@@ -171,6 +178,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     defaults,
     strict,
     stepsRestartTimeout,
+    dropCancelledResults,
     middleware,
     log,
     warn,

@@ -25,6 +25,8 @@ const DROPPED =
   /^the step "answer" has emitted, and returned after it was told to stop.*not stored/;
 const STORED =
   /^the step "answer" returned after it was told to stop, and its result is stored.*If the result may be incomplete.*--from-step/;
+const CANCELLED =
+  /^the step "answer" has emitted, and returned after its job was cancelled.*may be incomplete.*drop_?cancelled_?results/i;
 
 const waiting = (worker: Program, id: string) =>
   until(() => worker.said(id).some(({ text }) => text === "waiting"), () => `${id} to wait`);
@@ -46,9 +48,28 @@ async function kept(scene: Scene, id: string): Promise<unknown[]> {
   return chunks.map(([, text]) => text);
 }
 
+/** Cancels an answer whose step then returns what it has. Returns the job's id. */
+async function stopAnswer(scene: Scene): Promise<string> {
+  const answer = step("answer", emit("text"), caught(UNTIL_STOPPED), value("half"));
+  const id = await scene.script([answer], { name: scene.name("strict") });
+  await read(scene, id, 1);
+  await scene.api("DELETE", `/job/${id}`);
+  return id;
+}
+
+/** Also checks that its text and its result stay, even for a retry. */
+async function stopAndRetry(scene: Scene): Promise<string> {
+  const id = await stopAnswer(scene);
+  assert.deepEqual(await read(scene, id), [["answer", "text"], "cancelled"]);
+  await scene.api("POST", `/job/${id}/retry`);
+  assert.deepEqual((await scene.ends(id)).result, [["caught", "half"]]);
+  assert.deepEqual(await read(scene, id), [["answer", "text"], "completed"]);
+  return id;
+}
+
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "late: after a deploy, only steps that haven't emitted keep a late result"(scene) {
-    const first = await scene.worker({ stopMs: 1 });
+    const first = await scene.worker({ stopMs: 1, dropCancelledResults: false });
     const end = [...CUT_OFF, value("whole")];
     const script = (action: Action) => scene.script([CHECKPOINT, action]);
     const own = await script(step("answer", ...fresh(emit("half")), emit("text"), ...end));
@@ -74,7 +95,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "late: a replayed inner step that has emitted counts for the step around it"(scene) {
-    const worker = await scene.worker();
+    const worker = await scene.worker({ dropCancelledResults: true });
     const fail = { op: "fail", name: "Flaky", message: "try again", attempt: 1 };
     const cutOff = [say("waiting"), caught(UNTIL_STOPPED)];
     const id = await scene.script([step("answer", step("inner", emit("text")), fail, ...cutOff)]);
@@ -84,8 +105,28 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await assertLogged(scene, id, DROPPED);
   },
 
-  async "late: a cancelled answer is discarded, and a retry writes it anew"(scene) {
-    await scene.worker();
+  async "late: a stop button keeps its text, and the log names the option"(scene) {
+    await scene.worker({ defaults: "0.9" });
+    await assertLogged(scene, await stopAndRetry(scene), CANCELLED);
+  },
+
+  async "late: a stop button that declines the option keeps its text without a warning"(scene) {
+    await scene.worker({ defaults: "0.10", dropCancelledResults: false });
+    const lines = await scene.log(await stopAndRetry(scene));
+    assert.deepEqual(lines.filter((line) => /returned (after|although)/.test(line)), []);
+  },
+
+  async "late: the newest defaults discard a cancelled answer"(scene) {
+    await scene.worker({ defaults: "0.10" });
+    const id = await stopAnswer(scene);
+    assert.deepEqual(await read(scene, id), [["answer", "text"], "discard answer", "cancelled"]);
+    await assertLogged(scene, id, DROPPED);
+  },
+
+  async "late: with the option, a cancelled answer is discarded, and a retry writes it anew"(
+    scene,
+  ) {
+    await scene.worker({ dropCancelledResults: true });
     const id = await scene.script([
       CHECKPOINT,
       step("answer", emit("text"), ...CUT_OFF, value("whole")),

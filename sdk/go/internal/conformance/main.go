@@ -20,6 +20,9 @@ type settings struct {
 	Concurrency      int
 	Options, Collect bool
 	LeaseMs, StopMs  milliseconds
+
+	Defaults             string
+	DropCancelledResults *bool
 }
 
 type milliseconds int64
@@ -102,6 +105,9 @@ func runWorker(client *orrery.Client, s settings) error {
 	var err error
 	worker, err = orrery.NewWorker(client, orrery.WorkerOptions{
 		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(), Handlers: handlers,
+		Defaults:               s.Defaults,
+		DropCancelledResults:   s.DropCancelledResults != nil && *s.DropCancelledResults,
+		NoDropCancelledResults: s.DropCancelledResults != nil && !*s.DropCancelledResults,
 	})
 	if err != nil {
 		return err

@@ -52,6 +52,10 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": argparse.BooleanOptionalAction,
         "help": "each stored step restarts the default timeout",
     },
+    "drop_cancelled_results": {
+        "action": argparse.BooleanOptionalAction,
+        "help": "drops what a step that has emitted returns after a cancellation",
+    },
     "reserve_step_keywords": {
         "action": argparse.BooleanOptionalAction,
         "help": "a step keeps its key and timeout, even if its function has **kwargs",

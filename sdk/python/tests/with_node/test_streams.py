@@ -303,6 +303,64 @@ def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -
     result_of(shared_rig.start_def(run))
 
 
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs TaskGroup")
+@pytest.mark.parametrize("has_undo", [False, True])
+def test_a_step_that_swallows_the_cancellation_of_its_group_runs_again(
+    shared_rig: Rig, has_undo: bool
+) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> str:
+        has_emitted = asyncio.Event()
+
+        async def answer() -> str:
+            await ctx.emit(ctx.attempt)
+            if ctx.attempt > 1:
+                return "whole"
+            has_emitted.set()
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.Event().wait()
+            return "half"
+
+        async def reply() -> str:
+            undo = "record" if has_undo else None
+            return await ctx.step("answer", answer, undo=undo)
+
+        async with asyncio.TaskGroup() as group:  # type: ignore[attr-defined,unused-ignore]
+            task = group.create_task(reply())
+            if ctx.attempt == 1:
+                await has_emitted.wait()
+                raise ConnectionError
+        return str(task.result())
+
+    job = shared_rig.start_async(run)
+    assert result_of(job) == "whole"
+    assert told(job.stream()) == [("answer", 1), "discard answer", ("answer", 2), "completed"]
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.timeout")
+@pytest.mark.parametrize("is_own", [False, True])
+def test_the_log_warns_of_a_step_that_swallows_its_callers_timeout(
+    shared_rig: Rig, is_own: bool
+) -> None:
+    timeout = vars(asyncio)["timeout"]
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> str:
+        async def answer() -> str:
+            await ctx.emit("text")
+            with contextlib.suppress(asyncio.CancelledError, TimeoutError):
+                async with timeout(None) as inner:
+                    (inner if is_own else outer).reschedule(0)
+                    await asyncio.Event().wait()
+            return "half"
+
+        async with timeout(None) as outer:
+            return await ctx.step("answer", answer)
+        raise AssertionError
+
+    job = shared_rig.start_async(run)
+    result_of(job)
+    assert ("returned although its task was cancelled" in log_of(job)) is not is_own
+
+
 def test_emit_stops_a_loop_in_a_cancelled_job(shared_rig: Rig) -> None:
     has_emitted, is_stopped = threading.Event(), threading.Event()
 

@@ -31,6 +31,8 @@ interface Settings {
   readonly concurrency: number;
   readonly leaseMs: number;
   readonly stopMs: number;
+  readonly defaults?: "0.9" | "0.10";
+  readonly dropCancelledResults?: boolean;
   readonly options?: boolean;
   readonly collect?: boolean;
 }
@@ -378,6 +380,8 @@ async function work(settings: Settings): Promise<void> {
     queues,
     concurrency,
     lease: leaseMs,
+    defaults: settings.defaults,
+    dropCancelledResults: settings.dropCancelledResults,
   });
   process.once("SIGTERM", () => worker.stop({ timeout: stopMs }).then(() => process.exit(0)));
   await worker.start();

@@ -14,7 +14,7 @@ NO_TIMEOUT = "none"
 
 @dataclass(frozen=True)
 class Defaults:
-    """A worker uses the first five, and a Django project `on_commit`.
+    """A worker uses the first six, and a Django project `on_commit`.
 
     The others are a node's, which the test node stands in for.
     """
@@ -22,6 +22,8 @@ class Defaults:
     strict: bool = False
     timeout: Duration = NO_TIMEOUT
     steps_restart_timeout: bool = False
+    drop_cancelled_results: bool | None = None
+    """With `None`, such results are stored with a warning."""
     reserve_step_keywords: bool = False
     exit_when_refused: bool = False
     on_commit: OnCommit | None = None
@@ -69,6 +71,7 @@ TABLES = {
         strict=True,
         timeout="10m",
         steps_restart_timeout=True,
+        drop_cancelled_results=True,
         exit_when_refused=True,
         on_commit="all",
         inherit_concurrency_key=True,

@@ -396,10 +396,13 @@ class AsyncContext(BaseContext):
         with steps.running(step) as before:
             for verdict in before:
                 await self._wait(verdict)
+            cancellations = _cancellations()
             with steps.runs.calling(step):
                 result = function()
                 if inspect.isawaitable(result):
                     result = await (result if step.deadline == math.inf else _in_time(step, result))
+            if _cancellations() > cancellations:
+                steps.runs.warn_of_ignored_cancellation(step)
             with self._deliveries.storing(step):
                 await self._wait(steps.store(step, result))
 
@@ -433,6 +436,7 @@ class AsyncContext(BaseContext):
                 if (seconds := self._grace_seconds(step)) is not None:
                     await asyncio.wait([task], timeout=seconds)
             finally:
+                step.is_given_up = True
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)
             raise
@@ -468,6 +472,12 @@ class _Room:
     def __await__(self) -> Generator[Any, None, None]:
         if self._obstacle is not None:
             yield from asyncio.wrap_future(self._obstacle).__await__()
+
+
+def _cancellations() -> int:
+    """How often the running task was cancelled. Python 3.10 doesn't count that."""
+    count: Callable[[], int] = getattr(asyncio.current_task(), "cancelling", lambda: 0)
+    return count()
 
 
 async def _in_time(step: Step, running: Awaitable[T]) -> T:

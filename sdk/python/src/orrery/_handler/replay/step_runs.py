@@ -74,6 +74,8 @@ class StepRuns:
         else:
             self._warn_if_overrun(step, 0)
             step.stop = self._stop_of(step)
+            report = self._attempt.stop_report
+            step.is_cancelled = report == {"kind": "cancelled"} and step.seconds_left > 0
         finally:
             self._end(step, is_cut_off)
 
@@ -96,6 +98,16 @@ class StepRuns:
                 " effect, it is not undone unless this log says so"
             )
 
+    def warn_of_ignored_cancellation(self, step: Step) -> None:
+        """Its caller gets the result, and may want just what there is after its own timeout."""
+        if step.has_chunks and step.stop is None:
+            self._attempt.explain(
+                f'the step "{step.name}" has emitted, and returned although its task was cancelled,'
+                " as by asyncio.timeout or asyncio.wait_for. Its result may be incomplete, but it"
+                " is stored. To drop it, let the step raise the CancelledError. To keep it without"
+                " this warning, put the timeout inside the step"
+            )
+
     def log(self, line: str, error: Exception | None = None) -> None:
         """Writes to the application's log."""
         job_id, name = self._attempt.data["jobId"], self._attempt.handler.name
@@ -108,13 +120,15 @@ class StepRuns:
             return Stopped(report["kind"])
         if time.monotonic() >= step.deadline:
             return timeout_error(step.name, step.timeout_seconds)
+        if step.is_given_up and step.has_chunks:
+            return asyncio.CancelledError()
         return Stopped("the step has timed out") if step.seconds_left <= 0 else None
 
     def _begin(self, step: Step) -> None:
         attempt, now = self._attempt, time.monotonic()
         with attempt.lock:
             self.has_begun = True
-            step.has_chunks, step.stop = False, None
+            step.has_chunks, step.is_given_up, step.stop = False, False, None
             self.cut_off.add(step)
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)

@@ -233,7 +233,8 @@ class Steps:
         A task's cancellation can't come between them.
         """
         self._attempt.enforce(None, step)
-        if step.stop is not None and step.has_chunks:
+        may_stay = step.is_cancelled and not self._attempt.drops_cancelled_results
+        if step.stop is not None and step.has_chunks and not may_stay:
             self._drop_late(step, result)
             raise step.stop
         with self._attempt.lock:
@@ -483,11 +484,19 @@ class Steps:
             self._store_undo_alone(self._undo_report(step, result, text))
 
     def _explain_late(self, step: Step) -> None:
-        """Without chunks, it may as well be the result of a payment, which must not be repeated."""
-        self._attempt.explain(
-            f'the step "{step.name}" returned after it was told to stop, and its result is stored,'
-            f" so a retry doesn't run it again. {IF_INCOMPLETE}"
-        )
+        """It may be the result of a payment, or the text that a stop button wants to keep."""
+        if not step.has_chunks:
+            self._attempt.explain(
+                f'the step "{step.name}" returned after it was told to stop, and its result is'
+                f" stored, so a retry doesn't run it again. {IF_INCOMPLETE}"
+            )
+        elif self._attempt.drops_cancelled_results is None:
+            self._attempt.explain(
+                f'the step "{step.name}" has emitted, and returned after its job was cancelled. Its'
+                " result may be incomplete, but it is stored, so a retry doesn't run the step"
+                " again. To drop such results, give the worker drop_cancelled_results=True. To"
+                " keep them without this warning, set it to False"
+            )
 
     def _store_undo_alone(self, undo: dict[str, Any] | None) -> None:
         """For a step whose result can't be stored. It has had its effect all the same."""
