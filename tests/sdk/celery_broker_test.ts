@@ -21,14 +21,15 @@ async function pytest(version: string, files: string[], env: Record<string, stri
 for (const version of ["oldest", "newest"]) {
   Deno.test(`the ${version} Celery works as on Redis`, { ignore }, async () => {
     await using rig = await ClusterRig.start(["a"]);
-    await pytest(version, ["--ignore=test_crashes.py", "--ignore=test_limited_key.py"], {
+    const apart = ["crashes", "full_store", "limited_key"];
+    await pytest(version, apart.map((name) => `--ignore=test_${name}.py`), {
       ORRERY_URL: rig.nodes[0]!.process.url,
     });
   });
 }
 
 Deno.test(
-  "Celery's remote control works with a limited key, and isn't audited",
+  "Celery's remote control works with a limited key, and its routine isn't audited",
   { ignore },
   async () => {
     const [key, adminKey] = ["k", "a"].map((letter) => letter.repeat(40)) as [string, string];
@@ -56,6 +57,12 @@ Deno.test(
     await pytest("newest", ["test_limited_key.py"], { ...env, AUDIT: workspace.path("audit.log") });
   },
 );
+
+Deno.test("Celery's remote control fails clearly on a full Redis", { ignore }, async () => {
+  await using rig = await ClusterRig.start(["a"]);
+  const env = { ORRERY_URL: rig.nodes[0]!.process.url, STORE_URL: rig.redis.url };
+  await pytest("newest", ["test_full_store.py"], env);
+});
 
 Deno.test("Celery loses no task when processes are killed", { ignore }, async () => {
   await using rig = await ClusterRig.start(["a", "b"]);

@@ -27,6 +27,8 @@ ONLY_TASKS = "format=celery"
 """The filter `where` that leaves out the other jobs of a queue."""
 
 _OTHER_SCHEME = re.compile(r"(?!https?:)\w+://", re.IGNORECASE)
+_FULL_STORE = "the store has no space left"
+"""Only this text tells it from a short outage, which is worth waiting for."""
 _TASK_PATIENCE_SECONDS = 300
 """How long a running task waits for a node. Giving up loses its retry or the rest of its chain."""
 
@@ -123,7 +125,7 @@ class Nodes:
 
 
 class ControlNodes(Nodes):
-    """For commands and revocations, which kombu would repeat in silence while a limit is full."""
+    """For commands and revocations, which kombu would repeat while a limit or the store is full."""
 
     _client_type = _DirectClient
 
@@ -140,7 +142,7 @@ class ControlNodes(Nodes):
                 refusal = error.__cause__
                 if not isinstance(refusal, RefusedError):
                     raise
-                if refusal.status != 429:
+                if refusal.status != 429 and _FULL_STORE not in str(refusal):
                     logger.warning("Celery's remote control waits for a node: %s", refusal)
                     raise
                 is_rate = str(refusal.problem.get("type")).endswith("rate-limited")
