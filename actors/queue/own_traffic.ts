@@ -56,7 +56,9 @@ export function controlKindOf(job: AnyJob): ControlKind | undefined {
   const owner = job.flowId ?? job.scheduleId ?? job.submittedBy ?? job.observer ?? job.uniqueKey;
   if (owner !== undefined || job.collect) return undefined;
   // The queue of events has any name that the application gives it.
-  if (name === "noop" && payload === EVENT_LOG) return "events";
+  if (name === "noop" && payload === EVENT_LOG) {
+    return (controlKindOfQueue(queue) ?? "events") === "events" ? "events" : undefined;
+  }
   if (!isControlHandler({ name, queue })) return undefined;
   const kind = controlKindOfQueue(queue);
   return hasPayloadOf(kind, payload) ? kind : undefined;

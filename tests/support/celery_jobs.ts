@@ -11,8 +11,16 @@ export const INTAKE = {
   queues: ["shop.celery.pidbox"],
 };
 
-export function command(queue = "shop.celery.pidbox") {
-  const message = '{"properties": {"delivery_info": {"exchange": "celery.pidbox"}}}';
+/** `fields` replace those of kombu's message. */
+export function command(queue = "shop.celery.pidbox", method = "ping", fields = {}) {
+  const message = JSON.stringify({
+    body: btoa(JSON.stringify({ method, arguments: {} })),
+    "content-type": "application/json",
+    "content-encoding": "utf-8",
+    headers: {},
+    properties: { delivery_info: { exchange: "celery.pidbox" } },
+    ...fields,
+  });
   return { name: COMMAND, queue, payload: { message }, expires: "30s" };
 }
 

@@ -104,7 +104,7 @@ Deno.test("counts, lists, bulk actions and the history have remote control only 
 });
 
 Deno.test("remote control has a bound for each kind, which invented queues share", () => {
-  const bounds = new ControlBounds(["quota"]);
+  const bounds = new ControlBounds(new Map([["quota", 1_000]]));
   bounds.counted(
     new Map([
       ["shop.a.pidbox/controlpending", 9_999],
@@ -116,6 +116,7 @@ Deno.test("remote control has a bound for each kind, which invented queues share
   assert.equal(refusal("shop.a.pidbox"), undefined);
   assert.match(refusal("shop.a.pidbox")!, /limited to 10000 waiting commands in shop.a.pidbox/);
   assert.match(refusal("shop.b.pidbox", { namespaces: ["shop"] })!, /commands in shop:/);
+  bounds.add("a.pidbox", { waiting: 10_000, bytes: 0 });
   assert.match(refusal("b.pidbox", { limits: { waitingMax: 1 } })!, /in all queues together/);
   assert.match(refusal("quota.b.celery.revocations")!, /256 MiB of revocations in quota:/);
   assert.equal(refusal("shop.celery.replies", { namespaces: ["shop"] }), undefined);
@@ -130,4 +131,74 @@ Deno.test("a node refuses the command that passes its bound", async () => {
   const { status, body } = await node.until(node.send("POST /job", command()));
   assert.equal(status, 429);
   assert.match(JSON.stringify(body), /remote control is limited to 10000 waiting commands/);
+});
+
+Deno.test("one namespace can't use up a bound that it shares with others", () => {
+  const bounds = new ControlBounds(new Map([["shop", 1_000]]));
+  bounds.counted(new Map([["shop.a.celery.pidbox/controlpending", 10_000]]));
+  const refusal = (queue: string, more: object) => bounds.take({ queue, ...more }, 1)?.detail;
+  assert.equal(refusal("celery.pidbox", { limits: { waitingMax: 1 } }), undefined);
+  assert.equal(refusal("shop.b.celery.pidbox", { namespaces: ["shop.b"] }), undefined);
+  assert.match(refusal("shop.a.other.pidbox", {})!, /commands in shop:/);
+});
+
+Deno.test("a key that may not run noop stores little as remote control", () => {
+  const bounds = new ControlBounds(new Map());
+  bounds.counted(new Map([["shop.celery.revocations/controlcompleted/20", 22]]));
+  const refusal = (handlers: string[]) =>
+    bounds.take({
+      queue: "shop.b.celery.revocations",
+      namespaces: ["shop"],
+      limits: { handlers, waitingMax: 1 },
+    }, 1)?.detail;
+  assert.match(refusal(["celery:add"])!, /16 MiB of revocations in shop:/);
+  assert.equal(refusal(["celery:add", "noop"]), undefined);
+});
+
+Deno.test("a small storage quota bounds remote control, however its jobs grow", async () => {
+  const node = await protocolNode({ namespaces: { shop: { storageMiB: 1 } } });
+  const payload = { message: REPLY.payload.message + "x".repeat(195_000) };
+  const statusesOf = async (count: number, send: (at: number) => Promise<[string, object]>) => {
+    const statuses = [];
+    for (let at = 0; at < count; at++) {
+      statuses.push((await node.until(node.send(...await send(at)))).status);
+      await node.pass(1_100);
+    }
+    return statuses;
+  };
+  const inQueue = (at: number) => ({ ...REPLY, queue: `shop.${at}.celery.replies` });
+  assert.deepEqual(
+    await statusesOf(6, async (at) => {
+      const { id } = await node.submit(at % 2 ? inQueue(at) : { ...inQueue(at), payload: null });
+      return [`PATCH /job/${id}`, { payload }];
+    }),
+    [200, 200, 200, 200, 200, 429],
+  );
+  assert.deepEqual(
+    await statusesOf(1, () => Promise.resolve(["POST /job", { ...inQueue(9), payload }])),
+    [429],
+  );
+  const log = (at: number) => ({ ...EVENT_LOG, id: `log-${at}`, queue: `shop.${at}` });
+  assert.deepEqual(
+    await statusesOf(5, (at) => Promise.resolve(["POST /job", log(at)])),
+    [202, 202, 202, 202, 429],
+  );
+  await node.submit(command());
+});
+
+Deno.test("no other worker gets a job of remote control", async () => {
+  const node = await protocolNode();
+  const jobs = [command(), { ...REPLY, delay: 0 }, REVOCATION, { ...EVENT_LOG, delay: 0 }];
+  const queues = jobs.map(({ queue }) => queue);
+  const others = [
+    node.workerOf("any", { queues, fallback: true }),
+    node.workerOf("named", { queues, handlers: [{ name: "noop" }, ...INTAKE.handlers] }),
+    node.workerOf("foreign", { ...INTAKE, queues: ["other.celery.pidbox"] }),
+  ];
+  for (const other of others) await other.poll();
+  const ids = [];
+  for (const job of jobs) ids.push((await node.submit(job)).id);
+  for (const other of others) assert.deepEqual(await other.poll(5), []);
+  const states = await Promise.all(ids.map(async (id) => (await node.job(id)).state));
+  assert.deepEqual(states, ["pending", "completed", "completed", "completed"]);
 });

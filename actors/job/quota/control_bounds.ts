@@ -2,7 +2,8 @@
  * ControlBounds: the bounds that Celery's remote control has instead of quotas.
  *
  * Intuition: each kind has its own, so that many revocations don't stop commands. They hold in each queue, and also
- * wherever a quota or a key's limit would have, because anyone can invent further queues.
+ * wherever a quota or a key's limit would have, because anyone can invent further queues. Where several
+ * namespaces share a bound, the fullest of the others doesn't count, so that one alone can't stop them.
  * @module
  */
 import { covers, namespacesOver } from "../../queue/namespaces.ts";
@@ -14,14 +15,26 @@ import { parseControlTally } from "../stored/indexing.ts";
 const CONTROL_WAITING_MAX = 10_000;
 /** Room for several times the 50,000 revocations that a Celery worker keeps. */
 const CONTROL_MIB_MAX = 256;
+/** For a key whose `handlers` lack `noop`, so that only its exemption lets it store anything. Some 20,000 revocations. */
+const EXEMPTED_MIB_MAX = 16;
+/** A full log of events. No tally has the size of a log, so their number is bounded instead. */
+const EVENT_LOG_MIB = 4;
+/** So that a few applications can share even the smallest quota. */
+const EVENT_LOGS_MIN = 4;
 
 const ALL = "*";
 
 export type ControlJob = Pick<JobSpec, "queue" | "namespaces" | "limits">;
 
 interface Load {
+  /** Logs of events count in any state, because they keep their lines. */
   readonly waiting: number;
   readonly bytes: number;
+}
+
+interface Excess {
+  readonly quota: "waiting" | "storage";
+  readonly detail: string;
 }
 
 const NONE: Load = { waiting: 0, bytes: 0 };
@@ -29,12 +42,12 @@ const NONE: Load = { waiting: 0, bytes: 0 };
 /** The counts of one node. Like `QuotaCounter`, it adds the jobs that it has accepted since a count began. */
 export class ControlBounds {
   /** By kind and scope. */
-  #loads = new Map<string, Load>();
+  #loads = new Map<ControlKind, Map<string, Load>>();
   /** By queue. */
   #since = new Map<string, Load>();
 
-  /** `withQuota`: the namespaces that have a storage quota. */
-  constructor(private readonly withQuota: readonly string[]) {}
+  /** `quotas`: the storage quotas in MiB, by namespace. */
+  constructor(private readonly quotas: ReadonlyMap<string, number>) {}
 
   begin(): void {
     this.#since = new Map();
@@ -45,28 +58,18 @@ export class ControlBounds {
     for (const [tally, count] of tallies) {
       const of = parseControlTally(tally);
       if (of === undefined) continue;
-      const waiting = of.state === "scheduled" || of.state === "pending" ? count : 0;
+      const waits = of.state === "scheduled" || of.state === "pending";
+      const waiting = waits || kindOf(of.queue) === "events" ? count : 0;
       this.#count(of.queue, { waiting, bytes: count * of.bytesEach });
     }
     for (const [queue, load] of this.#since) this.#count(queue, load);
   }
 
   /** Accepts the job, or returns the bound that it exceeds. */
-  take(job: ControlJob, bytes: number): { quota: "waiting" | "storage"; detail: string } | null {
-    const kind = kindOf(job.queue);
+  take(job: ControlJob, bytes: number): Excess | null {
     for (const scope of this.#scopesOf(job)) {
-      const load = this.#loads.get(`${kind} ${scope}`) ?? NONE;
-      const place = scope === ALL ? "all queues together" : scope;
-      if (load.waiting >= CONTROL_WAITING_MAX) {
-        const detail = `Celery's remote control is limited to ${CONTROL_WAITING_MAX} waiting ` +
-          `${kind} in ${place}: send fewer, and resume the queue ${job.queue} if it is paused`;
-        return { quota: "waiting", detail };
-      }
-      if (load.bytes + bytes > CONTROL_MIB_MAX * 2 ** 20) {
-        const detail = `Celery's remote control is limited to ${CONTROL_MIB_MAX} MiB of ${kind} ` +
-          `in ${place}: wait until some have expired, or purge the queue ${job.queue}`;
-        return { quota: "storage", detail };
-      }
+      const excess = this.#excessIn(scope, { job, bytes });
+      if (excess !== null) return excess;
     }
     this.add(job.queue, { waiting: 1, bytes });
     return null;
@@ -77,17 +80,57 @@ export class ControlBounds {
     this.#count(queue, load);
   }
 
+  #excessIn(scope: string, { job, bytes }: { job: ControlJob; bytes: number }): Excess | null {
+    const { queue, limits } = job;
+    const [kind, load] = [kindOf(queue), this.#loadFor(job, scope)];
+    const ofKey = limits?.handlers?.includes("noop") === false ? EXEMPTED_MIB_MAX : CONTROL_MIB_MAX;
+    const mib = Math.min(ofKey, this.quotas.get(scope) ?? Infinity);
+    const logs = Math.max(EVENT_LOGS_MIN, Math.floor(mib / EVENT_LOG_MIB));
+    const limitedTo = (bound: string) =>
+      `Celery's remote control is limited to ${bound} in ` +
+      (scope === ALL ? "all queues together" : scope);
+    if (kind === "events" && load.waiting >= logs) {
+      const detail = `${limitedTo(`${logs} logs of events`)}: purge those that no receiver reads`;
+      return { quota: "storage", detail };
+    }
+    if (load.waiting >= CONTROL_WAITING_MAX) {
+      const detail = `${limitedTo(`${CONTROL_WAITING_MAX} waiting ${kind}`)}: send fewer, and ` +
+        `resume the queue ${queue} if it is paused`;
+      return { quota: "waiting", detail };
+    }
+    if (load.bytes + bytes <= mib * 2 ** 20) return null;
+    const detail = `${limitedTo(`${mib} MiB of ${kind}`)}: wait until some have expired, or ` +
+      `purge the queue ${queue}`;
+    return { quota: "storage", detail };
+  }
+
+  /** What counts against this job in that scope. */
+  #loadFor({ queue, namespaces }: ControlJob, scope: string): Load {
+    const ofKind = this.#loads.get(kindOf(queue));
+    const all = ofKind?.get(scope) ?? NONE;
+    const isShared = scope === ALL ||
+      scope !== queue && namespaces !== undefined && !covers(namespaces, scope);
+    if (!isShared) return all;
+    let [waiting, bytes] = [0, 0];
+    for (const [other, load] of ofKind ?? []) {
+      const isWithin = other !== ALL && (scope === ALL || covers([scope], other));
+      if (!isWithin || covers([other], queue)) continue;
+      [waiting, bytes] = [Math.max(waiting, load.waiting), Math.max(bytes, load.bytes)];
+    }
+    return { waiting: all.waiting - waiting, bytes: all.bytes - bytes };
+  }
+
   #scopesOf({ queue, namespaces, limits }: ControlJob): string[] {
     const ofKey = namespaces ?? (limits === undefined ? [] : [ALL]);
-    const wider = [...ofKey, ...this.withQuota];
+    const wider = [...ofKey, ...this.quotas.keys()];
     return [queue, ...wider.filter((one) => one === ALL || covers([one], queue))];
   }
 
   #count(queue: string, load: Load): void {
     const kind = kindOf(queue);
-    for (const scope of [ALL, ...namespacesOver(queue)]) {
-      addTo(this.#loads, `${kind} ${scope}`, load);
-    }
+    const ofKind = this.#loads.get(kind) ?? new Map<string, Load>();
+    this.#loads.set(kind, ofKind);
+    for (const scope of [ALL, ...namespacesOver(queue)]) addTo(ofKind, scope, load);
   }
 }
 

@@ -111,9 +111,9 @@ export class QuotaCounter {
   readonly #control: ControlBounds;
 
   constructor(storage: readonly StorageQuota[]) {
-    this.#control = new ControlBounds(storage.map(({ namespace }) => namespace));
     this.#strict = strictNamespacesOf(storage);
     this.#storage = new Map(storage.map(({ namespace, mib }) => [namespace, mib]));
+    this.#control = new ControlBounds(this.#storage);
   }
 
   /** Tells whether there is a quota for this job (quota.QB1). */
@@ -189,6 +189,11 @@ export class QuotaCounter {
 
   /** See {@link QuotaAccount.change}. Room that a change frees is seen by the next count: it may yet be refused. */
   change(before: SizedJob, after: SizedJob): QuotaExceeded | null {
+    if (isRemoteControl(after)) {
+      const stays = isRemoteControl(before) && before.queue === after.queue;
+      const bytes = bytesOf(after) - (stays ? bytesOf(before) : 0);
+      return bytes > 0 ? this.#control.take(after, bytes) : null;
+    }
     // So far it has counted for no quota.
     if (isRemoteControl(before)) before = { queue: "", payload: "" };
     if (!covers(this.#strict, after.queue)) {
