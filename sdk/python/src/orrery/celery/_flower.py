@@ -41,6 +41,9 @@ def _is_plain_json(message: Message) -> bool:
 
 
 def _is_called_by_flower() -> bool:
-    """That its modules are loaded says nothing: the command `celery` loads all its plug-ins."""
+    """Flower asks for all its lists in one module. An application may be named `flower` too.
+
+    That the module is loaded says nothing: the command `celery` loads all its plug-ins.
+    """
     frames = traceback.walk_stack(sys._getframe())
-    return any(str(frame.f_globals.get("__name__")).startswith("flower.") for frame, _ in frames)
+    return any(frame.f_globals.get("__name__") == "flower.inspector" for frame, _ in frames)
