@@ -6,7 +6,7 @@
  * It tells names and ids, never bodies: payloads are users' data, and secrets hide in them.
  *
  * Invariants: audit.V1. A line never holds what was shown as a proof, a query string or any part of a body but the
- * filter of an operation on many things. audit.V2. A
+ * filter of an operation on many things, and the name of a Celery command. audit.V2. A
  * request never waits for its line. audit.V3. Refusals are written at a bounded rate; what is left out is counted and
  * told with the next line.
  * Not here: where lines go (audit_file_driver.ts, or the node's log).

@@ -13,6 +13,8 @@ export interface AuditNotes {
   readonly filter?: Readonly<Record<string, unknown>>;
   /** The step from which they were to run again. */
   readonly fromStep?: string;
+  /** The command of Celery's remote control that the request carries, such as `shutdown`. */
+  readonly command?: string;
   /** Nothing was to be changed. */
   readonly dryRun?: true;
   /** The jobs that wait for them in upfront flows were to be cancelled. */

@@ -1,6 +1,6 @@
 /**
- * ControlRequests: admits the requests of Celery's remote control although their key's rate is used up, and keeps them
- * out of the audit log.
+ * ControlRequests: admits the requests of Celery's remote control although their key's rate is used up, and keeps
+ * the routine ones out of the audit log.
  *
  * Intuition: as with the reserves of workers, only the route can tell what a request is. So the guard lets a caller who
  * is over the rate through to such a route, which refuses all other requests.
@@ -10,7 +10,7 @@ import type { RequestRate } from "../../services/rates/token_bucket.ts";
 import { Problem } from "../http/problem.ts";
 import type { Caller } from "./access_requirements.ts";
 
-/** `routine`: it concerns only remote control. `audited`: it also reads users' jobs or workers. Undefined: it is another request. */
+/** `routine`: it touches no user's job or worker. `audited`: it reads or changes some. Undefined: it is another request. */
 export type Exemption = "routine" | "audited" | undefined;
 
 /** For each key, beyond its own rate. A reader of replies asks 20 times a second, and Flower has eight of them. */

@@ -18,7 +18,7 @@ import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax, LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
-import { eventLogExemption, jobExemption } from "./remote_control.ts";
+import { eventLogExemption, jobExemption, markExemption } from "./remote_control.ts";
 import { jobId } from "../schemas/fields.ts";
 import { changeWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { given } from "../schemas/validate.ts";
@@ -225,11 +225,13 @@ function updateRoute(clock: Clock, valueBytesMax: number): Route {
         description: "The job is running or finished, or would expire before its new start time",
       },
     },
-    remoteControl: ({ params: { id }, body }, caller) => {
+    remoteControl: ({ params: { id }, body, raw }, caller) => {
       if (body.delay === undefined || body.payload !== undefined) return undefined;
       const changes = jobChangesOf(body, { nowMs: clock.wallMs(), valueBytesMax });
-      const isRoutine = (job: JobSpec) => !("errors" in changes) && isControlChange(job, changes);
-      return (body.tags ? jobExemption : eventLogExemption)(id, caller, isRoutine);
+      const isControl = (job: JobSpec) => !("errors" in changes) && isControlChange(job, changes);
+      return body.tags
+        ? markExemption(id, caller, { request: raw, isMark: isControl })
+        : eventLogExemption(id, caller, isControl);
     },
     handle: async ({ params: { id }, body, sent, raw }, caller) => {
       const nowMs = clock.wallMs();

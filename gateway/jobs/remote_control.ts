@@ -4,10 +4,32 @@
  */
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { controlKindOf, isControlHandler } from "../../actors/queue/own_traffic.ts";
+import { noteForAudit } from "../audit/audit_notes.ts";
 import type { Caller } from "../auth/access_requirements.ts";
 import type { Exemption } from "../auth/control_requests.ts";
+import { auditedCommandOf } from "./celery_commands.ts";
 
 const EVENT_LOG_ID = "celery-events:";
+
+/** For the submission of a job of remote control. */
+export function submissionExemption(job: JobSpec, request: Request): Exemption {
+  const command = auditedCommandOf(job);
+  if (command === undefined) return "routine";
+  noteForAudit(request, { command });
+  return "audited";
+}
+
+/** For an update of tags, by which a revocation marks a waiting task. */
+export async function markExemption(
+  id: string,
+  { jobs }: Caller,
+  { request, isMark }: { readonly request: Request; readonly isMark: (job: JobSpec) => boolean },
+): Promise<Exemption> {
+  const record = await jobs.get(id);
+  if (record === undefined || !isMark(record.job.spec)) return undefined;
+  noteForAudit(request, { command: "revoke" });
+  return "audited";
+}
 
 /** For a request about a stored job. */
 export async function jobExemption(

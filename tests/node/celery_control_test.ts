@@ -31,6 +31,7 @@ const IMITATIONS = [
   { ...command(), unique: { key: "a" } },
   { ...REVOCATION, name: "echo" },
   { ...REPLY, payload: { message: '{"headers": {}}' } },
+  { ...EVENT_LOG, id: "among-replies", queue: REPLY.queue },
 ];
 
 Deno.test("keys' limits and the audit log leave out Celery's remote control, and only that", async (test) => {
@@ -82,13 +83,49 @@ Deno.test("keys' limits and the audit log leave out Celery's remote control, and
     });
   }
 
-  await test.step("the audit log has none of that", async () => {
-    await send("root", "POST /job", { ...command(), id: "last", payload: null });
+  /** The lines of all keys but root, up to a job with this id. */
+  const auditedUntil = async (id: string) => {
+    await send("root", "POST /job", { ...command(), id, payload: null });
     const lines = await eventually(async () => {
       const lines = await workspace.ledger("audit.log");
-      return lines.at(-1)?.includes("/job/last") ? lines : undefined;
+      return lines.at(-1)?.includes(`/job/${id}`) ? lines : undefined;
     }, { what: "the last line" });
-    assert.deepEqual(lines.map((line) => JSON.parse(line).who), Array(4).fill("root"));
+    return lines.map((line) => JSON.parse(line)).filter(({ who }) => who !== "root")
+      .map(({ who, action, command }) => `${who} ${action} ${command}`);
+  };
+
+  await test.step("of that, the audit log has only the revocations", async () => {
+    assert.deepEqual(
+      await auditedUntil("last"),
+      limited.flatMap((key) => [`${key} submitJob revoke`, `${key} updateJob revoke`]),
+    );
+  });
+
+  await test.step("the audit log names each command that may change something", async () => {
+    const { queue } = command();
+    const changing = ["shutdown", "terminate", "rate_limit", "pool_grow", "add_consumer", "own"];
+    const pickled = (headers: object) =>
+      command(queue, "", { "content-type": "application/x-python-serialize", headers });
+    const jobs = [
+      ...changing.map((method) => command(queue, method)),
+      command(queue, "shutdown", { headers: { orrery_command: "ping" } }),
+      pickled({ orrery_command: "time_limit" }),
+      pickled({}),
+      command(queue, "ping", { headers: { compression: "application/x-gzip" } }),
+      command(queue, "ping", { body: "?" }),
+      command(queue, "a secret\n"),
+      { ...REVOCATION, payload: { stamps: { order: [7] }, exchange: "celery.pidbox" } },
+      pickled({ orrery_command: "ping" }),
+      command(queue, "enable_events"),
+    ];
+    for (const job of jobs) assert.equal(await statusOf("handlers", "POST /job", job), 202);
+    assert.equal(await statusOf("rated", "POST /job", jobs[0]), 202);
+    const unknown = Array(4).fill("unknown");
+    assert.deepEqual((await auditedUntil("very-last")).slice(6), [
+      ...[...changing, "shutdown", "time_limit", ...unknown, "revoke_by_stamped_headers"]
+        .map((method) => `handlers submitJob ${method}`),
+      "rated submitJob shutdown",
+    ]);
   });
 
   await test.step("a job with only a part of that form is held to the limits", async () => {

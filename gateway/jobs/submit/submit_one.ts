@@ -10,6 +10,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { JobRecord } from "../../../services/jobs/requests.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { admitControl } from "../../auth/control_requests.ts";
+import { submissionExemption } from "../remote_control.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { jsonText, withWarnings } from "../../http/reply.ts";
@@ -124,7 +125,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (submission instanceof Problem) return submission;
       const isControl = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
       const refusal = isControl
-        ? await admitControl(raw, caller, "routine")
+        ? await admitControl(raw, caller, submissionExemption(submission.spec, raw))
         : caller.overRate?.refusal;
       if (refusal) return refusal;
       const outcome = await submitOne(caller.jobs, submission);

@@ -11,7 +11,7 @@ from test_events import Listener
 import orrery
 
 
-def test_remote_control_passes_all_limits_and_leaves_no_trace(tmp_path: Path) -> None:
+def test_remote_control_passes_all_limits_and_only_changes_are_audited(tmp_path: Path) -> None:
     admin = orrery.Client(key=os.environ["ADMIN_KEY"])
     with Site(tmp_path, {"global_keyprefix": "shop."}) as site:
         listener, control = Listener(site), site.app.control
@@ -39,4 +39,9 @@ def test_remote_control_passes_all_limits_and_leaves_no_trace(tmp_path: Path) ->
     audit = Path(os.environ["AUDIT"])
     until(lambda: "/queues/resume" in audit.read_text())
     lines = map(json.loads, audit.read_text().split("\n")[:-1])
-    assert [line["action"] for line in lines if line["who"] == "shop"] == ["submitJob"]
+    assert [(line["action"], line.get("command")) for line in lines if line["who"] == "shop"] == [
+        ("submitJob", None),
+        ("submitJob", "revoke"),  # For the worker.
+        ("submitJob", "revoke"),  # For later workers.
+        ("updateJob", "revoke"),
+    ]

@@ -105,6 +105,22 @@ def test_a_rate_limit_is_waited_for_but_not_for_ever(
         nodes.call(mock.Mock(side_effect=refusal("rate-limited")))
 
 
+def test_a_worker_skips_a_command_that_names_another_in_its_header(tmp_path: Path) -> None:
+    with Site(tmp_path, task_serializer="pickle", accept_content=["pickle", "json"]) as site:
+        site.worker("-P solo", C_FORCE_ROOT="1")
+        until(lambda: site.app.control.ping(limit=1))
+        submit = _control.submit
+
+        def as_ping(nodes: Any, name: str, message: Any, **options: Any) -> None:
+            assert message["headers"]["orrery_command"] == "shutdown"
+            submit(nodes, name, {**message, "headers": {"orrery_command": "ping"}}, **options)
+
+        with mock.patch.object(_control, "submit", as_ping):
+            site.app.control.shutdown()
+        until(lambda: "its header names the command 'ping'" in site.log())
+        assert site.app.control.ping(limit=1, timeout=PATIENCE)
+
+
 def ask_as(module: str, site: Site, method: str) -> Any:
     ask = getattr(site.app.control.inspect(limit=1, timeout=PATIENCE), method)
     return eval("ask()", {"__name__": module, "ask": ask})["w0@test"]
@@ -133,6 +149,7 @@ def test_flower_gets_an_empty_list_for_a_reply_that_is_too_large(
     for _ in range(2):
         site.send("echo", "x" * 900_000)
     until(lambda: len(site.noted("signal", "task_received")) == 3)
-    assert "can't be sent" in ask_as("shop", site, "reserved")["error"]
+    for program in ("shop", "flower.bouquets"):
+        assert "can't be sent" in ask_as(program, site, "reserved")["error"]
     assert ask_as("flower.inspector", site, "reserved") == []
     assert "Flower shows no reserved tasks of w0@test" in caplog.text

@@ -6,7 +6,7 @@ one short-lived job for each of these.
 
 import secrets
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from functools import partial
 from typing import Any
 
@@ -21,7 +21,7 @@ from ._flower import as_command_of_flower
 from ._inbox import Inbox
 from ._intake import Intake
 from ._messages import Message, message_of, submit
-from ._names import COMMAND_PREFIX
+from ._names import COMMAND_HEADER, COMMAND_PREFIX
 from ._nodes import Nodes
 from ._replies import open_ticket
 from ._revocations import EXPIRY_NOTE, REVOKING_METHODS, store_revocation
@@ -42,6 +42,7 @@ def listen(
     exchange: str,
     hostname: str,
     receive: Callable[[Message], object],
+    accepted: Container[str] | None,
 ) -> Intake:
     def take(attempts: list[Attempt]) -> None:
         for attempt in attempts:
@@ -52,7 +53,7 @@ def listen(
     def obey(job: Mapping[str, Any]) -> None:
         with skipping("command", job["jobId"]):
             message = message_of(parse(job["payload"]), job["token"])
-            check_command(message)
+            check_command(message, accepted)
             receive(message)
 
     names = [f"{COMMAND_PREFIX}{secrets.token_hex(6)}"]
@@ -68,6 +69,7 @@ def broadcast(nodes: Nodes, exchange: str, message: Message, command: Mapping[st
     queue, hostnames = nodes.queue(exchange), command.get("destination")
     open_ticket(command.get("ticket"))
     message = as_command_of_flower(message, command)
+    message = {**message, "headers": {**message["headers"], COMMAND_HEADER: command.get("method")}}
     if command.get("method") == "disable_events":
         _events_enabled_at.clear()
     _forget_old_enablings()

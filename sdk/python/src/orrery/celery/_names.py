@@ -3,6 +3,8 @@
 import hashlib
 import re
 
+COMMAND_HEADER = "orrery_command"
+"""Names a command for the audit log, because a node can't read a body that is pickled, say."""
 COMMAND_PREFIX = "celery-control:"
 """Begins the name of the jobs with the commands for one worker."""
 

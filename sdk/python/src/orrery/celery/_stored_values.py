@@ -6,12 +6,13 @@ Anyone who may submit jobs can store such a value, and so can a call with a mist
 import base64
 import contextlib
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from kombu import compression, serialization
 from kombu.utils import json
 
+from ._names import COMMAND_HEADER
 from ._nodes import logger
 
 
@@ -23,12 +24,21 @@ def skipping(what: str, job_id: str) -> Iterator[None]:
         logger.warning("A Celery %s in the job %s is invalid and skipped: %r", what, job_id, error)
 
 
-def check_command(message: Mapping[str, Any]) -> None:
+def check_command(message: Mapping[str, Any], accepted: Container[str] | None) -> None:
     for command in _bodies(message):
         _expect(command, "method", str)
         _expect(command, "arguments", dict | None)
         _expect(command, "destination", list | None)
         _expect(command, "reply_to", dict | None)
+    named = message["headers"].get(COMMAND_HEADER)
+    if named is not None and named != _method_of(message, accepted):
+        raise ValueError(f"its header names the command {named!r}, but its body has another")
+
+
+def _method_of(message: Mapping[str, Any], accepted: Container[str] | None) -> object:
+    """Decodes only the types of content that the worker accepts."""
+    kind, encoding = message["content-type"], message["content-encoding"]
+    return serialization.loads(_bytes_of(message), kind, encoding, accept=accepted)["method"]
 
 
 def check_reply(message: Mapping[str, Any]) -> None:
@@ -65,10 +75,14 @@ def _bodies(message: Mapping[str, Any], is_encoded: bool = True) -> list[Any]:
     _expect(message["properties"], "delivery_info", dict)
     if is_encoded and message["properties"].get("body_encoding") != "base64":
         raise TypeError("its body_encoding must be base64")
-    body = base64.b64decode(message["body"]) if is_encoded else message["body"]
-    if method := message["headers"].get("compression"):
-        body = compression.decompress(body, method)
+    body = _bytes_of(message, is_encoded)
     return [json.loads(body)] if message["content-type"] == "application/json" else []
+
+
+def _bytes_of(message: Mapping[str, Any], is_encoded: bool = True) -> Any:
+    body = base64.b64decode(message["body"]) if is_encoded else message["body"]
+    method = message["headers"].get("compression")
+    return compression.decompress(body, method) if method else body
 
 
 def _expect(fields: Mapping[str, Any], name: str, kind: Any) -> None:

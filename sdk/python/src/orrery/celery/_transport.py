@@ -118,6 +118,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
                 exchange=exchange,
                 hostname=queue.removesuffix(f".{exchange}"),
                 receive=callback,
+                accepted=getattr(getattr(callback, "__self__", None), "accept", ()),
             )
         elif exchange_of_events := self._exchange_of_events(queue):
             self.connection.open_receiver(queue, exchange_of_events)

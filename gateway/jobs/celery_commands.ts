@@ -1,0 +1,39 @@
+/**
+ * CeleryCommands: which command a job of Celery's remote control carries, and whether the audit log needs it.
+ * @module
+ */
+import type { JobSpec } from "../../actors/job/spec.ts";
+import { controlKindOf } from "../../actors/queue/own_traffic.ts";
+
+/** They only ask, or make a worker send events, which Flower repeats all day. Any other may change something. */
+const ROUTINE: ReadonlySet<string> = new Set([
+  ...["active", "active_queues", "clock", "conf", "memdump", "memsample", "objgraph", "ping"],
+  ...["query_task", "registered", "report", "reserved", "revoked", "scheduled", "stats"],
+  ...["enable_events", "heartbeat"],
+]);
+const METHOD = /^[\w.-]{1,100}$/;
+const UNKNOWN = "unknown";
+
+/** The name of the job's command; undefined: it is routine, or no command at all. */
+export function auditedCommandOf(job: JobSpec): string | undefined {
+  const kind = controlKindOf(job);
+  if (kind === "revocations") {
+    return job.payload.startsWith('{"ids"') ? "revoke" : "revoke_by_stamped_headers";
+  }
+  if (kind !== "commands") return undefined;
+  const method = readMethod(job.payload);
+  if (typeof method !== "string" || !METHOD.test(method)) return UNKNOWN;
+  return ROUTINE.has(method) ? undefined : method;
+}
+
+/** A node reads only plain JSON. For other bodies, the library names the method in a header, which workers check. */
+function readMethod(payload: string): unknown {
+  try {
+    const { body, headers, ...message } = JSON.parse(JSON.parse(payload).message);
+    const isPlain = message["content-type"] === "application/json" &&
+      message["content-encoding"] === "utf-8" && !headers.compression;
+    return isPlain ? JSON.parse(atob(body)).method : headers.orrery_command;
+  } catch {
+    return undefined;
+  }
+}
