@@ -145,18 +145,16 @@ def test_a_command_on_an_item_says_that_it_hits_the_others(
         assert caplog.text.count("the job is a list of 2 items, and this applies to all") == 1
 
 
-@pytest.mark.parametrize("is_unique", [False, True])
-def test_submit_many_returns_the_warnings(is_unique: bool) -> None:
+def test_submit_many_returns_the_warnings() -> None:
     name = uuid.uuid4().hex
+    item: Any = {"name": name, "payload": 1, "collect": {"wait": "1h"}}
+    # A job with a key goes another way than the others.
+    keyed: Any = {"name": name, "debounce": {"key": name, "wait": "1h"}}
     with orrery.Client() as client:
-        # A job with a unique key goes another way than the others.
-        own: Any = {"unique": {"key": name}} if is_unique else {"collect": {"wait": "1h"}}
-        jobs: Any = [
-            {"name": name, "payload": 1, **own},
-            {"name": name + "-other" * is_unique, "payload": 2, "priority": 5, **own},
-        ]
-        first, second = client.submit_many(jobs)
-        assert first.warnings == ()
-        assert len(second.warnings) == 1
-        assert (name if is_unique else "another priority") in second.warnings[0]
-        client.job(first.id or "").cancel()
+        outcomes = client.submit_many(
+            [item, item | {"priority": 5}, keyed, keyed | {"name": f"{name}-other"}]
+        )
+        assert [len(one.warnings) for one in outcomes] == [0, 1, 0, 1], outcomes
+        assert "another priority" in outcomes[1].warnings[0]
+        for one in outcomes[::2]:
+            client.job(one.id or "").cancel()
