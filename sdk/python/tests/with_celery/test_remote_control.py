@@ -12,6 +12,7 @@ from kombu.exceptions import OperationalError
 
 import orrery
 from orrery.celery import _control, _marks, _nodes, _revocations
+from orrery.celery._messages import submit
 
 MONTH = 30 * 86_400
 
@@ -109,7 +110,6 @@ def test_a_worker_skips_a_command_that_names_another_in_its_header(tmp_path: Pat
     with Site(tmp_path, task_serializer="pickle", accept_content=["pickle", "json"]) as site:
         site.worker("-P solo", C_FORCE_ROOT="1")
         until(lambda: site.app.control.ping(limit=1))
-        submit = _control.submit
 
         def as_ping(nodes: Any, name: str, message: Any, **options: Any) -> None:
             assert message["headers"]["orrery_command"] == "shutdown"
