@@ -81,7 +81,12 @@ export class Problem {
   /** The wrong fields as clients get them, each with a code. */
   get errors(): readonly FieldError[] | undefined {
     const standard = this.kind === "too-large" ? "too-large" : "invalid";
-    return this.more.errors?.map((error) => ({ ...error, code: error.code ?? standard }));
+    return this.more.errors?.map(({ path, message, code = standard, choices }) => ({
+      path,
+      message,
+      code,
+      ...(choices && { choices }),
+    }));
   }
 
   /** The document; `instance` is the path of the request. */
