@@ -105,6 +105,9 @@ export const DRILL_PROGRAMS: readonly Program[] = [
   { name: "ip", package: "iproute2", tests: "all drills" },
   { name: "nft", package: "nftables", tests: "all drills" },
   { name: "faketime", package: "faketime", tests: "all drills" },
+  { name: "mongod", tests: "all drills" },
+  { name: "vde_switch", package: "vde-switch", tests: "all drills" },
+  { name: "wirefilter", package: "vde-wirefilter", tests: "all drills" },
 ];
 
 /** Those of `deno task test:databases`. */

@@ -3,7 +3,7 @@
  * at the same time, each on its own store.
  * @module
  */
-import { ProxiedStore } from "../../tests/drills/store.ts";
+import { ProxiedStore } from "../../tests/support/proxied_store.ts";
 import { pause } from "../../tests/support/eventually.ts";
 import { NODE_NAMES } from "../../tests/support/test_length.ts";
 import { Workspace } from "../../tests/support/workspace.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { STORES } from "../../tests/drills/store.ts";
+import { PROXIED_STORES } from "../../tests/support/proxied_store.ts";
 import { folderOfRelease, type Release, RELEASES } from "../../tests/support/previous_release.ts";
 import { measureFailover } from "./failover.ts";
 import { measureIdle } from "./idle.ts";
@@ -46,7 +46,8 @@ function count(flag: "seconds" | "kills" | "hogs" | "down"): number {
 }
 
 const measure = BENCHMARKS.get(name) ?? refuse(`name one of ${[...BENCHMARKS.keys()].join(", ")}`);
-const store = STORES.find((one) => one === values.store) ?? refuse("--store is redis or postgres");
+const store = PROXIED_STORES.find((one) => one === values.store) ??
+  refuse("--store is redis or postgres");
 if (name === "failover" && store !== "redis") refuse("failover runs only on Redis");
 const counts = {
   seconds: count("seconds"),

@@ -6,7 +6,7 @@
 import { checkEndings, evidenceOf } from "../../tests/drills/drill.ts";
 import { longestGaps } from "../../tests/drills/judge.ts";
 import { Load, startApplication } from "../../tests/drills/load.ts";
-import { A, B, C, Site } from "../../tests/drills/site.ts";
+import { A, B, C, Site, STORE } from "../../tests/drills/site.ts";
 import { pause } from "../../tests/support/eventually.ts";
 import { folderOfRelease, RELEASES } from "../../tests/support/previous_release.ts";
 import { NODE_NAMES } from "../../tests/support/test_length.ts";
@@ -34,9 +34,11 @@ export function measureOutage(options: Options): Promise<string[]> {
     const untilMs = Date.now() + options.seconds * 1_000;
     for (let round = 0; Date.now() < untilMs; round++) {
       await pause(UP_MS);
-      for (const { parts } of sites) parts.store.refuses = () => true;
+      await Promise.all(
+        sites.map(({ parts }) => parts.network.break([[A, B, C], [STORE]], { kind: "refusing" })),
+      );
       await pause(round % 2 === 0 ? 20_000 : 4_000);
-      for (const { parts } of sites) parts.store.refuses = undefined;
+      await Promise.all(sites.map(({ parts }) => parts.network.mend()));
     }
     await pause(SETTLE_MS);
   });

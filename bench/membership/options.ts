@@ -2,12 +2,12 @@
  * Options: what the command line asks of a benchmark of membership.
  * @module
  */
-import type { StoreName } from "../../tests/drills/store.ts";
+import type { ProxiedStoreName } from "../../tests/support/proxied_store.ts";
 
 export interface Options {
   /** For `source`, see `LaunchOptions`. */
   readonly versions: readonly { readonly title: string; readonly source: string | undefined }[];
-  readonly store: StoreName;
+  readonly store: ProxiedStoreName;
   readonly seconds: number;
   /** For each version. */
   readonly kills: number;

@@ -23,7 +23,7 @@ import {
   read,
   shardIn,
 } from "../../runtime/store/testing/fixtures.ts";
-import { ProxiedStore } from "../drills/store.ts";
+import { ProxiedStore } from "../support/proxied_store.ts";
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess, program } from "../support/postgres_process.ts";

@@ -2,14 +2,14 @@
  * Balancer: an HAProxy that asks `/readyz` each second, as the shipped Envoy file does, and repeats no answered request.
  * @module
  */
-import { freePort } from "../../bench/harness/redis.ts";
+import type { TestMachine } from "../support/test_network.ts";
 
 /** Writes its configuration to `file`. `servers`: each as `host:port`. */
 export async function startBalancer(
   file: string,
-  servers: readonly string[],
+  { machine, servers }: { readonly machine: TestMachine; readonly servers: readonly string[] },
 ): Promise<AsyncDisposable & { readonly url: string }> {
-  const address = `127.0.0.1:${freePort()}`;
+  const address = `${machine.address}:8080`;
   await Deno.writeTextFile(
     file,
     `global
@@ -29,7 +29,7 @@ listen orrery
   default-server check inter 1s fall 2 rise 1
 ${servers.map((server, at) => `  server n${at} ${server}\n`).join("")}`,
   );
-  const child = new Deno.Command("haproxy", { args: ["-q", "-db", "-f", file], stdin: "null" })
-    .spawn();
+  const [command, ...args] = [...machine.through, "haproxy", "-q", "-db", "-f", file];
+  const child = new Deno.Command(command as string, { args, stdin: "null" }).spawn();
   return { url: `http://${address}`, [Symbol.asyncDispose]: () => child[Symbol.asyncDispose]() };
 }

@@ -1,7 +1,8 @@
 /**
  * Drill: brings faults upon one site under load, one after another, and judges each while it lasts and afterwards.
  *
- * In the long form a fault lasts a minute. In the short one it lasts until all that must happen during it has happened.
+ * In the long form a fault lasts a minute, or `ORRERY_TESTS_SECONDS`. In the short one it lasts until all that must
+ * happen during it has happened.
  * @module
  */
 import assert from "node:assert/strict";
@@ -14,33 +15,47 @@ import { hasTestNetwork } from "../support/test_network.ts";
 import { type Fault, type FaultName, FAULTS } from "./faults.ts";
 import {
   broken,
+  checkAlerts,
   checkRates,
+  checkRepeats,
   checkSafety,
   checkStarted,
   type Evidence,
   longestGaps,
+  longestWaits,
   stoppedKinds,
   unfinished,
 } from "./judge.ts";
 import { isCancelled, Load, SCHEDULES, startApplication } from "./load.ts";
-import { NEWCOMER, Site } from "./site.ts";
+import { SessionWatch } from "./session_watch.ts";
+import { type Alert, NEWCOMER, Site } from "./site.ts";
 import type { StoreName } from "./store.ts";
 
 const WARM_UP_MS = LONG ? 5_000 : 2_000;
-const FAULT_MS = LONG ? 60_000 : 8_000;
-const GAP_MS_MAX = 10_000;
-/** A single job may wait longer than its kind: for a lease, or behind others in a limited queue. */
-const WAIT_MS_MAX = 25_000;
+const FAULT_MS = 1_000 * Number(Deno.env.get("ORRERY_TESTS_SECONDS") ?? (LONG ? 60 : 8));
+/** The load's jobs that never end by themselves must outlast a fault. */
+const FAULT_MS_MAX = 1_200_000;
+/** How long a kind of job may pause. */
+const GAP_MS_MAX = { cut: 10_000, partial: 30_000 };
+/** A single job may wait this much longer than its kind: for a lease, or behind others in a limited queue. */
+const WAIT_EXTRA_MS = 15_000;
 /** Ends a wait for something that won't come. */
 const PATIENCE_MS = 120_000;
 /** With a slow store, the usual load is more than the small workers can do. */
 const SLOW_PACE = 1 / 3;
 const WORKER_WARNINGS_SHOWN = 5;
 
-/** Registers the test of one store. `short`: its part of the faults in the short form. */
-export async function drillTest(store: StoreName, short: readonly FaultName[]): Promise<void> {
+/** Registers the test of one store. `short`: its part of the faults in the short form; `long`: those of the long one. */
+export async function drillTest(
+  store: StoreName,
+  { short, long }: { readonly short: readonly FaultName[]; readonly long?: readonly FaultName[] },
+): Promise<void> {
   const all = Object.keys(FAULTS);
-  const names = Deno.env.get("ORRERY_TESTS_FAULTS")?.split(",") ?? (LONG ? all : short);
+  const names = Deno.env.get("ORRERY_TESTS_FAULTS")?.split(",") ?? (LONG ? long ?? all : short);
+  assert.ok(
+    FAULT_MS > 0 && FAULT_MS <= FAULT_MS_MAX,
+    `ORRERY_TESTS_SECONDS takes a number up to ${FAULT_MS_MAX / 1_000}`,
+  );
   assert.ok(names.every((name) => all.includes(name)), `ORRERY_TESTS_FAULTS takes some of ${all}`);
   const release = Deno.env.get("ORRERY_TESTS_RELEASE") as Release | undefined;
   const ignore = !DRILL_PROGRAMS.every(({ name }) => isInstalled(name)) ||
@@ -71,11 +86,16 @@ async function drill(site: Site, name: FaultName) {
   const fault: Fault = FAULTS[name];
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => site.stop(NEWCOMER));
-  if (fault.fourth !== undefined) await site.launch(NEWCOMER, { name: fault.fourth });
+  if (fault.fourth !== undefined) await site.launch(NEWCOMER, fault.fourth);
   const before = await untilNone(() => site.unwell());
   const load = cleanUp.use(new Load(site, name, fault.slows ? SLOW_PACE : 1));
   await pause(WARM_UP_MS);
-  const during = await endure(site, { fault, load }).finally(() => fault.end?.(site));
+  const sessions = cleanUp.use(await SessionWatch.start(site));
+  const fromMs = Date.now();
+  const during = await endure(site, { fault, load, sessions }).finally(async () => {
+    await site.parts.network.mend();
+    await fault.end?.(site);
+  });
   load.stop();
   const endedMs = Date.now();
   const unwell = await untilNone(() => site.unwell());
@@ -84,45 +104,80 @@ async function drill(site: Site, name: FaultName) {
     ...before.map((line) => `before: ${line}`),
     ...during.failures,
     ...[...unwell, ...await checkEndings(site, load)].map((line) => `afterwards: ${line}`),
+    ...sessions.checkNumbers(),
+    ...fault.harmless ? await checkHarmless(site, { load, fromMs }) : [],
   ];
-  return { failures, figures: `${during.figures}; all ready ${seconds(wellMs)} after` };
+  const figures = [...during.figures, ...sessions.figures(), `all ready ${seconds(wellMs)} after`];
+  return {
+    failures,
+    figures: [...figures, `load average ${Deno.loadavg()[0]?.toFixed(1)}`].join("; "),
+  };
+}
+
+/** No node was excluded, which always raises an alert, and no job was repeated. */
+async function checkHarmless(
+  site: Site,
+  { load, fromMs }: { readonly load: Load; readonly fromMs: number },
+): Promise<string[]> {
+  const alerts = site.parts.alerts.filter(({ atMs }) => atMs >= fromMs);
+  return [
+    ...broken("nodes were excluded", alerts.map(({ message }) => message)),
+    ...checkRepeats(await evidenceOf(site, load)),
+  ];
 }
 
 /** Begins the fault, and judges what happens while it lasts. */
-async function endure(site: Site, { fault, load }: { readonly fault: Fault; readonly load: Load }) {
+async function endure(
+  site: Site,
+  { fault, load, sessions }: {
+    readonly fault: Fault;
+    readonly load: Load;
+    readonly sessions: SessionWatch;
+  },
+) {
+  await fault.prepare?.(site);
   const fromMs = Date.now();
   await fault.begin?.(site);
-  await Promise.all([pause(FAULT_MS), fault.meanwhile?.(site)]);
-  const markMs = Date.now() - (LONG ? WAIT_MS_MAX : 0);
+  const [, ofFault] = await Promise.all([pause(FAULT_MS), fault.meanwhile?.(site)]);
+  const gapMsMax = GAP_MS_MAX[fault.partial ? "partial" : "cut"];
+  const markMs = Date.now() - (LONG ? gapMsMax + WAIT_EXTRA_MS : 0);
   const alerts = () => site.parts.alerts.filter(({ atMs }) => atMs >= fromMs);
-  const alertOf = (name: string) => alerts().find(({ node }) => node === name);
   const check = async () => {
-    const evidence = await evidenceOf(site, load);
-    const isNamed = fault.named?.some((names) => names.every(alertOf)) ?? true;
+    const { ledger, jobs } = await evidenceOf(site, load);
+    const reachable = jobs.filter(({ kind }) => !fault.strands || kind !== "folder-cancelled");
     return [
-      ...broken("kinds stopped", stoppedKinds(evidence, markMs)),
-      ...fault.slows ? [] : checkStarted(evidence, markMs),
-      ...isNamed ? [] : [`no alert named ${fault.named?.join(" or ")}`],
+      ...broken("kinds stopped", stoppedKinds({ ledger, jobs }, markMs)),
+      ...fault.slows ? [] : checkStarted({ ledger, jobs: reachable }, markMs),
+      ...checkAlerts(alerts(), fault),
+      ...await sessions.checkLocks(),
+      ...await fault.check?.(site, alerts()) ?? [],
     ];
   };
-  const failures = await (LONG ? check() : untilNone(check));
+  const failures = [...ofFault ?? [], ...await (LONG ? check() : untilNone(check))];
   const toMs = Date.now();
-  const gaps = longestGaps(await evidenceOf(site, load), { fromMs, toMs });
-  const texts = (some: typeof gaps) => some.map(({ kind, ms }) => `${kind} ${seconds(ms)}`);
+  const evidence = await evidenceOf(site, load);
+  const gaps = longestGaps(evidence, { fromMs, toMs }).map(({ kind, ms }) => ({ id: kind, ms }));
+  const waits = longestWaits(evidence, toMs);
+  const texts = (some: typeof gaps) => some.map(({ id, ms }) => `${id} ${seconds(ms)}`);
+  const over = (some: typeof gaps, msMax: number) => texts(some.filter(({ ms }) => ms > msMax));
   if (LONG && !fault.slows) {
     failures.push(
-      ...broken("kinds paused too long", texts(gaps.filter(({ ms }) => ms > GAP_MS_MAX))),
+      ...broken("kinds paused too long", over(gaps, gapMsMax)),
+      ...broken("waited too long", over(waits, gapMsMax + WAIT_EXTRA_MS)),
     );
   }
-  const named = alerts().filter((alert) => alert === alertOf(alert.node))
-    .map(({ node, atMs }) => `${node} after ${seconds(atMs - fromMs)}`);
+  const named = [...Map.groupBy(alerts(), ({ node }) => node).values()].map((all) => {
+    const { message, atMs } = all[0] as Alert;
+    return `${all.length}×, first after ${seconds(atMs - fromMs)}: "${message}"`;
+  });
   const figures = [
     `${seconds(toMs - fromMs)} from ${new Date(fromMs).toISOString().slice(11, 19)}`,
     `${load.jobs.length} jobs`,
     `longest gaps: ${texts(gaps.slice(0, 3)).join(", ")}`,
+    `longest wait: ${texts(waits.slice(0, 1))}`,
     `alerts: ${named.join(", ") || "none"}`,
   ];
-  return { failures, figures: figures.join("; ") };
+  return { failures, figures };
 }
 
 /** Waits until the jobs of a stopped load have ended and each schedule has fired, and judges all that has happened. */

@@ -5,22 +5,52 @@
 import { SESSION_TTL_MS } from "../../runtime/limits.ts";
 import { pause } from "../support/eventually.ts";
 import { LONG, NODE_NAMES } from "../support/test_length.ts";
-import { A, B, C, NEWCOMER, PEER_PORT, type Site, STRAY } from "./site.ts";
+import type { Breakage } from "../support/test_network.ts";
+import type { Diagnosis } from "./judge.ts";
+import { loseTail } from "./lost_tail.ts";
+import {
+  A,
+  type Alert,
+  B,
+  BALANCER,
+  C,
+  NEWCOMER,
+  type NodeOptions,
+  PEER_PORT,
+  type Site,
+  STORE,
+  STRAY,
+} from "./site.ts";
 
-/** Nodes that a fault has started are stopped after it. */
-export interface Fault {
-  /** Alerts must name all nodes of one of these sets. */
-  readonly named?: readonly (readonly string[])[];
+/** After a fault, the network is mended, and a node on {@link NEWCOMER} is stopped. */
+export interface Fault extends Diagnosis {
   /** A further member, which joins before it. */
-  readonly fourth?: string;
+  readonly fourth?: NodeOptions;
+  /** Some packets still pass, so it may take longer to find. */
+  readonly partial?: boolean;
   /** Jobs only have to go on, at any pace. */
   readonly slows?: boolean;
+  /** No node may be excluded, and no job repeated. */
+  readonly harmless?: boolean;
+  /** A node loses the store, so the jobs that run on it hear of no cancellation. */
+  readonly strands?: boolean;
+  /** Waits for the moment at which it begins. */
+  readonly prepare?: (site: Site) => Promise<void>;
   readonly begin?: (site: Site) => unknown;
-  /** It lasts at least until this is done. */
-  readonly meanwhile?: (site: Site) => Promise<void>;
+  /** It lasts at least until this is done. It may return a line for each rule that is broken. */
+  readonly meanwhile?: (site: Site) => Promise<string[] | void>;
+  /** Returns a line for each thing that must happen during the fault, and hasn't yet. */
+  readonly check?: (site: Site, alerts: readonly Alert[]) => Promise<string[]>;
   readonly end?: (site: Site) => unknown;
 }
 
+const SMALL_ONLY: Breakage = { kind: "small-only" };
+const LOSSY: Breakage = { kind: "lossy", percent: 30 };
+const REFUSING: Breakage = { kind: "refusing" };
+/** The links of the node on {@link A}, and how an alert names them. */
+const TO_PEERS = { others: [B, C], cause: /\b[bc]\b/ };
+const TO_STORE = { others: [STORE], cause: /the store/, strands: true };
+const TO_WORKERS = { others: [BALANCER], cause: /workers|load balancer/ };
 /** Between the things that happen during a fault, ms. */
 const CALM_MS = LONG ? 12_000 : 2_000;
 
@@ -30,7 +60,6 @@ export const FAULTS = {
   "one-way": {
     named: [["a"], ["c"]],
     begin: ({ parts }) => parts.network.closePort(A, { port: PEER_PORT, from: C }),
-    end: ({ parts }) => parts.network.openPorts(A),
   },
   "closed-port": {
     named: [["closed"]],
@@ -39,36 +68,33 @@ export const FAULTS = {
       await site.launch(NEWCOMER, { name: "closed" });
     },
     meanwhile: (site) => restart(site, B),
-    end: ({ parts }) => parts.network.openPorts(NEWCOMER),
   },
   "one-node": { named: [["a"]], ...cut([A], [B, C]) },
   "stray-key": stray({ name: "a" }, A),
   "stray-alone": stray({ name: "laptop", alone: true }, C),
-  "two-halves": { named: [["a", "b"], ["c", "d"]], fourth: "d", ...cut([A, B], [C, NEWCOMER]) },
+  "two-halves": {
+    named: [["a", "b"], ["c", "d"]],
+    fourth: { name: "d" },
+    ...cut([A, B], [C, NEWCOMER]),
+  },
   "cut-off": {
     named: [["a"]],
-    begin({ parts: { store, machines, network } }) {
-      store.refuses = (address) => address === machines[A]?.address;
-      return network.cut([A], [B, C]);
-    },
-    end({ parts: { store, network } }) {
-      store.refuses = undefined;
-      return network.heal([A], [B, C]);
+    cause: TO_STORE.cause,
+    strands: true,
+    async begin({ parts: { network } }) {
+      await network.break([[A], [STORE]], REFUSING);
+      await network.break([[A], [B, C]], { kind: "silent" });
     },
   },
   "store-outage": {
     slows: true,
-    async meanwhile({ parts: { store } }) {
-      store.refuses = () => true;
+    async meanwhile({ parts: { network } }) {
+      await network.break([[A, B, C], [STORE]], REFUSING);
       await pause(20_000);
-      store.refuses = undefined;
+      await network.mend();
     },
   },
-  "slow-store": {
-    slows: true,
-    begin: ({ parts }) => parts.store.delayMs = 600,
-    end: ({ parts }) => parts.store.delayMs = 0,
-  },
+  "slow-store": { slows: true, begin: ({ parts }) => parts.network.delay([STORE], 300) },
   "clock-ahead": {
     named: [["ahead"]],
     async begin(site) {
@@ -85,9 +111,29 @@ export const FAULTS = {
     begin: (site) => site.setClock(B, "an hour ahead"),
     end: (site) => site.setClock(B, "right"),
   },
+  "mtu-peers": halfBroken(TO_PEERS, SMALL_ONLY),
+  "mtu-store": halfBroken(TO_STORE, SMALL_ONLY),
+  "mtu-workers": halfBroken(TO_WORKERS, SMALL_ONLY),
+  "loss-peers": halfBroken(TO_PEERS, LOSSY),
+  "loss-store": halfBroken(TO_STORE, LOSSY),
+  "loss-workers": halfBroken(TO_WORKERS, LOSSY),
+  "lost-tail": {
+    named: [["c"]],
+    cause: /is down/,
+    strands: true,
+    prepare: (site) => loseTail(site, C),
+    begin: (site) => site.vanish(C),
+    end: (site) => site.nodes.has(C) || site.launch(C, { name: "c" }),
+  },
 } satisfies Record<string, Fault>;
 
 export type FaultName = keyof typeof FAULTS;
+
+/** Cuts, dropped large packets and loss. */
+export const LINK_FAULTS: readonly FaultName[] = [
+  ...["one-link", "one-node", "cut-off", "lost-tail"] as const,
+  ...["mtu-peers", "mtu-store", "mtu-workers", "loss-peers", "loss-store", "loss-workers"] as const,
+];
 
 function cut(ones: readonly number[], others: readonly number[]): Fault {
   return {
@@ -96,8 +142,20 @@ function cut(ones: readonly number[], others: readonly number[]): Fault {
   };
 }
 
+function halfBroken(
+  { others, ...link }: Fault & { readonly others: readonly number[] },
+  breakage: Breakage,
+): Fault {
+  return {
+    ...link,
+    named: [["a"]],
+    partial: true,
+    begin: ({ parts }) => parts.network.break([[A], others], breakage),
+  };
+}
+
 /** The stray sees all members' sessions lapse, and then the shards of one member become free. */
-function stray(node: Parameters<Site["launch"]>[1], restarted: number): Fault {
+function stray(node: NodeOptions, restarted: number): Fault {
   return {
     named: [[node.name]],
     begin: (site) => site.launch(STRAY, node),

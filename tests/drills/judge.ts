@@ -13,6 +13,7 @@ import {
   STEADY_KINDS,
   type Submitted,
 } from "./load.ts";
+import type { Alert } from "./site.ts";
 
 /** A handler notes its start later than the limiter counted it, so starts may be this much closer than their rate. */
 const RATE_SLACK_MS = 1_000;
@@ -21,6 +22,14 @@ const EXAMPLES = 3;
 export interface Evidence {
   readonly ledger: readonly Entry[];
   readonly jobs: readonly Submitted[];
+}
+
+/** What the alerts must say. */
+export interface Diagnosis {
+  /** Alerts must name all nodes of one of these sets. */
+  readonly named?: readonly (readonly string[])[];
+  /** Their messages must match this. */
+  readonly cause?: RegExp;
 }
 
 /** For each kind, the longest time without a start, less a schedule's period; the longest first. */
@@ -49,6 +58,35 @@ export function checkStarted({ ledger, jobs }: Evidence, dueByMs: number): strin
     (isCancelled(job) ? !job.cancelledMs || last.get(job.id) === "start" : !last.has(job.id))
   );
   return broken("stood still", standing.map(({ id }) => id));
+}
+
+/** How long each job has waited for its first start, or waits at `nowMs`; the longest first. */
+export function longestWaits(
+  { ledger, jobs }: Evidence,
+  nowMs: number,
+): { readonly id: string; readonly ms: number }[] {
+  const firstMs = new Map(ledger.toReversed().map(({ id, atMs }) => [id, atMs]));
+  return jobs.filter((job) => !isCancelled(job))
+    .map(({ id, dueMs }) => ({ id, ms: (firstMs.get(id) ?? nowMs) - dueMs }))
+    .sort((one, other) => other.ms - one.ms);
+}
+
+/** No job needed a second attempt. */
+export function checkRepeats({ ledger }: Evidence): string[] {
+  const starts = ledger.filter(({ what }) => what === "start");
+  const first = new Map(starts.toReversed().map((start) => [start.id, start]));
+  const repeated = starts.filter((start) => start.attempt > 1 || first.get(start.id) !== start);
+  return broken("were repeated", repeated.map(textOf));
+}
+
+/** Alerts name all nodes of one of the sets, each with a message that gives the cause. */
+export function checkAlerts(alerts: readonly Alert[], { named, cause = /./ }: Diagnosis): string[] {
+  const isNamed = (name: string) => alerts.some(({ node }) => node === name);
+  const isExplained = (name: string) =>
+    alerts.some(({ node, message }) => node === name && cause.test(message));
+  if (named === undefined || named.some((names) => names.every(isExplained))) return [];
+  if (!named.some((names) => names.every(isNamed))) return [`no alert named ${named.join(" or ")}`];
+  return [`no alert about ${named.join(" or ")} gave the cause ${cause}`];
 }
 
 /** The jobs that should have run to their end, and haven't. */

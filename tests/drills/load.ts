@@ -21,9 +21,15 @@ const BURST = { jobs: LONG ? 8 : 4, everyTicks: 15 };
 /** Longer than a fault, and less than a wrong clock is ahead. */
 const FAR_MS = 30 * 60_000;
 const RETRY_MS = 1_000;
+/** At the usual pace, a request without an answer is sent again after this long, and may then reach another node. */
+const REQUEST_MS = 5_000;
+/** A large payload takes several packets. Its size varies, so that its last packet's does. */
+const PADDING_BYTES = { min: 4_000, spread: 1_000 };
 
 const SORTS = {
   plain: { ms: 0 },
+  /** Its payload and its result are padded. */
+  large: { ms: 0 },
   limited: { ms: 300 },
   rated: { ms: 0 },
   delayed: { ms: 0, delay: 2_000 },
@@ -38,7 +44,7 @@ const SORTS = {
 type Sort = keyof typeof SORTS;
 
 export const PLACES = ["worker", "folder"] as const;
-const STEADY_SORTS = ["plain", "limited", "rated", "delayed"] as const;
+const STEADY_SORTS = ["plain", "large", "limited", "rated", "delayed"] as const;
 export const STEADY_KINDS = [...kindsOf(STEADY_SORTS), "worker-once"];
 export const SCHEDULES = kindsOf(["schedule1", "schedule2", "schedule3"]);
 
@@ -150,7 +156,7 @@ export class Load implements AsyncDisposable {
       name: place,
       queue: kind,
       tags: [this.tag],
-      payload: { kind, ms },
+      payload: { kind, ms, ...sort === "large" && { padding: newPadding() } },
       ...options,
     };
     if (!await this.#send("/job", { json }) || !isCancelled(job)) return;
@@ -159,9 +165,18 @@ export class Load implements AsyncDisposable {
   }
 
   /** Repeats a request until it is acknowledged. After a lost answer, that is a 409. */
-  async #send(path: string, request: { method?: string; json?: unknown }): Promise<boolean> {
+  async #send(
+    path: string,
+    { method = "POST", json }: { method?: string; json?: unknown },
+  ): Promise<boolean> {
+    const content = json === undefined
+      ? {}
+      : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
     for (; !this.#over; await pause(RETRY_MS)) {
-      const answer = await this.site.client.send(path, request).catch(() => undefined);
+      const signal = AbortSignal.timeout(Math.round(REQUEST_MS / this.pace));
+      const answer = await this.site.client.request(path, { method, signal, ...content }).catch(
+        () => undefined,
+      );
       if (answer === undefined || answer.status >= 500) continue;
       if (answer.status < 300 || answer.status === 409) return true;
       this.refusals.push(`${path}: ${JSON.stringify(answer.body)}`);
@@ -174,6 +189,12 @@ export class Load implements AsyncDisposable {
 /** Tells whether the load cancels this job. */
 export function isCancelled({ sort }: Submitted): boolean {
   return sort === "cancelled" || sort === "far";
+}
+
+/** Random, so that no compression makes it small. */
+function newPadding(): string {
+  const length = PADDING_BYTES.min + Math.floor(Math.random() * PADDING_BYTES.spread);
+  return crypto.getRandomValues(new Uint8Array(length)).toBase64();
 }
 
 function kindsOf(sorts: readonly string[]): string[] {

@@ -1,3 +1,5 @@
 import { drillTest } from "./drill.ts";
 
-await drillTest("postgres", ["one-way", "closed-port", "one-node", "stray-alone", "clock-jump"]);
+await drillTest("postgres", {
+  short: ["closed-port", "stray-alone", "clock-jump", "mtu-store", "loss-store", "lost-tail"],
+});

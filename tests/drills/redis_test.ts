@@ -1,3 +1,5 @@
 import { drillTest } from "./drill.ts";
 
-await drillTest("redis", ["one-link", "stray-key", "two-halves", "slow-store", "clock-ahead"]);
+await drillTest("redis", {
+  short: ["stray-key", "two-halves", "slow-store", "clock-ahead", "mtu-workers"],
+});

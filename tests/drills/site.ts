@@ -1,5 +1,6 @@
 /**
- * Site: three nodes with a cluster key on machines of their own, with their store, balancer and webhook for alerts.
+ * Site: three nodes with a cluster key on machines of their own, with a webhook for alerts. The store and the balancer
+ * have a machine each, so that faults act on real connections. The workers reach the nodes only through the balancer.
  * Two more machines are free: one behind the balancer, and one that isn't.
  * @module
  */
@@ -13,24 +14,38 @@ import { NODE_NAMES } from "../support/test_length.ts";
 import { type TestMachine, TestNetwork } from "../support/test_network.ts";
 import { Workspace } from "../support/workspace.ts";
 import { startBalancer } from "./balancer.ts";
-import { ProxiedStore, type StoreName } from "./store.ts";
+import { startStore, type Store, type StoreName } from "./store.ts";
 
 export const PEER_PORT = 7_400;
-const HTTP_PORT = 8_080;
+export const HTTP_PORT = 8_080;
 /** The numbers of the machines. */
-export const [A, B, C, NEWCOMER, STRAY] = [0, 1, 2, 3, 4] as const;
+export const [A, B, C, NEWCOMER, STRAY, STORE, BALANCER] = [0, 1, 2, 3, 4, 5, 6] as const;
 const HOUR_MS = 3_600_000;
 const WARNINGS_SHOWN = 12;
+
+/** A firing alert. */
+export interface Alert {
+  readonly node: string;
+  readonly message: string;
+  readonly atMs: number;
+}
+
+export interface NodeOptions {
+  readonly name: string;
+  /** It has `--peer none`. */
+  readonly alone?: boolean;
+  /** It listens on all addresses of its machine, and finds out which one to advertise. */
+  readonly anyAddress?: boolean;
+}
 
 interface Parts {
   readonly network: TestNetwork;
   readonly machines: readonly TestMachine[];
-  readonly store: ProxiedStore;
+  readonly store: Store;
   readonly workspace: Workspace;
   /** The balancer's. */
   readonly url: string;
-  /** The node that each firing alert has named. */
-  readonly alerts: { readonly node: string; readonly atMs: number }[];
+  readonly alerts: Alert[];
   /** See `LaunchOptions`. */
   source: string | undefined;
 }
@@ -49,19 +64,21 @@ export class Site implements AsyncDisposable {
     await using undo = new AsyncDisposableStack();
     const cleanUp = undo.use(new AsyncDisposableStack());
     const network = cleanUp.use(await TestNetwork.create({ sideBySide: true }));
-    const machines = await Array.fromAsync({ length: STRAY + 1 }, () => network.add());
-    const store = cleanUp.use(await ProxiedStore.start(storeName, network.gateway));
+    const machines = await Array.fromAsync({ length: BALANCER + 1 }, () => network.add());
+    const store = cleanUp.use(await startStore(storeName, machines[STORE] as TestMachine));
     const alerts: Parts["alerts"] = [];
     const at = { hostname: network.gateway, port: 0, onListen() {} };
     const webhook = cleanUp.use(Deno.serve(at, async (request) => {
-      const { status, labels } = (await request.json()).data;
-      if (status === "firing") alerts.push({ node: labels.node, atMs: Date.now() });
+      const { status, labels, last } = (await request.json()).data;
+      const alert = { node: labels.node, message: last.message, atMs: Date.now() };
+      if (status === "firing") alerts.push(alert);
       return new Response("ok");
     }));
     const workspace = cleanUp.use(await Workspace.create({ inline: ["drill"] }));
     await writeFiles(workspace, `http://${network.gateway}:${webhook.addr.port}/`);
     const servers = machines.slice(0, STRAY).map(({ address }) => `${address}:${HTTP_PORT}`);
-    const { url } = cleanUp.use(await startBalancer(workspace.path("haproxy.cfg"), servers));
+    const balancer = { machine: machines[BALANCER] as TestMachine, servers };
+    const { url } = cleanUp.use(await startBalancer(workspace.path("haproxy.cfg"), balancer));
     const site = new Site({ network, machines, store, workspace, url, alerts, source }, cleanUp);
     for (const machine of machines.keys()) site.setClock(machine, "right");
     await Promise.all(NODE_NAMES.map((name, machine) => site.launch(machine, { name })));
@@ -77,10 +94,11 @@ export class Site implements AsyncDisposable {
   /** Starts a node, and waits until it listens. That on {@link STRAY} has another key and its own handler code. */
   async launch(
     machine: number,
-    { name, alone }: { readonly name: string; readonly alone?: boolean },
+    { name, alone, anyAddress }: NodeOptions,
   ): Promise<void> {
     const { machines, workspace, store, source } = this.parts;
-    const { address, through } = machines[machine] as TestMachine;
+    const { address: own, through } = machines[machine] as TestMachine;
+    const address = anyAddress ? "0.0.0.0" : own;
     const process = workspace.launch({
       store: store.url,
       http: false,
@@ -103,6 +121,14 @@ export class Site implements AsyncDisposable {
   /** Ends a machine's node with SIGTERM. */
   async stop(machine: number): Promise<void> {
     await this.nodes.get(machine)?.process.end();
+    this.nodes.delete(machine);
+  }
+
+  /** Cuts a machine off from all others, and kills its node, as a power failure does. */
+  async vanish(machine: number): Promise<void> {
+    const others = [...this.parts.machines.keys()].filter((other) => other !== machine);
+    await this.parts.network.break([[machine], others], { kind: "silent" });
+    await this.nodes.get(machine)?.process.end("SIGKILL");
     this.nodes.delete(machine);
   }
 
@@ -191,6 +217,7 @@ async function writeFiles(workspace: Workspace, url: string): Promise<void> {
   await Deno.rename(workspace.path("cluster.json"), workspace.path("stray.json"));
   await workspace.configure({
     security: await securityWith("cluster.key"),
+    executors: { http: { allowPrivate: true } },
     alerts: {
       channels: { ops: { type: "webhook", url, allowPrivate: true } },
       rules: [{ on: ["node.lost"], channels: ["ops"], throttle: "1s" }],

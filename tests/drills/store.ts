@@ -1,72 +1,25 @@
 /**
- * ProxiedStore: a Redis or a PostgreSQL behind a proxy, which counts the calls and can delay the answers.
+ * Store: a site's store, whose servers all run on one machine.
  * @module
  */
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { pause } from "../support/eventually.ts";
+import { MongoProcess } from "../support/mongo_process.ts";
 import { PostgresProcess } from "../support/postgres_process.ts";
 import { RedisProcess } from "../support/redis_process.ts";
+import { RedisWithSentinel } from "../support/redis_with_sentinel.ts";
+import type { TestMachine } from "../support/test_network.ts";
 
-export const STORES = ["redis", "postgres"] as const;
-export type StoreName = typeof STORES[number];
+export type StoreName = "redis" | "postgres" | "mongodb" | "sentinel";
+export type Store = RedisProcess | PostgresProcess | MongoProcess | RedisWithSentinel;
 
-/** Begins each command to Redis. */
-const COMMAND = /\*\d+\r\n\$/;
-/** Ends each answer of PostgreSQL. */
-const READY = "Z\0\0\0\x05";
-
-export class ProxiedStore implements AsyncDisposable {
-  delayMs = 0;
-  /** Chooses the machines whose connections are closed. */
-  refuses: ((address: string | undefined) => boolean) | undefined;
-  calls = 0;
-  /** By the nodes. */
-  sentBytes = 0;
-  readBytes = 0;
-  readonly #proxy = createServer({ noDelay: true }, (near) => this.#serve(near));
-
-  private constructor(private readonly server: RedisProcess | PostgresProcess) {}
-
-  /** `address`: the one of this computer on which the proxy listens. */
-  static async start(name: StoreName, address = "127.0.0.1"): Promise<ProxiedStore> {
-    const server = await (name === "redis" ? RedisProcess : PostgresProcess).start();
-    const store = new ProxiedStore(server);
-    await once(store.#proxy.listen(0, address), "listening");
-    return store;
-  }
-
-  /** The value for `--store`. */
-  get url(): string {
-    const { address, port } = this.#proxy.address() as AddressInfo;
-    return this.server.url.replace(`127.0.0.1:${this.server.port}`, `${address}:${port}`);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.server[Symbol.asyncDispose]();
-    await once(this.#proxy.close(), "close");
-  }
-
-  #serve(near: Socket): void {
-    const far = connect({ host: "127.0.0.1", port: this.server.port, noDelay: true });
-    let passed: Promise<unknown> = Promise.resolve();
-    near.on("data", (bytes) => {
-      if (this.refuses?.(near.remoteAddress)) return void near.destroy();
-      this.#count(bytes, this.server instanceof RedisProcess ? COMMAND : undefined);
-      this.sentBytes += bytes.length;
-      far.write(bytes);
-    });
-    far.on("data", (bytes) => {
-      this.#count(bytes, this.server instanceof RedisProcess ? undefined : READY);
-      this.readBytes += bytes.length;
-      const due = this.delayMs > 0 && pause(this.delayMs);
-      passed = Promise.all([passed, due]).then(() => near.write(bytes));
-    });
-    near.on("error", () => {}).on("close", () => far.destroy());
-    far.on("error", () => {}).on("close", () => passed.then(() => near.destroy()));
-  }
-
-  #count(bytes: Uint8Array, call: RegExp | string | undefined): void {
-    if (call !== undefined) this.calls += new TextDecoder().decode(bytes).split(call).length - 1;
+export function startStore(name: StoreName, machine: TestMachine): Promise<Store> {
+  switch (name) {
+    case "redis":
+      return RedisProcess.start([], machine);
+    case "postgres":
+      return PostgresProcess.start({ machine });
+    case "mongodb":
+      return MongoProcess.start([], { machine });
+    case "sentinel":
+      return RedisWithSentinel.start({ machine });
   }
 }

@@ -7,10 +7,12 @@ import type { HandlerContext } from "orrery";
 export interface Work {
   readonly kind: string;
   readonly ms: number;
+  /** Makes the payload large, and the result, which repeats it. */
+  readonly padding?: string;
 }
 
 /** A line of the ledger, as JSON. */
-export interface Entry extends Work {
+export interface Entry extends Omit<Work, "padding"> {
   readonly what: "start" | "end" | "abort";
   readonly id: string;
   readonly attempt: number;
@@ -27,7 +29,10 @@ export default {
 };
 
 export function recordedRun({ by, file }: { readonly by: string; readonly file: string }) {
-  return async ({ jobId: id, attempt, scheduledFor, signal }: HandlerContext, work: Work) => {
+  return async (
+    { jobId: id, attempt, scheduledFor, signal }: HandlerContext,
+    { padding, ...work }: Work,
+  ) => {
     const note = (what: Entry["what"]) => {
       const times = { dueMs: scheduledFor.getTime(), atMs: Date.now() };
       const entry: Entry = { ...work, ...times, what, id, attempt, by };
@@ -42,5 +47,6 @@ export function recordedRun({ by, file }: { readonly by: string; readonly file: 
     }
     note(signal.aborted ? "abort" : "end");
     signal.throwIfAborted();
+    return padding;
   };
 }

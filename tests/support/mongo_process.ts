@@ -6,6 +6,7 @@ import { freePort } from "../../bench/harness/redis.ts";
 import { type Document, MongoClient } from "../../runtime/store/mongodb/deps.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
+import { type TestMachine, THIS_COMPUTER } from "./test_network.ts";
 
 /** Tests that need a server are skipped without one. */
 export const HAS_MONGODB: boolean = isInstalled("mongod");
@@ -17,10 +18,12 @@ const SET_NAME = "rs0";
 
 type FailMode = "once" | "alwaysOn" | "off";
 
-/** Where a server keeps its data. */
+/** Where a server runs, and keeps its data. */
 interface Place {
   /** Absent: the system's temporary folder, which may be in memory. */
   readonly parent?: string;
+  /** Absent: this computer's loopback. */
+  readonly machine?: TestMachine;
 }
 
 /** A running or dead server. */
@@ -32,6 +35,7 @@ export class MongoProcess implements AsyncDisposable {
     readonly port: number,
     private readonly dir: string,
     private args: readonly string[],
+    private readonly machine: TestMachine,
   ) {
     this.#child = this.#launch();
   }
@@ -39,7 +43,7 @@ export class MongoProcess implements AsyncDisposable {
   /** Starts a standalone server, and waits until it answers. */
   static async standalone(
     more: readonly string[] = [],
-    { parent }: Place = {},
+    { parent, machine = THIS_COMPUTER }: Place = {},
   ): Promise<MongoProcess> {
     const port = freePort();
     const dir = await Deno.makeTempDir({
@@ -47,11 +51,11 @@ export class MongoProcess implements AsyncDisposable {
       ...(parent && { dir: parent }),
     });
     const server = new MongoProcess(port, dir, [
-      ...["--port", `${port}`, "--bind_ip", "127.0.0.1", "--nounixsocket", "--dbpath", dir],
+      ...["--port", `${port}`, "--bind_ip", machine.address, "--nounixsocket", "--dbpath", dir],
       ...["--wiredTigerCacheSizeGB", "0.5"],
       ...["--setParameter", "diagnosticDataCollectionEnabled=false"],
       ...more,
-    ]);
+    ], machine);
     await server.#answering();
     return server;
   }
@@ -73,7 +77,7 @@ export class MongoProcess implements AsyncDisposable {
   }
 
   get host(): string {
-    return `127.0.0.1:${this.port}`;
+    return `${this.machine.address}:${this.port}`;
   }
 
   /** The value for `--store`. */
@@ -144,8 +148,10 @@ export class MongoProcess implements AsyncDisposable {
   }
 
   #launch(): Deno.ChildProcess {
-    const args = [...this.args, "--logpath", `${this.dir}/log`, "--logappend"];
-    const child = new Deno.Command("mongod", { args, stdin: "null", stdout: "null" }).spawn();
+    const log = ["--logpath", `${this.dir}/log`, "--logappend"];
+    const [command, ...args] = [...this.machine.through, "mongod", ...this.args, ...log];
+    const child = new Deno.Command(command as string, { args, stdin: "null", stdout: "null" })
+      .spawn();
     this.#hasEnded = false;
     void child.status.then(() => this.#hasEnded = true);
     return child;
@@ -156,7 +162,7 @@ export class MongoProcess implements AsyncDisposable {
       if (this.#hasEnded) {
         throw new Error(`mongod has ended:\n${await Deno.readTextFile(`${this.dir}/log`)}`);
       }
-      const connection = await Deno.connect({ hostname: "127.0.0.1", port: this.port })
+      const connection = await Deno.connect({ hostname: this.machine.address, port: this.port })
         .catch(() => undefined);
       connection?.close();
       return connection;

@@ -12,6 +12,7 @@ import type { KeyPairFiles } from "../../runtime/files/credentials_driver.ts";
 import { Client, type PgClient } from "../../runtime/store/postgres/deps.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { eventually } from "./eventually.ts";
+import { type TestMachine, THIS_COMPUTER } from "./test_network.ts";
 
 /** Tests of the store are skipped without these. */
 export const HAS_POSTGRES = isInstalled("pg_ctlcluster") && isInstalled("pgbouncer");
@@ -32,6 +33,8 @@ export interface PostgresOptions {
   readonly tls?: KeyPairFiles & { readonly caFile: string };
   /** Lines of pg_hba.conf that go before the rule that `app` logs in with its password. */
   readonly access?: readonly string[];
+  /** Where it runs. Absent: on this computer's loopback. */
+  readonly machine?: TestMachine;
 }
 
 /** A running or dead server. */
@@ -39,20 +42,25 @@ export class PostgresProcess implements AsyncDisposable {
   #child: Deno.ChildProcess | undefined;
   #schemas = 0;
 
-  private constructor(readonly port: number, private readonly dir: string) {}
+  private constructor(
+    readonly port: number,
+    private readonly dir: string,
+    private readonly machine = THIS_COMPUTER,
+  ) {}
 
   /** Starts one, and waits until it answers. */
   static async start(
-    { settings, tls, access = [] }: PostgresOptions = {},
+    { settings, tls, access = [], machine = THIS_COMPUTER }: PostgresOptions = {},
   ): Promise<PostgresProcess> {
-    const server = new PostgresProcess(freePort(), await serverFolder("orrery-postgres-"));
+    const server = new PostgresProcess(freePort(), await serverFolder("orrery-postgres-"), machine);
+    const clients = machine === THIS_COMPUTER ? "127.0.0.1/32" : "samenet";
     await server.#initialize();
     await server.#write(
       "pg_hba.conf",
       [
-        "host all,replication postgres 127.0.0.1/32 trust",
+        `host all,replication postgres ${clients} trust`,
         ...access,
-        "host all all 127.0.0.1/32 scram-sha-256",
+        `host all all ${clients} scram-sha-256`,
       ].join("\n"),
     );
     if (tls !== undefined) {
@@ -62,7 +70,7 @@ export class PostgresProcess implements AsyncDisposable {
       }
     }
     const all = {
-      listen_addresses: "127.0.0.1",
+      listen_addresses: machine.address,
       unix_socket_directories: "",
       dynamic_shared_memory_type: "mmap",
       fsync: "off",
@@ -80,7 +88,7 @@ export class PostgresProcess implements AsyncDisposable {
 
   /** The value for `--store`. */
   get url(): string {
-    return `postgres://app:${APP_PASSWORD}@127.0.0.1:${this.port}/app`;
+    return `postgres://app:${APP_PASSWORD}@${this.machine.address}:${this.port}/app`;
   }
 
   /** The postmaster's. */
@@ -100,7 +108,12 @@ export class PostgresProcess implements AsyncDisposable {
 
   /** A connection of the superuser, which the caller ends. */
   async connect(database = "app"): Promise<PgClient> {
-    const client = new Client({ host: "127.0.0.1", port: this.port, user: "postgres", database });
+    const client = new Client({
+      host: this.machine.address,
+      port: this.port,
+      user: "postgres",
+      database,
+    });
     client.on("error", () => {});
     await client.connect();
     return client;
@@ -211,12 +224,19 @@ export class PostgresProcess implements AsyncDisposable {
   }
 
   #launch(): void {
-    const child = this.#child = new Deno.Command("sh", {
-      args: ["-c", 'exec "$0" -D data -p "$1" 2>>log', program("postgres"), `${this.port}`],
+    const { through } = this.machine;
+    // Only root may enter a machine, so the user changes afterwards.
+    const asServer = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups"];
+    const [command, ...args] = [
+      ...through.length > 0 ? [...through, ...asServer] : [],
+      ...["sh", "-c", 'exec "$0" -D data -p "$1" 2>>log', program("postgres"), `${this.port}`],
+    ];
+    const child = this.#child = new Deno.Command(command as string, {
+      args,
       cwd: this.dir,
       stdin: "null",
       stdout: "null",
-      ...SERVER_USER,
+      ...through.length === 0 && SERVER_USER,
     }).spawn();
     void child.status.then(() => {
       if (this.#child === child) this.#child = undefined;

@@ -7,6 +7,7 @@
  */
 import { freePort } from "../../bench/harness/redis.ts";
 import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
+import { type TestMachine, THIS_COMPUTER } from "./test_network.ts";
 
 /** A running or dead server. */
 export class RedisProcess implements AsyncDisposable {
@@ -16,43 +17,54 @@ export class RedisProcess implements AsyncDisposable {
     readonly port: number,
     private readonly dir: string,
     private readonly args: readonly string[],
+    private readonly machine: TestMachine,
   ) {
     this.#child = this.#launch();
   }
 
   /** Starts one and waits until it answers. Rejects with the remedy when it is not installed. */
-  static async start(more: readonly string[] = []): Promise<RedisProcess> {
+  static async start(more: readonly string[] = [], machine = THIS_COMPUTER): Promise<RedisProcess> {
     const port = freePort();
     const dir = await Deno.makeTempDir({ prefix: "orrery-redis-" });
-    const settings = ["--port", `${port}`, "--bind", "127.0.0.1", "--dir", dir, "--save", ""];
+    const settings = ["--port", `${port}`, "--bind", machine.address, "--dir", dir, "--save", ""];
+    if (machine !== THIS_COMPUTER) settings.push("--protected-mode", "no");
     const durable = ["--appendonly", "yes", "--appendfsync", "no"];
-    const redis = new RedisProcess(port, dir, [...settings, ...durable, ...more]);
+    const redis = new RedisProcess(port, dir, [...settings, ...durable, ...more], machine);
     await redis.#answering();
     return redis;
   }
 
   /** Starts a Sentinel that watches the primary at `primaryPort` as `jobs`, with a quorum of one. It is patient with a silent one. */
-  static async sentinel(primaryPort: number, more: readonly string[] = []): Promise<RedisProcess> {
+  static async sentinel(
+    primaryPort: number,
+    more: readonly string[] = [],
+    machine = THIS_COMPUTER,
+  ): Promise<RedisProcess> {
     const port = freePort();
     const dir = await Deno.makeTempDir({ prefix: "orrery-sentinel-" });
     await Deno.writeTextFile(
       `${dir}/sentinel.conf`,
       `port ${port}
-bind 127.0.0.1
+bind ${machine.address}
 dir ${dir}
-sentinel monitor jobs 127.0.0.1 ${primaryPort} 1
+sentinel monitor jobs ${machine.address} ${primaryPort} 1
 sentinel down-after-milliseconds jobs ${HANGS_AFTER_MS}
 sentinel failover-timeout jobs 3000
 `,
     );
-    const redis = new RedisProcess(port, dir, [`${dir}/sentinel.conf`, "--sentinel", ...more]);
+    const redis = new RedisProcess(
+      port,
+      dir,
+      [`${dir}/sentinel.conf`, "--sentinel", ...more],
+      machine,
+    );
     await redis.#answering();
     return redis;
   }
 
   /** The value for `--store`. */
   get url(): string {
-    return `redis://127.0.0.1:${this.port}`;
+    return `redis://${this.machine.address}:${this.port}`;
   }
 
   get pid(): number {
@@ -98,9 +110,10 @@ sentinel failover-timeout jobs 3000
   }
 
   #launch(): Deno.ChildProcess {
+    const [command, ...args] = [...this.machine.through, "redis-server", ...this.args];
     try {
-      return new Deno.Command("redis-server", {
-        args: [...this.args],
+      return new Deno.Command(command as string, {
+        args,
         stdin: "null",
         stdout: "null",
         stderr: "null",
@@ -111,7 +124,7 @@ sentinel failover-timeout jobs 3000
   }
 
   async #ask(command: string): Promise<string> {
-    using connection = await Deno.connect({ hostname: "127.0.0.1", port: this.port });
+    using connection = await Deno.connect({ hostname: this.machine.address, port: this.port });
     await connection.write(new TextEncoder().encode(`${command}\r\n`));
     const buffer = new Uint8Array(4_096);
     const count = await connection.read(buffer) ?? 0;

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
+import { THIS_COMPUTER } from "./test_network.ts";
 
 const COPY_AT_ONCE = ["--repl-diskless-sync-delay", "0"];
 
@@ -17,14 +18,16 @@ export class RedisWithSentinel implements AsyncDisposable {
 
   /** Starts them and waits until all know of each other. */
   static async start(
-    { replicas: length = 1, sentinels: count = 1 } = {},
+    { replicas: length = 1, sentinels: count = 1, machine = THIS_COMPUTER } = {},
   ): Promise<RedisWithSentinel> {
-    const primary = await RedisProcess.start(COPY_AT_ONCE);
-    const following = [...COPY_AT_ONCE, "--replicaof", `127.0.0.1 ${primary.port}`];
-    const replicas = await Promise.all(Array.from({ length }, () => RedisProcess.start(following)));
+    const primary = await RedisProcess.start(COPY_AT_ONCE, machine);
+    const following = [...COPY_AT_ONCE, "--replicaof", `${machine.address} ${primary.port}`];
+    const replicas = await Promise.all(
+      Array.from({ length }, () => RedisProcess.start(following, machine)),
+    );
     await Promise.all(replicas.map(untilReplicated));
     const sentinels = await Promise.all(
-      Array.from({ length: count }, () => RedisProcess.sentinel(primary.port)),
+      Array.from({ length: count }, () => RedisProcess.sentinel(primary.port, [], machine)),
     );
     // A Sentinel that doesn't know a replica can't promote it.
     const all = `slaves=${length},sentinels=${count}`;
@@ -38,7 +41,7 @@ export class RedisWithSentinel implements AsyncDisposable {
 
   /** The value for `--store`. */
   get url(): string {
-    return `redis-sentinel://${this.sentinels.map(({ port }) => `127.0.0.1:${port}`)}/jobs`;
+    return `redis-sentinel://${this.sentinels.map(({ url }) => new URL(url).host)}/jobs`;
   }
 
   /** It leads the failovers; the others learn of them later. */

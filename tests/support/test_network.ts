@@ -1,11 +1,14 @@
 /**
- * TestNetwork: a network for one test, in which machines can be disconnected from each other.
+ * TestNetwork: a network for one test, in which the links between machines can break, whole or in part.
  *
  * Each machine is a network namespace on one bridge of this computer. Two of them are disconnected by giving each a
  * wrong hardware address of the other: packets are lost without an error. Needs Linux, root and `ip` (iproute2); {@link
- * hasTestNetwork} tells whether they are there. Firewall rules also need `nft` (nftables).
+ * hasTestNetwork} tells whether they are there. Firewall rules also need `nft` (nftables), and
+ * delays need `vde_switch` and `wirefilter`.
  * @module
  */
+import { ip } from "./ip_command.ts";
+import { delayPackets } from "./link_delay.ts";
 import { lockNetwork } from "./network_lock.ts";
 
 /** A machine of the network. */
@@ -15,6 +18,18 @@ export interface TestMachine {
   readonly through: readonly string[];
 }
 
+/** The place of servers that a test puts on no machine. */
+export const THIS_COMPUTER: TestMachine = { address: "127.0.0.1", through: [] };
+
+/** What a broken link does with packets. */
+export type Breakage =
+  | { readonly kind: "silent" }
+  /** It answers them by closing their connection. */
+  | { readonly kind: "refusing" }
+  /** It drops the large ones, as a tunnel with a wrong MTU does. */
+  | { readonly kind: "small-only" }
+  | { readonly kind: "lossy"; readonly percent: number };
+
 export interface NetworkOptions {
   /** True: it may exist beside others of its kind. Only for suites without a browser; see `lockNetwork`. */
   readonly sideBySide?: boolean;
@@ -22,10 +37,15 @@ export interface NetworkOptions {
 
 const NOBODYS_HARDWARE = "02:00:00:00:00:00";
 const SUBNETS = 250;
+/** Has an interface send packets of a real size, so that rules see each. */
+const SINGLE_PACKETS = "gso_max_segs 1";
+/** Added to the last number of a machine's address when it changes. */
+const OTHER_ADDRESS = 100;
 
 export class TestNetwork implements AsyncDisposable {
   readonly #machines: string[] = [];
   readonly #bridge: string;
+  #delays = new AsyncDisposableStack();
   /** Short, because names of network interfaces have at most 15 characters. */
   readonly #name = `or${crypto.randomUUID().slice(0, 8)}`;
   readonly #subnet: string;
@@ -61,7 +81,7 @@ export class TestNetwork implements AsyncDisposable {
     await ip(`link add ${name} type veth peer name eth0 netns ${name}`);
     await ip(`link set ${name} master ${this.#bridge} up`);
     await ip(`-n ${name} addr add ${address}/24 dev eth0`);
-    await ip(`-n ${name} link set eth0 up`);
+    await ip(`-n ${name} link set eth0 up ${SINGLE_PACKETS}`);
     await ip(`-n ${name} link set lo up`);
     if (unreachable) await ip(`-n ${name} addr add ${unreachable}/32 dev lo`);
     return { address, through: ["ip", "netns", "exec", name] };
@@ -87,22 +107,105 @@ export class TestNetwork implements AsyncDisposable {
     { port, from }: { readonly port: number; readonly from?: number },
   ): Promise<void> {
     const source = from === undefined ? "iif eth0" : `ip saddr ${this.#addressOf(from + 1)}`;
-    await ip(
-      `netns exec ${this.#machines[machine]} nft add table ip test ; ` +
-        "add chain ip test arrivals { type filter hook input priority 0 ; } ; " +
-        `add rule ip test arrivals ${source} tcp dport ${port} drop`,
-    );
+    await this.#filter(machine, `${source} tcp dport ${port} drop`);
   }
 
-  /** Opens its closed ports. */
-  async openPorts(machine: number): Promise<void> {
-    await ip(`netns exec ${this.#machines[machine]} nft delete table ip test`);
+  /** Breaks the links between two sets in both directions. Packets are lost where they arrive, so no sender is told. */
+  async break(
+    [ones, others]: readonly [readonly number[], readonly number[]],
+    breakage: Breakage,
+  ): Promise<void> {
+    for (const [senders, receivers] of [[ones, others], [others, ones]] as const) {
+      const addresses = senders.map((machine) => this.#addressOf(machine + 1));
+      const rule = `ip saddr { ${addresses} } ${ruleOf(breakage)}`;
+      await Promise.all(receivers.map((machine) => this.#filter(machine, rule)));
+    }
+  }
+
+  /**
+   * Drops all that a machine sends on a connection, from the first packet on that has only the last five bytes of a
+   * message, or fewer. Without a `port`, it watches all connections between the two. Returns a function that tells
+   * whether that packet has come.
+   */
+  async loseTail(
+    { from, to, port }: { readonly from: number; readonly to: number; readonly port?: number },
+  ): Promise<() => Promise<boolean>> {
+    // In packets this small, every seventh message ends so. The headers take 52 bytes.
+    await this.run(from, `ip route replace ${this.#addressOf(to + 1)} dev eth0 mtu lock 88`);
+    const sender = `ip saddr ${this.#addressOf(from + 1)}${port ? ` tcp sport ${port}` : ""}`;
+    await this.run(
+      to,
+      "nft add table ip test ; add set ip test lost { type inet_service ; flags dynamic ; }",
+    );
+    await this.#filter(to, `${sender} ip length 53-57 add @lost { tcp sport }`);
+    await this.#filter(to, `${sender} tcp sport @lost drop`);
+    return async () => (await this.run(to, "nft list set ip test lost")).includes("elements");
+  }
+
+  /** Gives a machine a stateful firewall, which forgets a connection that is idle so long, and drops its later packets. */
+  async forgetIdleConnections(machine: number, seconds: number): Promise<void> {
+    // These settings belong to the namespace. The first rule makes them exist.
+    const set = (setting: string) =>
+      this.run(machine, `sysctl -qw net.netfilter.nf_conntrack_tcp_${setting}`);
+    await this.#filter(machine, "iif eth0 ct state invalid drop");
+    await set(`timeout_established=${seconds}`);
+    // Until `loose=0`, it adopts the connections that exist. One that is silent for so long counts as forgotten.
+    await new Promise((resume) => setTimeout(resume, 2_000));
+    await set("loose=0");
+  }
+
+  /** Delays what these machines send, and what they receive. */
+  async delay(machines: readonly number[], ms: number): Promise<void> {
+    for (const machine of machines) {
+      const link = this.#machines[machine] as string;
+      this.#delays.use(await delayPackets({ link, bridge: this.#bridge, ms }));
+    }
+  }
+
+  /** Gives a machine another address, as DHCP may. */
+  async changeAddress(machine: number): Promise<void> {
+    await this.#setAddress(machine, this.#addressOf(machine + 1 + OTHER_ADDRESS));
+  }
+
+  /** Gives it its first address back. */
+  async restoreAddress(machine: number): Promise<void> {
+    await this.#setAddress(machine, this.#addressOf(machine + 1));
+  }
+
+  /** Ends all delays, and opens all firewalls. A {@link cut} stays. */
+  async mend(): Promise<void> {
+    await Promise.all(this.#machines.map(async (_, machine) => {
+      await this.run(machine, "nft flush ruleset");
+      await this.run(machine, "ip route flush proto boot");
+    }));
+    await this.#delays.disposeAsync();
+    this.#delays = new AsyncDisposableStack();
+  }
+
+  /** Runs a command on a machine, and returns its output. Spaces separate its words. */
+  run(machine: number, command: string): Promise<string> {
+    return ip(`netns exec ${this.#machines[machine]} ${command}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     using _ = this.lock;
+    await this.#delays.disposeAsync();
     for (const name of this.#machines) await ip(`netns del ${name}`);
     await ip(`link del ${this.#bridge}`);
+  }
+
+  async #filter(machine: number, rule: string): Promise<void> {
+    await this.run(
+      machine,
+      "nft add table ip test ; " +
+        "add chain ip test arrivals { type filter hook input priority 0 ; } ; " +
+        `add rule ip test arrivals ${rule}`,
+    );
+  }
+
+  async #setAddress(machine: number, address: string): Promise<void> {
+    await this.run(machine, "ip -4 addr flush dev eth0");
+    await this.run(machine, `ip addr add ${address}/24 dev eth0`);
   }
 
   async #each(
@@ -141,7 +244,9 @@ async function addBridge(): Promise<number> {
   for (let tried = 0;; tried++) {
     const subnet = 1 + (Deno.pid + tried) % SUBNETS;
     try {
-      await ip(`link add ${bridgeOf(subnet)} type bridge`);
+      // Without a hardware address of its own, a bridge takes another whenever its links change.
+      const hardware = `02:00:00:00:01:${subnet.toString(16)}`;
+      await ip(`link add ${bridgeOf(subnet)} address ${hardware} type bridge`);
       return subnet;
     } catch (error) {
       if (tried === SUBNETS || !String(error).includes("File exists")) throw error;
@@ -149,16 +254,19 @@ async function addBridge(): Promise<number> {
   }
 }
 
-function bridgeOf(subnet: number): string {
-  return `orrery${subnet}`;
+function ruleOf(breakage: Breakage): string {
+  switch (breakage.kind) {
+    case "silent":
+      return "drop";
+    case "refusing":
+      return "ip protocol tcp reject with tcp reset";
+    case "small-only":
+      return "ip length > 1400 drop";
+    case "lossy":
+      return `numgen random mod 100 < ${breakage.percent} drop`;
+  }
 }
 
-async function ip(command: string): Promise<void> {
-  const { success, stderr } = await new Deno.Command("ip", {
-    args: command.split(" "),
-    stdin: "null",
-    stdout: "null",
-    stderr: "piped",
-  }).output();
-  if (!success) throw new Error(`ip ${command}: ${new TextDecoder().decode(stderr).trim()}`);
+function bridgeOf(subnet: number): string {
+  return `orrery${subnet}`;
 }

@@ -1,0 +1,4 @@
+import { drillTest } from "./drill.ts";
+import { LINK_FAULTS } from "./faults.ts";
+
+await drillTest("mongodb", { short: ["one-way", "one-node", "loss-peers"], long: LINK_FAULTS });
