@@ -69,7 +69,7 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
   },
   {
     name: "drills",
-    tests: "broken links, stray nodes, wrong clocks and a slow store, behind a balancer",
+    tests: "broken and lossy links, stray nodes, wrong clocks and a slow store, behind a balancer",
     programs: DRILL_PROGRAMS,
     asRoot: "all drills",
   },

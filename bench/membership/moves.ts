@@ -20,11 +20,10 @@ const SETTLE_MS = 10_000;
 
 /** No fault, on overloaded cores. */
 export function measureOverload(options: Options): Promise<string[]> {
-  return measure(options, async () => {
-    await using hogs = new AsyncDisposableStack();
-    const hog = new Deno.Command("sh", { args: ["-c", "while kill -0 $PPID; do :; done"] });
-    for (let count = 0; count < options.hogs; count++) hogs.use(hog.spawn());
+  return measure(options, async ([site]) => {
+    await site?.keepBusy(options.hogs);
     await pause(options.seconds * 1_000);
+    await site?.keepBusy(0);
   });
 }
 

@@ -16,6 +16,7 @@ import { type Fault, type FaultName, FAULTS } from "./faults.ts";
 import {
   broken,
   checkAlerts,
+  checkBlame,
   checkRates,
   checkRepeats,
   checkSafety,
@@ -100,10 +101,11 @@ async function drill(site: Site, name: FaultName) {
   const endedMs = Date.now();
   const unwell = await untilNone(() => site.unwell());
   const wellMs = Date.now() - endedMs;
+  const endings = await checkEndings(site, load).catch((error) => [String(error)]);
   const failures = [
     ...before.map((line) => `before: ${line}`),
     ...during.failures,
-    ...[...unwell, ...await checkEndings(site, load)].map((line) => `afterwards: ${line}`),
+    ...[...unwell, ...endings].map((line) => `afterwards: ${line}`),
     ...sessions.checkNumbers(),
     ...fault.harmless ? await checkHarmless(site, { load, fromMs }) : [],
   ];
@@ -166,6 +168,7 @@ async function endure(
       ...broken("waited too long", over(waits, gapMsMax + WAIT_EXTRA_MS)),
     );
   }
+  if (LONG && fault.cause) failures.push(...checkBlame(alerts(), fault));
   const named = [...Map.groupBy(alerts(), ({ node }) => node).values()].map((all) => {
     const { message, atMs } = all[0] as Alert;
     return `${all.length}×, first after ${seconds(atMs - fromMs)}: "${message}"`;

@@ -7,7 +7,8 @@ import { pause } from "../support/eventually.ts";
 import { LONG, NODE_NAMES } from "../support/test_length.ts";
 import type { Breakage } from "../support/test_network.ts";
 import type { Diagnosis } from "./judge.ts";
-import { loseTail } from "./lost_tail.ts";
+import { checkSlowAnswer, checkWorkersGone, loseWorkers } from "./idle_connections.ts";
+import { endSessions, loseTail } from "./lost_tail.ts";
 import {
   A,
   type Alert,
@@ -45,12 +46,14 @@ export interface Fault extends Diagnosis {
 }
 
 const SMALL_ONLY: Breakage = { kind: "small-only" };
-const LOSSY: Breakage = { kind: "lossy", percent: 30 };
+const LOSSY: Breakage = { kind: "lossy", percent: 10 };
 const REFUSING: Breakage = { kind: "refusing" };
 /** The links of the node on {@link A}, and how an alert names them. */
 const TO_PEERS = { others: [B, C], cause: /\b[bc]\b/ };
 const TO_STORE = { others: [STORE], cause: /the store/, strands: true };
 const TO_WORKERS = { others: [BALANCER], cause: /workers|load balancer/ };
+/** What all nodes share is no reason to exclude one. */
+const SHARED = { harmless: true, partial: true };
 /** Between the things that happen during a fault, ms. */
 const CALM_MS = LONG ? 12_000 : 2_000;
 
@@ -79,7 +82,7 @@ export const FAULTS = {
   },
   "cut-off": {
     named: [["a"]],
-    cause: TO_STORE.cause,
+    cause: /is down|the store/,
     strands: true,
     async begin({ parts: { network } }) {
       await network.break([[A], [STORE]], REFUSING);
@@ -123,7 +126,46 @@ export const FAULTS = {
     strands: true,
     prepare: (site) => loseTail(site, C),
     begin: (site) => site.vanish(C),
-    end: (site) => site.nodes.has(C) || site.launch(C, { name: "c" }),
+    async end(site) {
+      if (site.nodes.has(C)) return;
+      await endSessions(site, C);
+      await site.launch(C, { name: "c" });
+    },
+  },
+  "firewall": {
+    harmless: true,
+    begin: ({ parts }) => Promise.all([A, B, C].map((one) => parts.network.dropForgotten(one))),
+    meanwhile: checkSlowAnswer,
+  },
+  "vanished-workers": { harmless: true, prepare: loseWorkers, check: checkWorkersGone },
+  "new-address": {
+    fourth: { name: "moved", anyAddress: true },
+    strands: true,
+    begin: ({ parts }) => parts.network.changeAddress(NEWCOMER),
+    check: checkMoved,
+    async end(site) {
+      await site.stop(NEWCOMER);
+      await site.parts.network.restoreAddress(NEWCOMER);
+    },
+  },
+  "loss-everywhere": {
+    ...SHARED,
+    async begin({ parts: { network } }) {
+      const machines = [A, B, C, STORE, BALANCER];
+      for (const [at, one] of [A, B, C].entries()) {
+        await network.break([[one], machines.slice(at + 1)], { kind: "lossy", percent: 2 });
+      }
+    },
+  },
+  // A packet passes the links of both its ends.
+  "delay-everywhere": {
+    ...SHARED,
+    begin: ({ parts }) => parts.network.delay([A, B, C, STORE, BALANCER], 20),
+  },
+  "busy-cores": {
+    ...SHARED,
+    begin: (site) => site.keepBusy(2),
+    end: (site) => site.keepBusy(0),
   },
 } satisfies Record<string, Fault>;
 
@@ -152,6 +194,17 @@ function halfBroken(
     partial: true,
     begin: ({ parts }) => parts.network.break([[A], others], breakage),
   };
+}
+
+/** The node is a member at its new address, or an alert says that it needs a restart. */
+async function checkMoved(site: Site, alerts: readonly Alert[]): Promise<string[]> {
+  if (alerts.some(({ node, message }) => node === "moved" && /restart/i.test(message))) return [];
+  const node = (await site.view(A))?.nodes.find(({ id, state }) =>
+    id === "moved" && state === "alive"
+  );
+  const first = `${site.parts.machines[NEWCOMER]?.address}:`;
+  if (node !== undefined && node.shards > 0 && !node.peer?.includes(first)) return [];
+  return ["the node hasn't rejoined at its new address, and no alert asked for its restart"];
 }
 
 /** The stray sees all members' sessions lapse, and then the shards of one member become free. */

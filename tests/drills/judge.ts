@@ -89,6 +89,12 @@ export function checkAlerts(alerts: readonly Alert[], { named, cause = /./ }: Di
   return [`no alert about ${named.join(" or ")} gave the cause ${cause}`];
 }
 
+/** No alert names a node that the fault has left alone. Depends on time: busy cores can hold up any node. */
+export function checkBlame(alerts: readonly Alert[], { named = [] }: Diagnosis): string[] {
+  const others = alerts.filter(({ node }) => !named.flat().includes(node));
+  return broken("alerts named a healthy node", others.map(({ message }) => message));
+}
+
 /** The jobs that should have run to their end, and haven't. */
 export function unfinished({ ledger, jobs }: Evidence): string[] {
   const ended = new Set(ledger.filter(({ what }) => what === "end").map(({ id }) => id));

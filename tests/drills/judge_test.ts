@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import type { Entry } from "../handlers/drill.ts";
-import { checkRates, checkSafety, checkStarted, longestGaps } from "./judge.ts";
+import {
+  checkAlerts,
+  checkBlame,
+  checkRates,
+  checkRepeats,
+  checkSafety,
+  checkStarted,
+  longestGaps,
+  longestWaits,
+} from "./judge.ts";
 
 function starts(kind: string, times: readonly number[], more: Partial<Entry> = {}): Entry[] {
   const usual = { what: "start", kind, attempt: 1, by: "worker", dueMs: 0, ms: 300 } as const;
@@ -31,4 +40,26 @@ Deno.test("the judge finds a pause up to the end, and one job that stands among 
   assert.equal(gaps.find((gap) => gap.kind === kind)?.ms, 80);
   assert.deepEqual(checkStarted(evidence, 5), ["1 stood still: left"]);
   assert.deepEqual(checkStarted(evidence, 4), []);
+  assert.deepEqual(longestWaits(evidence, 600), [{ id: "left", ms: 595 }, { id: "j0", ms: 5 }]);
+});
+
+Deno.test("the judge finds a repeated job, also if its first attempt never began", () => {
+  const repeats = (ledger: Entry[]) => checkRepeats({ ledger, jobs: [] }).join().split(":")[0];
+  assert.equal(repeats(starts("worker-plain", [0, 1])), "");
+  assert.equal(repeats(starts("worker-plain", [0, 1], { id: "same" })), "1 were repeated");
+  assert.equal(repeats(starts("worker-plain", [0], { attempt: 2 })), "1 were repeated");
+});
+
+Deno.test("the judge finds an alert that is missing, gives another cause, or names a healthy node", () => {
+  const diagnosis = { named: [["a"]], cause: /the store/ };
+  const right = { node: "a", message: "it can't reach the store", atMs: 0 };
+  const ofOther = { ...right, node: "b" };
+  const vague = { ...right, message: "node a is down" };
+  assert.deepEqual(checkAlerts([vague, right], diagnosis), []);
+  assert.deepEqual(checkAlerts([ofOther], diagnosis), ["no alert named a"]);
+  assert.deepEqual(checkAlerts([vague, ofOther], diagnosis), [
+    "no alert about a gave the cause /the store/",
+  ]);
+  assert.deepEqual(checkBlame([right], diagnosis), []);
+  assert.match(checkBlame([right, ofOther], diagnosis).join(), /^1 alerts named a healthy node/);
 });

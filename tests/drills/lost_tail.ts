@@ -37,3 +37,14 @@ export async function loseTail(site: Site, machine: number): Promise<void> {
     await pause(RESEND_MS);
   }, { what: "an open transaction of a node" });
 }
+
+/** Ends a machine's sessions in PostgreSQL, so that a drill that has failed doesn't fail the next one too. */
+export async function endSessions(
+  { parts: { store, machines } }: Site,
+  machine: number,
+): Promise<void> {
+  if (!(store instanceof PostgresProcess)) return;
+  await store.sql("select pg_terminate_backend(pid) from pg_stat_activity where client_addr = $1", {
+    values: [machines[machine]?.address],
+  });
+}

@@ -1,4 +1,7 @@
 import { drillTest } from "./drill.ts";
 import { LINK_FAULTS } from "./faults.ts";
 
-await drillTest("mongodb", { short: ["one-way", "one-node", "loss-peers"], long: LINK_FAULTS });
+await drillTest("mongodb", {
+  short: ["one-way", "one-node", "loss-peers", "firewall", "store-outage"],
+  long: LINK_FAULTS,
+});

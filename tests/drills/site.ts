@@ -20,6 +20,8 @@ export const PEER_PORT = 7_400;
 export const HTTP_PORT = 8_080;
 /** The numbers of the machines. */
 export const [A, B, C, NEWCOMER, STRAY, STORE, BALANCER] = [0, 1, 2, 3, 4, 5, 6] as const;
+/** For how long the nodes' firewalls remember an idle connection. Real ones do so for minutes. */
+export const FORGETS_AFTER_S = 40;
 const HOUR_MS = 3_600_000;
 const WARNINGS_SHOWN = 12;
 
@@ -56,6 +58,7 @@ export class Site implements AsyncDisposable {
   /** Goes through the balancer. */
   readonly client = new Client(() => this.parts.url);
   readonly #launched: { readonly title: string; readonly process: NodeProcess }[] = [];
+  readonly #busy: Deno.ChildProcess[] = [];
 
   private constructor(readonly parts: Parts, private readonly cleanUp: AsyncDisposableStack) {}
 
@@ -65,6 +68,7 @@ export class Site implements AsyncDisposable {
     const cleanUp = undo.use(new AsyncDisposableStack());
     const network = cleanUp.use(await TestNetwork.create({ sideBySide: true }));
     const machines = await Array.fromAsync({ length: BALANCER + 1 }, () => network.add());
+    for (const machine of [A, B, C]) await network.trackConnections(machine, FORGETS_AFTER_S);
     const store = cleanUp.use(await startStore(storeName, machines[STORE] as TestMachine));
     const alerts: Parts["alerts"] = [];
     const at = { hostname: network.gateway, port: 0, onListen() {} };
@@ -124,12 +128,19 @@ export class Site implements AsyncDisposable {
     this.nodes.delete(machine);
   }
 
-  /** Cuts a machine off from all others, and kills its node, as a power failure does. */
+  /** Cuts a machine off from all others, and kills any node on it, as a power failure does. */
   async vanish(machine: number): Promise<void> {
     const others = [...this.parts.machines.keys()].filter((other) => other !== machine);
     await this.parts.network.break([[machine], others], { kind: "silent" });
     await this.nodes.get(machine)?.process.end("SIGKILL");
     this.nodes.delete(machine);
+  }
+
+  /** From now on, so many processes only keep a core busy. */
+  async keepBusy(count: number): Promise<void> {
+    for (const child of this.#busy.splice(0)) await child[Symbol.asyncDispose]();
+    const loop = new Deno.Command("sh", { args: ["-c", "while kill -0 $PPID; do :; done"] });
+    this.#busy.push(...Array.from({ length: count }, () => loop.spawn()));
   }
 
   /** Takes effect within a second. */

@@ -22,6 +22,7 @@ export interface ClusterView {
     readonly state: string;
     readonly roles: readonly string[];
     readonly http: string | null;
+    readonly peer: string | null;
     readonly load: { readonly running: number; readonly slots: number };
     readonly shards: number;
   }[];

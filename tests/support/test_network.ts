@@ -142,16 +142,27 @@ export class TestNetwork implements AsyncDisposable {
     return async () => (await this.run(to, "nft list set ip test lost")).includes("elements");
   }
 
-  /** Gives a machine a stateful firewall, which forgets a connection that is idle so long, and drops its later packets. */
-  async forgetIdleConnections(machine: number, seconds: number): Promise<void> {
-    // These settings belong to the namespace. The first rule makes them exist.
-    const set = (setting: string) =>
-      this.run(machine, `sysctl -qw net.netfilter.nf_conntrack_tcp_${setting}`);
+  /**
+   * Has a machine track its connections from now on, and forget those that are idle so long. That does no harm until
+   * {@link dropForgotten}.
+   */
+  async trackConnections(machine: number, idleSeconds: number): Promise<void> {
+    await this.run(
+      machine,
+      "nft add table ip tracking ; " +
+        "add chain ip tracking departures { type filter hook output priority 0 ; } ; " +
+        "add rule ip tracking departures ct state new accept",
+    );
+    // These settings belong to the machine's namespace.
+    const settings = ["loose=0", `timeout_established=${idleSeconds}`];
+    for (const one of settings) {
+      await this.run(machine, `sysctl -qw net.netfilter.nf_conntrack_tcp_${one}`);
+    }
+  }
+
+  /** Has its firewall drop the packets of forgotten connections, as NAT does. */
+  async dropForgotten(machine: number): Promise<void> {
     await this.#filter(machine, "iif eth0 ct state invalid drop");
-    await set(`timeout_established=${seconds}`);
-    // Until `loose=0`, it adopts the connections that exist. One that is silent for so long counts as forgotten.
-    await new Promise((resume) => setTimeout(resume, 2_000));
-    await set("loose=0");
   }
 
   /** Delays what these machines send, and what they receive. */
@@ -175,7 +186,7 @@ export class TestNetwork implements AsyncDisposable {
   /** Ends all delays, and opens all firewalls. A {@link cut} stays. */
   async mend(): Promise<void> {
     await Promise.all(this.#machines.map(async (_, machine) => {
-      await this.run(machine, "nft flush ruleset");
+      await this.run(machine, "nft add table ip test ; delete table ip test");
       await this.run(machine, "ip route flush proto boot");
     }));
     await this.#delays.disposeAsync();
