@@ -169,7 +169,9 @@ async function endure(
     );
   }
   if (LONG && fault.cause) failures.push(...checkBlame(alerts(), fault));
-  const named = [...Map.groupBy(alerts(), ({ node }) => node).values()].map((all) => {
+  // Messages that differ only in their figures are shown once.
+  const alike = Map.groupBy(alerts(), ({ node, message }) => node + message.replace(/\d+/g, ""));
+  const named = [...alike.values()].map((all) => {
     const { message, atMs } = all[0] as Alert;
     return `${all.length}×, first after ${seconds(atMs - fromMs)}: "${message}"`;
   });

@@ -45,7 +45,9 @@ export class SessionWatch implements AsyncDisposable {
 
   /** No lock belongs to a machine without a running node. */
   async checkLocks(): Promise<string[]> {
-    const left = (await this.#ask(LOCKS)).filter(([address]) => !this.#nameOf(address));
+    const { nodes, parts: { machines } } = this.site;
+    const empty = machines.filter((_, machine) => !nodes.has(machine)).map((one) => one.address);
+    const left = (await this.#ask(LOCKS)).filter(([address]) => empty.includes(address));
     return left.map(([address, count]) => `the lost node at ${address} holds ${count} locks`);
   }
 
