@@ -42,6 +42,8 @@ const GAP_MS_MAX = { cut: 10_000, partial: 30_000 };
 const WAIT_EXTRA_MS = 15_000;
 /** Ends a wait for something that won't come. */
 const PATIENCE_MS = 120_000;
+/** An excluded node may wait for 160 s before it rejoins. */
+const REJOIN_PATIENCE_MS = 200_000;
 /** With a slow store, the usual load is more than the small workers can do. */
 const SLOW_PACE = 1 / 3;
 const WORKER_WARNINGS_SHOWN = 5;
@@ -88,7 +90,7 @@ async function drill(site: Site, name: FaultName) {
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => site.stop(NEWCOMER));
   if (fault.fourth !== undefined) await site.launch(NEWCOMER, fault.fourth);
-  const before = await untilNone(() => site.unwell());
+  const before = await untilNone(() => site.unwell(), REJOIN_PATIENCE_MS);
   const load = cleanUp.use(new Load(site, name, fault.slows ? SLOW_PACE : 1));
   await pause(WARM_UP_MS);
   const sessions = cleanUp.use(await SessionWatch.start(site));
@@ -99,7 +101,7 @@ async function drill(site: Site, name: FaultName) {
   });
   load.stop();
   const endedMs = Date.now();
-  const unwell = await untilNone(() => site.unwell());
+  const unwell = await untilNone(() => site.unwell(), REJOIN_PATIENCE_MS);
   const wellMs = Date.now() - endedMs;
   const endings = await checkEndings(site, load).catch((error) => [String(error)]);
   const failures = [
@@ -226,8 +228,11 @@ export async function evidenceOf(site: Site, { beganMs, jobs }: Load): Promise<E
 }
 
 /** Repeats a check until it finds nothing, or patience ends; returns what it found last. */
-async function untilNone(check: () => Promise<string[]>): Promise<string[]> {
-  for (const untilMs = Date.now() + PATIENCE_MS;; await pause(1_000)) {
+async function untilNone(
+  check: () => Promise<string[]>,
+  patienceMs = PATIENCE_MS,
+): Promise<string[]> {
+  for (const untilMs = Date.now() + patienceMs;; await pause(1_000)) {
     const found = await check();
     if (found.length === 0 || Date.now() > untilMs) return found;
   }

@@ -45,13 +45,14 @@ export interface Fault extends Diagnosis {
   readonly end?: (site: Site) => unknown;
 }
 
-const SMALL_ONLY: Breakage = { kind: "small-only" };
-const LOSSY: Breakage = { kind: "lossy", percent: 10 };
+/** The ways in which a link can half work, and how an alert names them. */
+const MTU = { breakage: { kind: "small-only" }, words: "only small" } as const;
+const LOSS = { breakage: { kind: "lossy", percent: 10 }, words: "packet loss" } as const;
 const REFUSING: Breakage = { kind: "refusing" };
 /** The links of the node on {@link A}, and how an alert names them. */
-const TO_PEERS = { others: [B, C], cause: /\b[bc]\b/ };
-const TO_STORE = { others: [STORE], cause: /the store/, strands: true };
-const TO_WORKERS = { others: [BALANCER], cause: /workers|load balancer/ };
+const TO_PEERS = { others: [B, C], words: "and [bc] |to other nodes" };
+const TO_STORE = { others: [STORE], words: "the store" };
+const TO_WORKERS = { others: [BALANCER], words: "workers|load balancer" };
 /** What all nodes share is no reason to exclude one. */
 const SHARED = { harmless: true, partial: true };
 /** Between the things that happen during a fault, ms. */
@@ -114,12 +115,12 @@ export const FAULTS = {
     begin: (site) => site.setClock(B, "an hour ahead"),
     end: (site) => site.setClock(B, "right"),
   },
-  "mtu-peers": halfBroken(TO_PEERS, SMALL_ONLY),
-  "mtu-store": halfBroken(TO_STORE, SMALL_ONLY),
-  "mtu-workers": halfBroken(TO_WORKERS, SMALL_ONLY),
-  "loss-peers": halfBroken(TO_PEERS, LOSSY),
-  "loss-store": halfBroken(TO_STORE, LOSSY),
-  "loss-workers": halfBroken(TO_WORKERS, LOSSY),
+  "mtu-peers": halfBroken(TO_PEERS, MTU),
+  "mtu-store": halfBroken(TO_STORE, MTU),
+  "mtu-workers": halfBroken(TO_WORKERS, MTU),
+  "loss-peers": halfBroken(TO_PEERS, LOSS),
+  "loss-store": halfBroken(TO_STORE, LOSS),
+  "loss-workers": halfBroken(TO_WORKERS, LOSS),
   "lost-tail": {
     named: [["c"]],
     cause: /is down/,
@@ -185,14 +186,15 @@ function cut(ones: readonly number[], others: readonly number[]): Fault {
 }
 
 function halfBroken(
-  { others, ...link }: Fault & { readonly others: readonly number[] },
-  breakage: Breakage,
+  link: { readonly others: readonly number[]; readonly words: string },
+  way: { readonly breakage: Breakage; readonly words: string },
 ): Fault {
   return {
-    ...link,
     named: [["a"]],
+    cause: new RegExp(`(?=.*(${link.words}))(?=.*${way.words})`),
     partial: true,
-    begin: ({ parts }) => parts.network.break([[A], others], breakage),
+    strands: link === TO_STORE,
+    begin: ({ parts }) => parts.network.break([[A], link.others], way.breakage),
   };
 }
 

@@ -44,7 +44,7 @@ const SORTS = {
 type Sort = keyof typeof SORTS;
 
 export const PLACES = ["worker", "folder"] as const;
-const STEADY_SORTS = ["plain", "large", "limited", "rated", "delayed"] as const;
+const STEADY_SORTS = ["plain", "limited", "rated", "delayed"] as const;
 export const STEADY_KINDS = [...kindsOf(STEADY_SORTS), "worker-once"];
 export const SCHEDULES = kindsOf(["schedule1", "schedule2", "schedule3"]);
 
@@ -80,7 +80,10 @@ export async function startApplication(
     logger: { warn, error: warn },
   };
   // Long jobs have workers of their own, so that they can't keep the others waiting.
-  const short = { concurrency: 2, queues: [...STEADY_KINDS, ...SCHEDULES, "worker-far"] };
+  const short = {
+    concurrency: 2,
+    queues: [...STEADY_KINDS, ...SCHEDULES, "worker-large", "worker-far"],
+  };
   const long = { concurrency: 10, queues: ["worker-long", "worker-cancelled"] };
   await using workers = new AsyncDisposableStack();
   for (const options of [short, short, short, long, long]) {
@@ -137,6 +140,8 @@ export class Load implements AsyncDisposable {
       }
     }
     this.#add("worker", "once");
+    // They are few, because a link that drops them is harder to notice if it seems to work in between.
+    if (!LONG || tick % 2 === 0) this.#add(tick % 4 < 2 ? "worker" : "folder", "large");
     this.#add(tick % 2 === 0 ? "worker" : "folder", "cancelled");
     if (LONG && tick % 4 === 3) this.#add("worker", "long");
   }

@@ -9,17 +9,20 @@ import { eventually, pause } from "../support/eventually.ts";
 import { PostgresProcess } from "../support/postgres_process.ts";
 import { type Site, STORE } from "./site.ts";
 
+/** How long one connection is watched. */
+const ATTEMPT_MS = 10_000;
 /** Lets TCP send the bytes of a needless attempt again. */
 const RESEND_MS = 1_000;
 
 /** Resolves at that moment. The connection's packets are dropped until the network is mended. */
 export async function loseTail(site: Site, machine: number): Promise<void> {
   const { network, store, machines } = site.parts;
-  const untilLost = async (port?: number) => {
-    const isLost = await network.loseTail({ from: machine, to: STORE, ...port && { port } });
+  const link = { from: machine, to: STORE };
+  if (!(store instanceof PostgresProcess)) {
+    const isLost = await network.loseTail(link);
     await eventually(async () => await isLost() || undefined, { what: "a message's lost tail" });
-  };
-  if (!(store instanceof PostgresProcess)) return await untilLost();
+    return;
+  }
   const committing = async (condition: string) => {
     const rows = await store.sql(
       `select client_port from pg_stat_activity
@@ -29,10 +32,15 @@ export async function loseTail(site: Site, machine: number): Promise<void> {
     return rows[0]?.[0] as number | undefined;
   };
   await eventually(async () => {
-    await untilLost(await eventually(() => committing("true"), { what: "a node's commit" }));
-    const port = await committing("backend_xid is not null and wait_event = 'ClientRead'");
-    if (port !== undefined) return port;
-    // It was a read, which takes no lock.
+    const port = await eventually(() => committing("true"), { what: "a node's commit" });
+    const isLost = await network.loseTail({ ...link, port });
+    const untilMs = Date.now() + ATTEMPT_MS;
+    await eventually(async () => await isLost() || Date.now() > untilMs || undefined, {
+      what: "a message's lost tail",
+    });
+    const isOpen = "backend_xid is not null and wait_event = 'ClientRead'";
+    if (await isLost() && await committing(isOpen)) return true;
+    // It was a read, which takes no lock, or the node has another connection by now.
     await network.mend();
     await pause(RESEND_MS);
   }, { what: "an open transaction of a node" });
