@@ -91,7 +91,9 @@ async function drill(site: Site, name: FaultName) {
   cleanUp.defer(() => site.stop(NEWCOMER));
   if (fault.fourth !== undefined) await site.launch(NEWCOMER, fault.fourth);
   const before = await untilNone(() => site.unwell(), REJOIN_PATIENCE_MS);
-  const load = cleanUp.use(new Load(site, name, fault.slows ? SLOW_PACE : 1));
+  // Only traffic shows that a link half works.
+  const options = { pace: fault.slows ? SLOW_PACE : 1, easesOff: !LONG && !fault.partial };
+  const load = cleanUp.use(new Load(site, name, options));
   await pause(WARM_UP_MS);
   const sessions = cleanUp.use(await SessionWatch.start(site));
   const fromMs = Date.now();

@@ -97,6 +97,13 @@ export async function startApplication(
   return workers.move();
 }
 
+export interface LoadOptions {
+  /** Its part of the usual load. */
+  readonly pace: number;
+  /** Jobs come ever more rarely, so that even busy cores catch up with them. */
+  readonly easesOff: boolean;
+}
+
 /** Submits jobs from now on, whether or not earlier requests were answered. */
 export class Load implements AsyncDisposable {
   readonly beganMs = Date.now();
@@ -109,8 +116,12 @@ export class Load implements AsyncDisposable {
   #over = false;
   #ticks = 0;
 
-  /** `tag`: that of all its jobs. `pace`: its part of the usual load. */
-  constructor(private readonly site: Site, readonly tag: string, private readonly pace = 1) {
+  /** `tag`: that of all its jobs. */
+  constructor(
+    private readonly site: Site,
+    readonly tag: string,
+    private readonly options: LoadOptions = { pace: 1, easesOff: !LONG },
+  ) {
     this.#add("worker", "long", 6);
     for (const place of PLACES) this.#add(place, "far", 6);
     this.#tick();
@@ -130,8 +141,8 @@ export class Load implements AsyncDisposable {
 
   #tick(): void {
     const tick = this.#ticks++;
-    // The short form eases off, so that even busy cores catch up with it.
-    const nextMs = Math.max(TICK_MS / this.pace, LONG ? 0 : (Date.now() - this.beganMs) / 5);
+    const { pace, easesOff } = this.options;
+    const nextMs = Math.max(TICK_MS / pace, easesOff ? (Date.now() - this.beganMs) / 5 : 0);
     this.#timer = setTimeout(() => this.#tick(), nextMs);
     for (const place of PLACES) {
       for (const sort of STEADY_SORTS) {
@@ -178,7 +189,7 @@ export class Load implements AsyncDisposable {
       ? {}
       : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
     for (; !this.#over; await pause(RETRY_MS)) {
-      const signal = AbortSignal.timeout(Math.round(REQUEST_MS / this.pace));
+      const signal = AbortSignal.timeout(Math.round(REQUEST_MS / this.options.pace));
       const answer = await this.site.client.request(path, { method, signal, ...content }).catch(
         () => undefined,
       );
