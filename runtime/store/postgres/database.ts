@@ -10,6 +10,7 @@ import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row, type Statement } from "./link/link.ts";
 import { type Connection, Server, type ServerFacts } from "./link/server.ts";
 import { checkSchema, migrate } from "./schema.ts";
+import { StallWatch } from "./stall_watch.ts";
 
 /**
  * What a connection is for. `commits`: commits, and the reads that must see them in order (store.S5). `sessions`:
@@ -36,31 +37,39 @@ export class Database {
   /** How often a connection was made. After each time, the server may be another one, which lacks some commits. */
   connections = 0;
   readonly watch = new ServerWatch(Date.now);
+  /** Absent in a store that only reads. */
+  readonly stalls: StallWatch | undefined;
 
-  private constructor(server: Server) {
+  private constructor(server: Server, { warn, onlyReads }: OpenRequest) {
     this.#server = server;
     const link = () =>
       new Link(server, {
         connected: (connection) => this.#connected(connection),
         demoted: () => this.#all().forEach((one) => one.disconnect()),
+        blocked: () => this.stalls?.lookSoon(),
       });
     this.#links = { commits: link(), sessions: link(), searches: link() };
+    // Not on the other connections, whose calls may be waiting for the locks that it is to free.
+    const options = { link: this.#links.searches, schema: server.schema, warn };
+    this.stalls = onlyReads ? undefined : new StallWatch(options);
   }
 
   /** Connects, and creates or migrates the schema; rejects with a `Fault` (`store.open`). */
   static async open(request: OpenRequest): Promise<Database> {
     const { url, credentials, warn, shards, onlyReads } = request;
     const server = new Server(url, credentials, warn);
-    const database = new Database(server);
+    const database = new Database(server, request);
     const { commits, sessions, searches } = database.#links;
     try {
       const { facts } = await commits.open();
+      await Promise.all([sessions.open(), searches.open()]);
+      // A migration would wait for the locks of a lost node.
+      await database.stalls?.look();
       if (onlyReads) await checkSchema(commits, { server, facts, shards });
       else {
         await migrate(commits, { server, facts, shards });
         await database.call({ op: "open", on: "commits", name: "store_catch_up", writes: true });
       }
-      await Promise.all([sessions.open(), searches.open()]);
       // Some hosted servers refuse the question.
       const rows = await searches.run({ op: "open", text: PRIMARY_FOR_MS, writes: false }).catch(
         () => [],
@@ -104,6 +113,7 @@ export class Database {
 
   /** Lets the calls finish that were made before. Idempotent. */
   async close(): Promise<void> {
+    this.stalls?.close();
     await Promise.all(this.#all().map((link) => link.close()));
   }
 

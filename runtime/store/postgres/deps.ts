@@ -2,6 +2,7 @@
  * The client of PostgreSQL. The package has no types, so these describe what is used of it.
  * @module
  */
+import type { Socket } from "node:net";
 import { Client as UntypedClient } from "pg";
 
 /** An error or a warning that the server sent. */
@@ -19,7 +20,8 @@ export interface PgClient {
   /** The process id that the server, or a pooler, announced. */
   readonly processID: number;
   readonly connection: {
-    readonly stream: { destroy(): void };
+    /** The socket, which TLS replaces with its own. */
+    readonly stream: Socket;
     on(event: "authenticationSASL", listener: (offer: { mechanisms: string[] }) => void): unknown;
   };
   connect(): Promise<unknown>;

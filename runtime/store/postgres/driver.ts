@@ -302,6 +302,8 @@ export class PostgresStore implements Store {
     { node, boot }: Claimant,
     shards: readonly ShardId[],
   ): Promise<readonly AcquireOutcome[]> {
+    // The last owner may have vanished in the middle of a commit, which has locked these fences.
+    this.#database.stalls?.lookSoon();
     const rows = await this.#database.call<FenceRow[]>(CALLS.acquire, [node, boot, `{${shards}}`]);
     const fences = new Map(rows.map(fenceOf).map((fence) => [fence.shard, fence]));
     return shards.map((shard) => {

@@ -13,6 +13,12 @@ export const QUEUED_MS = 2_000;
 export const ANSWER_MS = 2_500;
 /** The same for a migration, which may wait for another node's, ms. */
 export const MIGRATION_MS = 60_000;
+/** A statement that the server has had for this long was given up by its node (postgres.PL1), ms. */
+export const STALLED_MS = QUEUED_MS + ANSWER_MS;
+/** How often a node looks for such statements although none is in its way, ms: they keep vacuum from its work. */
+export const STALL_LOOK_EVERY_MS = 60_000;
+/** The least time between two looks that calls have asked for, ms. */
+export const STALL_LOOKS_APART_MS = 500;
 /** Calls that wait for one connection; more are `overloaded`. */
 export const QUEUED_CALLS_MAX = 2_000;
 /** A connection is slow while its last statements, so many, have each taken so long, ms: either of these. */

@@ -1,7 +1,7 @@
 /**
  * Link: one connection, on which statements run in the order of their calls. It connects again when it has to.
  *
- * Statements set nothing for the session, and behind a pooler none is prepared, so that each may run on another
+ * Behind a pooler, nothing is set for the session and no statement is prepared, so that each may run on another
  * connection to the server.
  *
  * Invariants: postgres.PL1. No call waits longer than `QUEUED_MS` to be sent, or longer than that and `ANSWER_MS`
@@ -11,6 +11,8 @@
  * postgres.PL3. A statement that was given up is ended before the next one is sent, if the server still runs it.
  * postgres.PL4. On a slow connection, statements don't wait for the answers to earlier ones: otherwise a few reads
  * would keep every commit from being sent in time. Not behind a pooler, which may not keep them apart.
+ * postgres.PL5. A connection that was given up doesn't stay in the server. It is reset; and without a pooler, the next
+ * connection ends it, or else the server's keepalives do.
  * @module
  */
 import { Fault } from "../../../fault.ts";
@@ -25,10 +27,12 @@ import {
   SLOW_STATEMENTS,
 } from "../limits.ts";
 import END_ABANDONED from "../sql/end_abandoned.sql" with { type: "text" };
+import KEEP_ALIVE from "../sql/keep_alive.sql" with { type: "text" };
 import { faultOf, isRefusal, stateOf } from "./faults.ts";
 import { type Connection, destroy, type Server } from "./server.ts";
 
 const READ_ONLY = "25006";
+const LOCK_TIMEOUT = "55P03";
 
 export interface Statement {
   /** The store's operation, for faults. */
@@ -54,13 +58,15 @@ export interface LinkEvents {
   connected?(connection: Connection): void;
   /** The server has refused a write because it is no longer the primary. */
   demoted?(): void;
+  /** A statement has waited for a lock in vain. */
+  blocked?(): void;
 }
 
 /** See the module. */
 export class Link {
   readonly #server: Server;
   readonly #events: LinkEvents;
-  /** Begins the text of each statement, so that it can be found in `pg_stat_activity`. */
+  /** Begins the text of each statement, so that it can be found in `pg_stat_activity`, also by other nodes. */
   readonly #mark = `/* orrery ${crypto.randomUUID().slice(0, 13)} */ `;
   readonly #closing = new AbortController();
   #queue: Call[] = [];
@@ -72,7 +78,8 @@ export class Link {
   #slowInRow = SLOW_STATEMENTS.map(() => 0);
   /** Lets the work go on, after a call has come or ended. */
   #resume = () => {};
-  #hasAbandoned = false;
+  /** The connection of a statement that was given up, until the server was told. */
+  #abandoned: Connection | undefined;
   /** The server doesn't say of which statement, so it holds for all writes under way (postgres.PL2). */
   #isUnreplicated = false;
 
@@ -110,7 +117,7 @@ export class Link {
 
   /** Drops the connection; the next call looks for the primary again. */
   disconnect(): void {
-    if (this.#connection !== undefined) destroy(this.#connection.client);
+    this.#connection?.reset(); // (postgres.PL5)
     this.#connection = undefined;
   }
 
@@ -189,13 +196,19 @@ export class Link {
     this.#lastFailure = undefined;
     this.#slowInRow.fill(0);
     this.#events.connected?.(connection);
-    if (this.#hasAbandoned) { // (postgres.PL3)
-      const statement = { op: "open", text: END_ABANDONED, values: [this.#mark], writes: false };
+    if (connection.isDirect && this.#server.address.keepAliveMs !== null) { // (postgres.PL5)
+      // Nothing waits for its answer, and a role may lack the right to do this.
+      const text = this.#mark + KEEP_ALIVE;
+      connection.client.query({ text, values: [], rowMode: "array" }).catch(() => {});
+    }
+    if (this.#abandoned !== undefined) { // (postgres.PL3, postgres.PL5)
+      const values = [this.#mark, this.#abandoned.isDirect ? this.#abandoned.facts.pid : null];
+      const statement = { op: "open", text: END_ABANDONED, values, writes: false };
       await this.#send(connection, statement, "").catch((error) => {
         // A role may lack the right to do this.
         if (this.#connection !== connection) throw error;
       });
-      this.#hasAbandoned = false;
+      this.#abandoned = undefined;
     }
     return connection;
   }
@@ -205,7 +218,7 @@ export class Link {
     let isLate = false;
     const timer = setTimeout(() => {
       isLate = true;
-      destroy(connection.client);
+      connection.reset();
     }, answerMs);
     try {
       const { rows = [] } = await connection.client.query({
@@ -217,10 +230,11 @@ export class Link {
       if (!this.#isUnreplicated || !writes) return rows;
     } catch (error) {
       if (!isRefusal(error)) {
-        this.#hasAbandoned = true;
+        this.#abandoned ??= connection;
         if (this.#connection === connection) this.disconnect();
       }
       if (stateOf(error) === READ_ONLY) this.#events.demoted?.();
+      if (stateOf(error) === LOCK_TIMEOUT) this.#events.blocked?.();
       throw faultOf(op, isLate ? new Error(lateness(statement, connection)) : error, writes);
     } finally {
       clearTimeout(timer);

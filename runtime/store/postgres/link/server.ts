@@ -35,6 +35,10 @@ export interface Connection {
   readonly client: PgClient;
   readonly host: Host;
   readonly facts: ServerFacts;
+  /** It leads to the server's process `facts.pid`, and not to a pooler. */
+  readonly isDirect: boolean;
+  /** Closes it with a reset. An orderly end would wait behind data that doesn't arrive, and so would the server. */
+  reset(): void;
   /** The names of prepared statements, by their texts. Null behind a pooler, whose server connections lack them. */
   readonly prepared: Map<string, string> | null;
 }
@@ -140,8 +144,16 @@ export class Server {
     client.connection.on("authenticationSASL", ({ mechanisms }) => {
       isBound = ssl !== false && mechanisms.includes("SCRAM-SHA-256-PLUS");
     });
+    const { stream: socket } = client.connection;
+    const reset = () => {
+      if (!host.host.startsWith("/")) socket.resetAndDestroy();
+      destroy(client);
+    };
     const givenUp = Promise.withResolvers<never>();
-    const giveUp = () => givenUp.reject(silence(connectMs));
+    const giveUp = () => {
+      givenUp.reject(silence(connectMs));
+      reset();
+    };
     const timer = setTimeout(giveUp, connectMs);
     signal.addEventListener("abort", giveUp);
     client.on("error", givenUp.reject);
@@ -150,7 +162,8 @@ export class Server {
       checkBinding();
       checkServer(facts);
       // A pooler announces a process id of its own making.
-      return { client, host, facts, prepared: client.processID === facts.pid ? new Map() : null };
+      const isDirect = client.processID === facts.pid;
+      return { client, host, facts, isDirect, reset, prepared: isDirect ? new Map() : null };
     } catch (error) {
       destroy(client);
       throw error;
