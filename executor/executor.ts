@@ -22,6 +22,7 @@ import { neverBegan, stoppedBefore } from "../handler/attempt/outcomes.ts";
 import { type InlineRun, InlineRunner } from "../handler/inline_runner.ts";
 import { logLateCall } from "./handler_log.ts";
 import { Loader } from "./loader.ts";
+import { inlineFetches } from "./modules/inline_modules.ts";
 import type { ExecutorEnv, ExecutorOptions, ReplaceableHandler } from "./options.ts";
 import { maxAttemptsOf, rulesInForce } from "../actors/job/retry_policy.ts";
 import type { HandlerRetry } from "../handler/define.ts";
@@ -29,6 +30,7 @@ import type { PlacedOrder } from "./pool/events.ts";
 import type { Pool } from "./pool/pool.ts";
 import { Pools } from "./pool/pools.ts";
 import { withEnds } from "./reports.ts";
+import { Fetches, withSilenceAdvice } from "./silent_fetches.ts";
 import type {
   AttemptKey,
   AttemptOrder,
@@ -80,6 +82,8 @@ class NodeExecutor implements Executor {
   readonly #loader: Loader;
   /** Retry rules of the handlers of running attempts, if they have any. */
   readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
+  /** Of inline attempts of the handlers folder. */
+  readonly #fetches = new WeakMap<AttemptKey, Fetches>();
   readonly #defaultsInUse = new WeakMap<AttemptKey, DefaultsInUse>();
   #closed = false;
 
@@ -278,6 +282,7 @@ class NodeExecutor implements Executor {
         strict: strict ?? info?.isStrictByDefault,
         unwind,
         retry: inline.retry,
+        around: own ? undefined : this.#watchingFetches(order.key),
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,
         stepsRestartTimeout: order.timeoutMs === null && info?.stepsRestartTimeout,
@@ -286,10 +291,17 @@ class NodeExecutor implements Executor {
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
   }
 
+  #watchingFetches(key: AttemptKey): (begin: () => void) => void {
+    const fetches = new Fetches(() => this.#env.clock.monotonicMs());
+    this.#fetches.set(key, fetches);
+    return (begin) => inlineFetches.run(fetches, begin);
+  }
+
   /** Wraps `reports`, and adds the handler's retry rules to failures: the job's owner may not have the handler. */
   #withRules(reports: AttemptReports): AttemptReports {
     return withEnds(reports, (key, ended) => {
-      const outcome = withDefaultAdvice(ended, this.#defaultsInUse.get(key));
+      const explained = this.#fetches.get(key)?.hasSilent ? withSilenceAdvice(ended) : ended;
+      const outcome = withDefaultAdvice(explained, this.#defaultsInUse.get(key));
       const retry = this.#retries.get(key);
       const failed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, failed && retry !== undefined ? { ...outcome, retry } : outcome);

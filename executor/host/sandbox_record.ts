@@ -38,6 +38,8 @@ export interface HostedAttempt {
   /** When it was seen to have started, or a step has restarted its timeout; null before. */
   startedAtMs: number | null;
   stopping: { readonly reason: StopReason; readonly sinceMs: number } | null;
+  /** Set when its sandbox says that a `fetch` has waited long. */
+  hasSilentFetch?: true;
   /** What it was reported as a suspect of; once is enough. */
   suspected: Suspicion | null;
 }

@@ -41,6 +41,7 @@ import {
   stoppedBefore,
   type StopReason,
 } from "../../handler/attempt/outcomes.ts";
+import { withSilenceAdvice } from "../silent_fetches.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
@@ -155,7 +156,7 @@ export class HostScheduler {
     if (!this.#attempts.delete(attempt.order.ticket)) return;
     const sandbox = attempt.place?.sandbox;
     sandbox?.release(attempt, this.#nowMs);
-    this.#report(attempt, { kind: "ended", outcome });
+    this.#report(attempt, { kind: "ended", outcome: explained(attempt, outcome) });
     const group = this.groups.get(attempt.order.profile);
     if (sandbox?.retiring && sandbox.attempts.size === 0) this.terminate(sandbox);
     if (group && group.waiting > 0) this.fill(group);
@@ -193,7 +194,7 @@ export class HostScheduler {
     if (!this.#attempts.delete(order.ticket)) return;
     sandbox.abandon(attempt);
     this.#post(sandbox, { kind: "abandon", slot, sequence });
-    const outcome = stopped(stopping.reason, order.timeoutMs);
+    const outcome = explained(attempt, stopped(stopping.reason, order.timeoutMs));
     this.emit({ kind: "tell", event: { kind: "abandoned", ticket: order.ticket, outcome } });
   }
 
@@ -427,6 +428,7 @@ export class HostScheduler {
     if (report.kind === "step" && attempt.order.stepsRestartTimeout && hasResult(report.effects)) {
       attempt.startedAtMs = this.#nowMs;
     }
+    if (report.kind === "silent-fetch") return void (attempt.hasSilentFetch = true);
     if (report.kind !== "ended") return this.#report(attempt, report);
     const { stopping, order: { timeoutMs } } = attempt;
     this.end(attempt, endOf(report.outcome, { reason: stopping?.reason, timeoutMs }));
@@ -468,4 +470,8 @@ export class HostScheduler {
     const { ticket } = attempt.order;
     this.emit({ kind: "tell", event: { kind: "said", ticket, report } });
   }
+}
+
+function explained({ hasSilentFetch }: HostedAttempt, outcome: AttemptOutcome): AttemptOutcome {
+  return hasSilentFetch ? withSilenceAdvice(outcome) : outcome;
 }

@@ -10,6 +10,7 @@
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 import { preventResends } from "../../runtime/http/resends_driver.ts";
+import { type Fetches, watchFetches } from "../silent_fetches.ts";
 import { AsyncStorage } from "../../handler/attempt/async_storage.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import type { RetryWithClasses, Unwind } from "../../handler/define.ts";
@@ -40,6 +41,8 @@ export type InlineModules = ReadonlyMap<string, InlineModule>;
 
 /** True in the code of an at-most-once attempt. */
 const atMostOnce = new AsyncStorage<true>();
+/** Those of the inline attempt whose code is running. */
+export const inlineFetches = new AsyncStorage<Fetches>();
 let areResendsPrevented = false;
 
 /** Imports the code of `handlers`; unchanged code stays as in `before`; `failed` gets those that cannot be imported. */
@@ -51,6 +54,7 @@ export async function importInline(
   if (handlers.length > 0 && !areResendsPrevented) {
     areResendsPrevented = true;
     preventResends(() => atMostOnce.getStore() === true);
+    watchFetches(() => inlineFetches.getStore());
   }
   const modules = new Map<string, InlineModule>();
   const changed = handlers.filter(({ info, code }) => before.get(info.name)?.code !== code);

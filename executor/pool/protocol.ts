@@ -262,7 +262,10 @@ export type SandboxCommand =
   };
 
 /** Sandbox → host: slot, sequence number, report. */
-export type SandboxEvent = readonly [slot: number, sequence: number, report: AttemptReport];
+export type SandboxEvent = readonly [slot: number, sequence: number, report: SandboxReport];
+
+/** `silent-fetch` is only for the host: the attempt was asked to stop after a `fetch` had waited long. */
+export type SandboxReport = AttemptReport | { readonly kind: "silent-fetch" };
 
 /** A host's message to a sandbox. */
 export interface ToSandbox {
@@ -276,10 +279,12 @@ const TEXT_CHARS_MAX = 16_384;
 /** Lines in one report; more go in several. */
 export const LOG_LINES_PER_REPORT_MAX = 1_000;
 
-/** Tells whether what a sandbox sent is a bounded {@link AttemptReport}. */
-export function isAttemptReport(value: unknown): value is AttemptReport {
+/** Tells whether what a sandbox sent is a bounded {@link SandboxReport}. */
+export function isAttemptReport(value: unknown): value is SandboxReport {
   if (!isRecord(value)) return false;
   switch (value.kind) {
+    case "silent-fetch":
+      return true;
     case "ended":
       return isOutcome(value.outcome);
     case "progress":

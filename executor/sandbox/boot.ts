@@ -8,6 +8,7 @@
  */
 import { fixCompat } from "../../runtime/compat_driver.ts";
 import { preventResends } from "../../runtime/http/resends_driver.ts";
+import { watchFetches } from "../silent_fetches.ts";
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
 import { checkedRun } from "../../handler/attempt/payload_schema.ts";
 import { Map } from "../../handler/attempt/primordials.ts";
@@ -103,6 +104,7 @@ async function start(
   });
   lockDown();
   preventResends(() => runner.isAtMostOnce);
+  watchFetches(() => runner.fetches);
   softenEnvironment(variables);
   fixCompat(message.compat);
   addEventListener("unhandledrejection", (event) => {

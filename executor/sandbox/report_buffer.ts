@@ -12,9 +12,9 @@ import type { AttemptNews } from "../../actors/job/attempt/attempt.ts";
 import { List, Map } from "../../handler/attempt/primordials.ts";
 import type { LastLines } from "../pool/last_lines.ts";
 import {
-  type AttemptReport,
   LOG_LINES_PER_REPORT_MAX,
   type SandboxEvent,
+  type SandboxReport,
 } from "../pool/protocol.ts";
 
 /** An attempt's slot. */
@@ -47,7 +47,7 @@ export class ReportBuffer {
   }
 
   /** Adds a durable report or an end, behind the attempt's earlier reports. */
-  report(place: SlotClaim, report: AttemptReport): void {
+  report(place: SlotClaim, report: SandboxReport): void {
     this.#flushPending(place.slot);
     this.#events.push([place.slot, place.sequence, report]);
     this.#wake();

@@ -26,6 +26,7 @@ import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { Neighbours } from "../../handler/replay/patience.ts";
 import { type LateCall, LateCalls } from "../../handler/waits/late_calls.ts";
 import { comesFromEnd } from "../../handler/steps/ended.ts";
+import { Fetches } from "../silent_fetches.ts";
 import { decodedUrl } from "../stack_url.ts";
 import type { HandlerContext, RetryWithClasses, Unwind } from "../../handler/define.ts";
 import type { ClaimTable } from "../pool/claims.ts";
@@ -74,6 +75,8 @@ interface LiveAttempt {
   ctx: HandlerContext | null;
   /** Created when something is printed. */
   printed: PrintedLines | null;
+  /** Created when it calls `fetch`. */
+  fetches: Fetches | null;
   controller: AbortController | null;
   stopped: AttemptStopped | null;
   /** Further reports are ignored. */
@@ -136,6 +139,12 @@ export class Runner {
     return this.#only()?.order.isAtMostOnce === true;
   }
 
+  /** Those of the attempt whose code is running, if it is known. */
+  get fetches(): Fetches | undefined {
+    const attempt = this.#context.getStore() ?? this.#only();
+    return attempt && (attempt.fetches ??= new Fetches(monotonicMs));
+  }
+
   /** Carries out `commands` in order. */
   push(commands: readonly SandboxCommand[]): void {
     for (let at = 0; at < commands.length; at++) this.#execute(commands[at] as SandboxCommand);
@@ -189,6 +198,7 @@ export class Runner {
       order,
       ctx: null,
       printed: null,
+      fetches: null,
       controller: null,
       stopped: null,
       over: false,
@@ -304,6 +314,7 @@ export class Runner {
     const attempt = this.#find(command);
     if (!attempt || attempt.stopped) return;
     attempt.stopped = new AttemptStopped(command.reason);
+    if (attempt.fetches?.hasSilent) this.#reports.report(attempt, { kind: "silent-fetch" });
     const { controller, stopped } = attempt;
     if (controller) this.#context.run(attempt, () => controller.abort(stopped));
   }

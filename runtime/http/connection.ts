@@ -16,6 +16,7 @@ import { builtinModule } from "../builtin_module_driver.ts";
 import { certificateAdvice } from "../certificate_advice.ts";
 import { serverCheck } from "../server_check_driver.ts";
 import { isAddress } from "./addresses.ts";
+import { keepAlive } from "./keep_alive_driver.ts";
 import {
   bypassesProxy,
   type EgressSettings,
@@ -115,6 +116,7 @@ async function connect(
     await builtinModule("node:events").once(socket, isTls ? "secureConnect" : "connect", {
       signal,
     });
+    if (way.socket === undefined) keepAlive(socket);
     return socket;
   } catch (error) {
     socket.destroy();

@@ -5,6 +5,7 @@
  * serving the connections that it has, so another server only has to take over the port.
  * @module
  */
+import { keepAcceptedAlive } from "./listener_keep_alive_driver.ts";
 
 /** The port stays closed for this long, so that clients go to other nodes and this one doesn't spin, ms. */
 const PAUSE_MS = 100;
@@ -47,6 +48,7 @@ export class ReopeningServer {
     const server = this.options.serve({ port, signal: abort.signal });
     this.#open = { server, abort };
     server.finished.catch((error) => this.#reopenLater(error));
+    keepAcceptedAlive(server.addr.port);
     return server.addr.port;
   }
 

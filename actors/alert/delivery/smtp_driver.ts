@@ -11,6 +11,7 @@ import { builtinModule } from "../../../runtime/builtin_module_driver.ts";
 import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { isAddress } from "../../../runtime/http/addresses.ts";
 import { AddressRefusedError } from "../../../runtime/http/connection.ts";
+import { keepAlive } from "../../../runtime/http/keep_alive_driver.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import type { MailMessage } from "../channels/email.ts";
 import { CA_SETTING, DeliveryError } from "./delivery_error.ts";
@@ -93,7 +94,11 @@ async function open({ url, password, requireTls, ca, allows }: SmtpRules) {
   const { createTransport } = await import("./deps.ts");
   const secure = url.protocol === "smtps:";
   const user = decodeURIComponent(url.username);
+  // The mailer connects it. Its own keepalives would be 75 s apart.
+  const socket = new (builtinModule("node:net").Socket)();
+  socket.once("connect", () => keepAlive(socket));
   return createTransport({
+    socket,
     host: address,
     port: url.port === "" ? (secure ? 465 : 587) : Number(url.port),
     secure,
