@@ -23,6 +23,7 @@ import {
 import { eventually } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
+import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
 import { openPostgres } from "./postgres_store.ts";
 import { SilentLink } from "./silent_link.ts";
 
@@ -35,8 +36,8 @@ class Scene implements AsyncDisposable {
 
   constructor(readonly server: PostgresProcess) {}
 
-  async store(url: string) {
-    const store = await openPostgres(url, { warn: (message) => this.warnings.push(message) });
+  async store(url: string, open = openPostgres) {
+    const store = await open(url, { warn: (message) => this.warnings.push(message) });
     return this.#opened.adopt(store, () => store.close());
   }
 
@@ -58,9 +59,9 @@ class Scene implements AsyncDisposable {
   }
 
   /** A node owns all shards, and vanishes in a commit that moves the job `a` and inserts `b`. Returns its process id. */
-  async loseNode(url: string): Promise<number> {
+  async loseNode(url: string, open = openPostgres): Promise<number> {
     const way = this.silentLink(url);
-    const store = await countedEpochs(await this.store(way.url));
+    const store = await countedEpochs(await this.store(way.url, open));
     await own(store);
     await store.apply([insert("a")]);
     await store.renew(ME, { ttlMs: OVER_MS, opening: false });
@@ -133,6 +134,24 @@ Deno.test("a node that vanishes before the last bytes of a commit", { ignore }, 
       });
     });
   }
+
+  await test.step({
+    name: "doesn't keep its shards if it is of 0.9.0",
+    ignore: !await hasRelease("0.9.0"),
+    async fn() {
+      await using scene = new Scene(server);
+      const url = server.newStoreUrl();
+      const heir = await scene.store(url);
+      const old = await import(
+        `${await folderOfRelease("0.9.0")}/tests/databases/postgres_store.ts`
+      );
+      await scene.loseNode(url, old.openPostgres);
+      assert.equal(
+        (await answered(() => heir.acquire(OTHER, [shardIn("a")])))[0]?.kind,
+        "acquired",
+      );
+    },
+  });
 
   await test.step("doesn't keep another node from storing the same job", async () => {
     await using scene = new Scene(server);

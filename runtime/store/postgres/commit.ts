@@ -1,10 +1,10 @@
 /**
  * Commit: a batch of writes as one statement, and its outcomes.
  *
- * Intuition: one statement is one transaction without BEGIN. It takes one round trip, works through any pooler, and a
- * node that dies can't leave it open. The functions in sql/write.sql treat many writes at once, so the batch is cut
- * into rounds of inserts, then transitions, then appends. A round ends where that order would change a result
- * (store.S5); most batches are one round.
+ * Intuition: one statement is one transaction without BEGIN. It takes one round trip, works through any pooler, and
+ * hardly ever outlives its node (stall_watch.ts). The functions in sql/write.sql treat many writes at once, so the
+ * batch is cut into rounds of inserts, then transitions, then appends. A round ends where that order would change a
+ * result (store.S5); most batches are one round.
  * @module
  */
 import { claimOf, insertedBy } from "../batch.ts";
