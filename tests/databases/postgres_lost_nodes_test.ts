@@ -20,7 +20,7 @@ import {
   read,
   shardIn,
 } from "../../runtime/store/testing/fixtures.ts";
-import { eventually } from "../support/eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
@@ -165,7 +165,7 @@ Deno.test("a node that vanishes before the last bytes of a commit", { ignore }, 
     await server.sql("create database other owner app");
     await using scene = new Scene(server);
     const url = `${server.url}?schema=ours`;
-    const live = await scene.store(url);
+    const [live, patient] = [await scene.store(url), scene.link(url)];
     const submit = `select "ours".submit(name => $1)`;
     const [inTransaction, way] = [
       await scene.application(server.url),
@@ -180,7 +180,7 @@ Deno.test("a node that vanishes before the last bytes of a commit", { ignore }, 
     // A live node may take this long, as a migration does.
     await inTransaction("select pg_advisory_xact_lock(1)");
     const text = `select pg_advisory_xact_lock(1) from "ours".store_format`;
-    const long = scene.link(url).run({ op: "test", text, writes: false, answerMs: 600_000 });
+    const long = patient.run({ op: "test", text, writes: false, answerMs: HANGS_AFTER_MS });
     await eventually(async () => (await scene.pids("wait_event = 'advisory'"))[0], {
       what: "the long statement",
     });
