@@ -4,9 +4,9 @@ import { ORDER as WIRE_ORDER } from "../host/testing/host_world.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { ClaimTable } from "../pool/claims.ts";
 import {
-  type AttemptReport,
   isAttemptReport,
   type SandboxEvent,
+  type SandboxReport,
   type WireOrder,
 } from "../pool/protocol.ts";
 import { ReportBuffer } from "./report_buffer.ts";
@@ -36,7 +36,7 @@ function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
       runner.push([{ kind: "start", slot, sequence: 1, order: { ...ORDER, ...order } }]);
     },
     /** The next batch of reports. */
-    async collect(): Promise<AttemptReport[]> {
+    async collect(): Promise<SandboxReport[]> {
       const events = await new Promise<SandboxEvent[]>((resolve) =>
         outbox.collect((batch) => resolve(structuredClone([...batch])))
       );
@@ -47,7 +47,7 @@ function setup(run: Run, spans?: CodeSpans, bigint?: boolean) {
 }
 
 /** The outcome in the only report. */
-function outcomeOf(reports: AttemptReport[]) {
+function outcomeOf(reports: SandboxReport[]) {
   const [report] = reports;
   assert.equal(report?.kind, "ended");
   return report?.kind === "ended" ? untimed(report.outcome) : assert.fail();

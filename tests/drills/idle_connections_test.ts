@@ -30,7 +30,8 @@ Deno.test(
     await using network = await TestNetwork.create({ sideBySide: true });
     await using authority = await Authority.create();
     const machine = await network.add();
-    await network.forgetIdleConnections(0, FORGETS_SECONDS);
+    await network.trackConnections(0, FORGETS_SECONDS);
+    await network.dropForgotten(0);
     const at = { hostname: network.gateway, port: 0, onListen() {} };
     const answer = () => pause(ANSWER_MS).then(() => new Response());
     const tls = readKeyPair(await authority.issue("server", { names: `IP:${network.gateway}` }));
