@@ -9,7 +9,10 @@ import {
   createClient,
   UnreachableError,
 } from "../sdk/typescript/client.ts";
-import { addressOf, type RequesterOptions } from "../sdk/typescript/client/requester.ts";
+import { Addresses } from "../sdk/typescript/client/addresses.ts";
+import { addressOf, askReady, type ClientOptions } from "../sdk/typescript/client/requester.ts";
+import { wasNotSent } from "../sdk/typescript/client/retry_age.ts";
+import { fetchTransport } from "../sdk/typescript/client/transport.ts";
 import type { Answer, GlobalArguments, RequestPlan } from "./command.ts";
 import { chosenKey } from "./credentials.ts";
 import type { World } from "./world.ts";
@@ -21,13 +24,31 @@ export const URL_DEFAULT = "http://127.0.0.1:8080";
  * The address of a node as people give it: with its path, where a proxy serves it below one; without `http://` too; or
  * as a browser shows the dashboard or the pages of the API. Throws when it is none.
  */
-export function nodeUrl(given: string): string {
+function nodeUrl(given: string): string {
   const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
     throw new Error(`${given} is not a valid node URL: use http://HOST:PORT`);
   }
   return url.replace(/[?#].*$/s, "").replace(/\/docs\/?$/, "").replace(/\/+$/, "");
+}
+
+/** The addresses in `--url`. A comma in a path or a password separates nothing, unless a scheme follows it. */
+export function nodeUrls(given: string): string[] {
+  return given.split(/\s*,\s*(?=https?:\/\/)/i)
+    .flatMap((part) => /[/@]/.test(part.replace("://", "")) ? part : part.split(/\s*,\s*/))
+    .map(nodeUrl);
+}
+
+/** By `--url`: the requests of one command keep to the node that they have found. */
+const ADDRESSES = new WeakMap<World, Map<string, Addresses>>();
+
+function addressesIn(given: string, world: World): Addresses {
+  const known = ADDRESSES.get(world) ?? new Map<string, Addresses>();
+  const addresses = known.get(given) ??
+    new Addresses(nodeUrls(given), (url) => askReady(fetchTransport(world.fetch), url));
+  ADDRESSES.set(world, known.set(given, addresses));
+  return addresses;
 }
 
 /** The header with the key, if there is one. Throws when a key is named that is none. */
@@ -39,7 +60,10 @@ function keyHeader(
   return key === undefined ? {} : { authorization: `Bearer ${key}` };
 }
 
-/** One request, and the text of whatever answers it. Rejects with an UnreachableError when nothing does. */
+/**
+ * One request, and the text of whatever answers it. Rejects with an UnreachableError when nothing does. It goes to a
+ * further node only if it reads, or if the one before hasn't accepted it.
+ */
 export async function exchange(
   plan:
     & GlobalArguments
@@ -48,18 +72,32 @@ export async function exchange(
   world: World,
 ): Promise<{ readonly response: Response; readonly text: string }> {
   const headers = { ...plan.headers, ...keyHeader(plan, world) };
-  const url = nodeUrl(plan.url);
-  try {
-    const response = await world.fetch(addressOf(url, plan.path), {
-      method: plan.method ?? "GET",
-      headers,
-      // A key is for the node that was asked, not for whom it points to.
-      redirect: "manual",
-      ...(plan.body != null && { body: plan.body }),
-    });
-    return { response, text: await response.text() };
-  } catch (error) {
-    throw new UnreachableError(plan.url, error);
+  const { method = "GET" } = plan;
+  const addresses = addressesIn(plan.url, world);
+  await addresses.choosing();
+  for (let left = addresses.urls.length - 1;; left--) {
+    const request = new AbortController();
+    const visit = addresses.visit({ giveUp: (reason) => request.abort(reason), isStream: false });
+    try {
+      const response = await world.fetch(addressOf(visit.url, plan.path), {
+        method,
+        ...(addresses.areSeveral && { signal: request.signal }),
+        headers,
+        // A key is for the node that was asked, not for whom it points to.
+        redirect: "manual",
+        ...(plan.body != null && { body: plan.body }),
+      });
+      const text = await response.text();
+      visit.end();
+      if (response.status === 503 && left > 0) await addresses.check();
+      if (response.status !== 503 || left === 0 || addresses.url === visit.url) {
+        return { response, text };
+      }
+    } catch (error) {
+      visit.end("failed");
+      if (left > 0 && (method === "GET" || wasNotSent(error))) continue;
+      throw new UnreachableError(addresses.areSeveral ? visit.url : plan.url, error);
+    }
   }
 }
 
@@ -69,10 +107,10 @@ export function connect(asking: GlobalArguments, world: World): Client<AnyHandle
 }
 
 /** The options of that client. */
-export function clientOptions(asking: GlobalArguments, world: World): RequesterOptions {
+export function clientOptions(asking: GlobalArguments, world: World): ClientOptions {
   const key = keyOf(asking, world);
   return {
-    url: nodeUrl(asking.url),
+    url: nodeUrls(asking.url),
     fetch: world.fetch,
     wait: world.wait,
     bigint: true,

@@ -95,8 +95,9 @@ async function guarded(
       const hint = advice !== undefined
         ? `${advice[0]?.toUpperCase()}${advice.slice(1)}.`
         : "Is a node running there? Use --url or ORRERY_URL to choose another address.";
+      const failed = url.includes(",") ? error.url : url;
       world.complain(
-        withoutPassword(`cannot reach ${url}: ${why}\n${hint}`) + proxyNote(url, world),
+        withoutPassword(`cannot reach ${failed}: ${why}\n${hint}`) + proxyNote(failed, world),
       );
       return EXIT.unreachable;
     }

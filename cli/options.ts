@@ -35,7 +35,10 @@ const JOB_STATES = "scheduled|pending|running|retrying|completed|failed|cancelle
 /** The options by their names. */
 export const OPTIONS = {
   ...JOB_FIELD_OPTIONS,
-  "url": text("URL", "URL of the node; default: $ORRERY_URL, or http://127.0.0.1:8080"),
+  "url": text(
+    "URL",
+    "URL of the node, or several with commas; default: $ORRERY_URL, or http://127.0.0.1:8080",
+  ),
   "key": text("KEY", "API key; visible to other users of this machine, so prefer --key-file"),
   "key-file": text("FILE", "file with the API key; default: $ORRERY_KEY or $ORRERY_KEY_FILE"),
   "json": flag("print the output as JSON"),

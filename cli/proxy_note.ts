@@ -3,7 +3,7 @@
  * @module
  */
 import { bypassesProxy, hostOf, ProxyError, proxyOf } from "../runtime/http/proxy.ts";
-import { nodeUrl } from "./connection.ts";
+import { nodeUrls } from "./connection.ts";
 import type { World } from "./world.ts";
 
 const VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"]
@@ -11,7 +11,7 @@ const VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"]
 
 /** A further line for a message about a request to `address`; empty: it went there directly. */
 export function proxyNote(address: string, world: Pick<World, "env">): string {
-  const url = new URL(nodeUrl(address));
+  const url = new URL(nodeUrls(address)[0]!);
   const env = Object.fromEntries(VARIABLES.map((name) => [name, world.env(name)]));
   if (bypassesProxy(url, env)) return "";
   try {

@@ -8,6 +8,7 @@ import { posix } from "node:path";
 /** No other file runs beside these. Their workers have leases, timeouts or time limits of a few seconds. */
 export const ALONE_FILES: readonly string[] = [
   "tests/sdk/conformance/deadlines_test.ts",
+  "tests/sdk/conformance/failover_test.ts",
   "tests/sdk/conformance/sick_node_test.ts",
 ];
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { parseArgs } from "node:util";
-import { keyOf, nodeUrl, URL_DEFAULT } from "../../cli/connection.ts";
+import { keyOf, nodeUrls, URL_DEFAULT } from "../../cli/connection.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
 import { readTextFileIfAny } from "../../runtime/files/text_file_driver.ts";
 import { redactText } from "../../runtime/telemetry/redact.ts";
@@ -18,7 +18,7 @@ Replays a cluster's waiting jobs against the handlers in DIR (default: handlers)
 a step or changing a job. Exit code 1: a job would stray; 2: the trial could not be run;
 3: all jobs were skipped, or with --fail-on-skipped, any.
 
-  --url URL            a node of the cluster  [ORRERY_URL]
+  --url URL            a node of the cluster, or several with commas  [ORRERY_URL]
   --key KEY            an API key with the scope read  [ORRERY_KEY]
   --key-file FILE      a file with that key  [ORRERY_KEY_FILE]
   --config FILE        a node's configuration, for its rules about handlers (default: cluster.json)
@@ -60,7 +60,7 @@ async function replay(args: string[]): Promise<number> {
     console.log(HELP);
     return EXIT.fits;
   }
-  const url = nodeUrl(values.url ?? (env.ORRERY_URL || URL_DEFAULT));
+  const url = nodeUrls(values.url ?? (env.ORRERY_URL || URL_DEFAULT));
   const credentials = { key: values.key, keyFile: values["key-file"] };
   const key = keyOf({ credentials }, { env: (name) => env[name], readText: Deno.readTextFileSync });
   const trial = new Trial(new TrialSource([{ url, key }]), { timeout: values.timeout });

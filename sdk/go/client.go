@@ -33,6 +33,10 @@ type ClientOptions struct {
 	Key      string // the API key, if the nodes ask for one
 	Attempts int    // of one call, including the first; default: 6
 
+	// URLs is a []string with the addresses of several nodes, in place of URL. The first is used, and
+	// another when it fails. URL may have them too, with commas between them.
+	URLs any // not a slice, so that programs can go on comparing ClientOptions
+
 	// HTTPClient is for your own TLS settings or tracing. For a worker, it must allow several
 	// connections, and a Timeout of at least 30 s. If its Transport is not an *http.Transport, it may
 	// depend on the context of each call, so concurrent calls don't share requests. A worker leaves a
@@ -46,7 +50,8 @@ type ClientOptions struct {
 // After a 429 or 503 nothing was accepted, so every call is retried. After a lost connection, a 502,
 // a 504, or 520 and above, only calls that are safe to repeat are.
 type Client struct {
-	url       *url.URL
+	url       *url.URL            // the first, if there are several
+	addresses *addresses          // nil unless there are several
 	authorize func(*http.Request) // a function, so that printing a client never shows the key
 	attempts  int
 	http      *http.Client
@@ -63,7 +68,7 @@ type Client struct {
 
 // NewClient checks the options. It opens no connection.
 func NewClient(options ClientOptions) (*Client, error) {
-	address, err := parseURL(options.URL)
+	urls, err := parseURLs(options)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +76,7 @@ func NewClient(options ClientOptions) (*Client, error) {
 		return nil, errors.New("orrery: the key contains a line break or another control character")
 	}
 	client := &Client{
-		url: address,
+		url: urls[0],
 		authorize: func(request *http.Request) {
 			if options.Key != "" {
 				request.Header.Set("Authorization", "Bearer "+options.Key)
@@ -83,6 +88,9 @@ func NewClient(options ClientOptions) (*Client, error) {
 
 		streamSilenceMax: streamSilenceMax,
 		noSerialUntilMs:  new(atomic.Int64),
+	}
+	if len(urls) > 1 {
+		client.addresses = newAddresses(urls, client.http)
 	}
 	if _, isPlain := cmp.Or(client.http.Transport, http.DefaultTransport).(*http.Transport); isPlain {
 		client.batcher, client.ends = &batcher{client: client}, &endWatcher{client: client}
@@ -140,6 +148,8 @@ type request struct {
 	slowRequest    string      // the header Slow-Request, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
+	harmfulLate    bool        // it could make a second job if a silent node handled it long after its repetition
+	isStream       bool        // it only reads, and may stay open for long
 	retryAges      []*retryAge // one for each job or flow that it submits
 
 	first *firstAttempt // nil unless its first attempt was made already
@@ -178,6 +188,13 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		status := statusOf(err)
 		untouched := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
 		unknown := isOutcomeUnknown(status)
+		mayComeLate := c.addresses != nil && status == 0 && !wasNotSent(err)
+		if c.addresses != nil && wasNotSent(err) {
+			untouched, unknown = true, false
+		}
+		if status >= http.StatusInternalServerError {
+			c.addresses.check(ctx)
+		}
 		if status == http.StatusConflict && !req.repeatable {
 			res.inDoubt = false // the node has found out
 		}
@@ -194,10 +211,11 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		}
 		inDoubt = inDoubt || unknown && req.method != http.MethodGet
 		wait := max(retryAfter(res.header), backoff(attempt))
-		if unknown && isFollower {
+		if unknown && isFollower && !mayComeLate {
 			attempt = 0 // the next one finds out what became of it
 		}
-		if attempt < c.attempts && wait <= retryAfterMax && (untouched || attempt == 0 || req.repeatable) {
+		isSafe := req.repeatable && !(mayComeLate && req.harmfulLate)
+		if attempt < c.attempts && wait <= retryAfterMax && (untouched || attempt == 0 || isSafe) {
 			if err = c.sleep(ctx, max(0, wait-passed)); err == nil {
 				continue
 			}
@@ -243,7 +261,7 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 	defer cancel()
 	res, err := c.open(ctx, req)
 	if err != nil {
-		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
+		return response{}, c.unreachable(err)
 	}
 	defer res.Body.Close()
 	if onPiece != nil {
@@ -251,12 +269,20 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 	}
 	body, err := readBody(res, req.onFirstLine)
 	if err != nil {
-		return response{}, &UnreachableError{URL: c.url.Redacted(), Err: err}
+		return response{}, c.unreachable(err)
 	}
 	if res.StatusCode >= http.StatusMultipleChoices {
 		return response{header: res.Header, body: body}, refusalOf(res.StatusCode, body)
 	}
 	return response{header: res.Header, body: body}, nil
+}
+
+// unreachable takes an error of open, or of reading its response.
+func (c *Client) unreachable(err error) *UnreachableError {
+	if failed := asError[*addressError](err); failed != nil {
+		return &UnreachableError{URL: failed.url.Redacted(), Err: failed.error}
+	}
+	return &UnreachableError{URL: c.url.Redacted(), Err: err}
 }
 
 func readBody(res *http.Response, onFirstLine func([]byte)) ([]byte, error) {
@@ -276,7 +302,16 @@ func readBody(res *http.Response, onFirstLine func([]byte)) ([]byte, error) {
 }
 
 func (c *Client) open(ctx context.Context, req request) (*http.Response, error) {
-	out, err := http.NewRequestWithContext(ctx, req.method, c.url.String()+req.path, bytes.NewReader(req.body))
+	if c.addresses == nil {
+		return c.openAt(ctx, c.url, req)
+	}
+	return c.addresses.open(ctx, req.isStream, func(ctx context.Context, address *url.URL) (*http.Response, error) {
+		return c.openAt(ctx, address, req)
+	})
+}
+
+func (c *Client) openAt(ctx context.Context, address *url.URL, req request) (*http.Response, error) {
+	out, err := http.NewRequestWithContext(ctx, req.method, address.String()+req.path, bytes.NewReader(req.body))
 	if err != nil {
 		return nil, errors.Unwrap(err) // without the URL, which may have a password
 	}

@@ -76,8 +76,14 @@ func newConnection(client *Client, urls []string, declaration object) (c *connec
 	if err := c.declare(declaration); err != nil {
 		return nil, err
 	}
+	if len(urls) == 0 && client.addresses != nil {
+		for _, one := range client.addresses.targets {
+			urls = append(urls, one.url.String())
+		}
+	}
 	for _, text := range urls {
 		other := *client
+		other.addresses = nil
 		if other.url, err = parseURL(text); err != nil {
 			return nil, err
 		}

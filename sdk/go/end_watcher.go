@@ -192,7 +192,7 @@ func (c *Client) rememberedOutcome(ctx context.Context, jobID string) (outcome *
 
 // readEnds sends one request of POST /jobs/wait, and passes on what the node reports of each job.
 func (c *Client) readEnds(ctx context.Context, body []byte, each func(id string, event endEvent)) (again bool, status int) {
-	res, err := c.open(ctx, request{method: http.MethodPost, path: "/jobs/wait", body: body})
+	res, err := c.open(ctx, request{method: http.MethodPost, path: "/jobs/wait", body: body, isStream: true})
 	if err != nil {
 		return false, 0
 	}

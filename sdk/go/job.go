@@ -215,7 +215,7 @@ func (h *JobHandle[R]) awaitEndEvent(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	path, _ := pathOf("job", h.ID) // Get has checked the id
-	res, err := h.client.open(ctx, request{method: http.MethodGet, path: path + "/events"})
+	res, err := h.client.open(ctx, request{method: http.MethodGet, path: path + "/events", isStream: true})
 	if err != nil {
 		return false
 	}

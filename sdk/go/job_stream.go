@@ -120,7 +120,7 @@ func (r *streamReader) connect(ctx context.Context, path string, each func(*Stre
 	limit := r.client.streamSilenceMax
 	silence := time.AfterFunc(limit, func() { cancel(fmt.Errorf("it was silent for %v", limit)) })
 	defer silence.Stop()
-	res, err := r.client.open(ctx, request{method: http.MethodGet, path: path, lastEventID: r.lastID})
+	res, err := r.client.open(ctx, request{method: http.MethodGet, path: path, lastEventID: r.lastID, isStream: true})
 	if err != nil {
 		return r.lost(err)
 	}
@@ -155,7 +155,7 @@ func (r *streamReader) connect(ctx context.Context, path string, each func(*Stre
 }
 
 func (r *streamReader) lost(err error) error {
-	return &interruption{error: &UnreachableError{URL: r.client.url.Redacted(), Err: err}}
+	return &interruption{error: r.client.unreachable(err)}
 }
 
 func (r *streamReader) refused(res *http.Response) error {

@@ -73,6 +73,8 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 	res, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/job", body: body, first: first, batchToken: batchToken,
 		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
+		// Without an id, only its key tells that it is a repetition, and the key may be free again.
+		harmfulLate: options.sharesKey() && options.ID == "",
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {

@@ -89,6 +89,7 @@ func chunkLength(items []*bulkItem) int {
 func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
 	open := c.sendChunk(ctx, chunk)
 	for attempt := 1; len(open) > 0 && attempt < c.attempts; attempt++ {
+		c.addresses.check(ctx)
 		if c.sleep(ctx, backoff(attempt)) != nil {
 			break
 		}

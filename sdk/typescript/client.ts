@@ -55,7 +55,7 @@ import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
-import { Requester, type RequesterOptions } from "./client/requester.ts";
+import { type ClientOptions, Requester, type RequesterOptions } from "./client/requester.ts";
 import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 import type {
   HistoryQuery,
@@ -114,7 +114,7 @@ export type {
 } from "./client/requests.ts";
 export type { SqlTransaction, TransactionOptions } from "./client/transaction.ts";
 export type { UniqueKeyOptions } from "./client/unique_key.ts";
-export type { RequesterOptions } from "./client/requester.ts";
+export type { ClientOptions, RequesterOptions } from "./client/requester.ts";
 export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
 export type {
   AnyHandlers,
@@ -162,9 +162,14 @@ export type NodeEvent =
   | { readonly kind: "reset"; readonly detail: string };
 
 /** Makes a client; it opens no connection before its first call. */
-export function createClient<
-  Handlers extends object = AnyHandlers,
->(options: RequesterOptions): Client<Handlers> {
+export function createClient<Handlers extends object = AnyHandlers>(
+  options: ClientOptions,
+): Client<Handlers>;
+// `Parameters` sees only the last overload, and programs read its `url` as text.
+export function createClient<Handlers extends object = AnyHandlers>(
+  options: RequesterOptions,
+): Client<Handlers>;
+export function createClient<Handlers extends object>(options: ClientOptions): Client<Handlers> {
   return new Client<Handlers>(options);
 }
 
@@ -193,7 +198,10 @@ export class Client<Handlers extends object = Unchecked> {
   readonly #submitter: Submitter;
   readonly #serial: SerialBatches;
 
-  constructor(options: RequesterOptions) {
+  constructor(options: ClientOptions);
+  // For `ConstructorParameters`, whose `url` programs read as text.
+  constructor(options: RequesterOptions);
+  constructor(options: ClientOptions) {
     this.#requester = new Requester(options);
     this.#submitter = new Submitter(this.#requester);
     this.#serial = new SerialBatches(this.#requester);

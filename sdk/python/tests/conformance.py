@@ -508,7 +508,7 @@ async def outcome_of(client: orrery.Client | orrery.AsyncClient, call: dict[str,
 
 async def serve_calls(settings: dict[str, Any]) -> None:
     kind = orrery.AsyncClient if settings.get("async") else orrery.Client
-    client = kind(settings["url"], settings["key"])
+    client = kind(settings.get("urls", settings["url"]), settings["key"])
     for line in sys.stdin.buffer:
         write(await outcome_of(client, json.loads(line)))
 

@@ -298,7 +298,10 @@ function hasDatabase(connection: RedisOptions | undefined): boolean {
 export function addressOf(connection: QueueBaseOptions["connection"]): Address {
   const { url, key } = (connection ?? {}) as RedisOptions;
   const { ORRERY_URL, ORRERY_KEY } = process.env;
-  if (url !== undefined && /^https?:\/\//i.test(url)) return { url, key: key ?? ORRERY_KEY };
+  if (url !== undefined && /^https?:\/\//i.test(url)) {
+    // Programs without types may give a list, as to a worker.
+    return { url: String(url), key: key ?? ORRERY_KEY };
+  }
   if (ORRERY_URL) return { url: ORRERY_URL, key: ORRERY_KEY };
   throw new Error(
     "orrery/bullmq has no address of a node: set ORRERY_URL, or give " +

@@ -13,7 +13,7 @@ type Optional<Fields> = { [Name in keyof Fields]?: Fields[Name] | undefined };
 /** Without an HTTP `url`, the variables `ORRERY_URL` and `ORRERY_KEY` apply, and the options of Redis aren't used. */
 export interface RedisOptions extends
   Optional<{
-    /** A node or its load balancer, as in `http://127.0.0.1:8080`. */
+    /** A node or its load balancer, as in `http://127.0.0.1:8080`, or several nodes with commas between them. */
     url: string;
     /** An API key. */
     key: string;

@@ -23,6 +23,15 @@ export function onAbort(signal: AbortSignal | undefined, aborted: () => void): (
   };
 }
 
+/** Waits for `work`, which never rejects. Rejects with the signal's reason when that aborts first. */
+export function unlessAborted(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const unwatch = onAbort(signal, () => reject(signal?.reason));
+    void work.then(resolve).then(unwatch);
+  });
+}
+
 function tellWatchers(this: AbortSignal): void {
   for (const aborted of [...WATCHERS.get(this) ?? []]) aborted();
 }

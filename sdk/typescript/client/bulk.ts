@@ -146,6 +146,7 @@ async function submitChunk(
       item.retryAge.start(beganMs);
     }
     open = again;
+    if (body.errors.some(({ status }) => status >= 500)) await requester.checkNode(signal);
     if (open.length > 0) await requester.wait(requester.backoffMs(attempt), signal);
   }
   return all.map((item) => item.fate ?? itemOutcomeOf(UNTOLD, item.isInDoubt));

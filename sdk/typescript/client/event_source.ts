@@ -51,6 +51,7 @@ export async function* follow(
   let seen = options.lastEventId;
   for (let breaks = 1;; breaks++) {
     let cause: unknown = "the stream ended";
+    const { url } = requester;
     try {
       for await (const event of openEvents(requester, { ...options, lastEventId: seen })) {
         seen = event.id ?? seen;
@@ -64,9 +65,7 @@ export async function* follow(
       cause = error;
     }
     if (breaks === Math.ceil(requester.attempts)) {
-      const error = cause instanceof RefusedError
-        ? cause
-        : new UnreachableError(requester.url, cause);
+      const error = cause instanceof RefusedError ? cause : new UnreachableError(url, cause);
       if (onOutage === undefined) throw error;
       onOutage(error);
     }
@@ -88,12 +87,18 @@ export async function* openEvents(
   { path, lastEventId, signal, bigint, isVerbatim }: FollowOptions,
 ): AsyncGenerator<ServerEvent, void> {
   const silence = new AbortController();
+  const visit = requester.visit((reason) => silence.abort(reason));
   const hush = () => silence.abort(new Error(`no data was received for ${SILENCE_MS_MAX} ms`));
   let timer = setTimeout(hush, SILENCE_MS_MAX);
   const bounds = signal === undefined ? [silence.signal] : [silence.signal, signal];
   let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
   // Deno's `fetch` may lose a derived signal to the garbage collector.
-  const unwatch = bounds.map((one) => onAbort(one, () => void reader?.cancel().catch(() => {})));
+  const unwatch = bounds.map((one) =>
+    onAbort(one, () => {
+      visit.end(one === signal ? "abandoned" : "failed");
+      void reader?.cancel().catch(() => {});
+    })
+  );
   const throwIfAborted = () => bounds.forEach((one) => one.throwIfAborted());
   try {
     const response = await requester.open({
@@ -119,7 +124,12 @@ export async function* openEvents(
       timer = setTimeout(hush, SILENCE_MS_MAX);
       yield* parser.push(value);
     }
+  } catch (error) {
+    const isOwn = error instanceof UnsendableError || error instanceof RefusedError;
+    visit.end(isOwn || signal?.aborted ? "abandoned" : "failed");
+    throw error;
   } finally {
+    visit.end();
     clearTimeout(timer);
     for (const stop of unwatch) stop();
     // The connection may break while it is given up: nobody wants to know.

@@ -9,11 +9,13 @@
  * the token of a lost batch, by which the node finds that out. client.R2. All
  * repetitions of one call carry the same body and the same Idempotency-Key. client.R3. A `Retry-After` is a lower bound
  * of the wait. client.R4. A change that may have been accepted never ends with a 429 or 503, which say that it wasn't.
+ * client.R5. A request that a silent node may still handle goes to another node only if the second of the two does nothing.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
  */
-import { onAbort } from "./aborts.ts";
+import { onAbort, unlessAborted } from "./aborts.ts";
+import { Addresses, addressesOf, type Visit } from "./addresses.ts";
 import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
   isOutcomeUnknown,
@@ -25,6 +27,7 @@ import {
   UnsendableError,
 } from "./failures.ts";
 import { losesDigits, readJson, writeJson } from "./json_text.ts";
+import { outsideTraces } from "./trace_context.ts";
 import {
   type Exchange,
   fetchTransport,
@@ -50,7 +53,7 @@ export type Wait = (ms: number, signal?: AbortSignal) => Promise<void>;
 
 /** Where and how requests are sent. */
 export interface RequesterOptions {
-  /** The API's address, as in `http://127.0.0.1:8080`. */
+  /** The API's address, as in `http://127.0.0.1:8080`, or those of several nodes with commas between them. */
   readonly url: string;
   /** The API key, sent as `Authorization: Bearer`. */
   readonly key?: string | undefined;
@@ -76,6 +79,12 @@ export interface RequesterOptions {
   readonly random?: () => number;
 }
 
+/** The options of a client, which may have a list of addresses. */
+export interface ClientOptions extends Omit<RequesterOptions, "url"> {
+  /** A node, a load balancer, or several nodes of one cluster: the first is used, and another when it fails. */
+  readonly url: string | readonly string[];
+}
+
 /** One request. */
 export interface ApiRequest extends WrittenRequest {
   readonly json?: unknown;
@@ -90,6 +99,8 @@ export interface WrittenRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent again when its fate is unknown. Default: as HTTP says of the method, or with an Idempotency-Key. */
   readonly repeatable?: boolean;
+  /** Although it is `repeatable`, it could make a second job if a node handled it long after its repetition. */
+  readonly isHarmfulLate?: boolean;
   /** One for each job or flow that it submits, in their order. */
   readonly retryAges?: readonly RetryAge[];
   readonly signal?: AbortSignal | undefined;
@@ -116,7 +127,12 @@ export type Attempt<Body> =
     readonly afterMs: number;
     readonly jitter?: number;
   }
-  | { readonly kind: "unreachable"; readonly cause: unknown; readonly jitter?: number };
+  | {
+    readonly kind: "unreachable";
+    readonly url: string;
+    readonly cause: unknown;
+    readonly jitter?: number;
+  };
 
 /** An attempt that was made together with those of other calls; the times are as `Date.now()`. */
 export interface EarlierAttempt<Body> {
@@ -131,18 +147,23 @@ export interface EarlierAttempt<Body> {
 export class Requester {
   readonly #fetch: typeof fetch;
   readonly #attempts: number;
-  /** Undefined until the address and the key were checked. */
-  #transport: Transport | undefined;
+  /** By address; undefined until the addresses and the key were checked. */
+  #transports: ReadonlyMap<string, Transport> | undefined;
   #hasRounded = false;
   // Private at run time too: whoever prints a job prints what it holds.
-  readonly #options: RequesterOptions;
+  readonly #options: ClientOptions;
+  readonly #addresses: Addresses;
   readonly wait: Wait;
   readonly random: () => number;
   /** Whether concurrent calls may share a request. */
   readonly batches: boolean;
 
-  constructor(options: RequesterOptions) {
+  constructor(options: ClientOptions) {
     this.#options = options;
+    this.#addresses = new Addresses(
+      addressesOf(options.url),
+      (url) => outsideTraces(() => askReady(this.#checked().get(url)!, url)),
+    );
     // Browsers refuse a fetch that is called as somebody's method.
     this.#fetch = options.fetch ?? ((input, init) => globalThis.fetch(input, init));
     this.#attempts = Math.max(1, options.attempts ?? ATTEMPTS_DEFAULT);
@@ -216,13 +237,17 @@ export class Requester {
       const isUnsent = attempt.kind === "unreachable" && wasNotSent(attempt.cause);
       const isUnknown = status === undefined || isOutcomeUnknown(status);
       const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
-      if (isUnknown && earlier?.isFollower) count = 0;
+      const { areSeveral } = this.#addresses;
+      const mayComeLate = areSeveral && status === undefined && !isUnsent; // (client.R5)
+      if (isUnknown && earlier?.isFollower && !mayComeLate) count = 0;
       if (status === 409 && !isRepeatable(request)) doubtful = false; // The node has found out.
       const last = isFinal || count >= this.#attempts && !isPatient || afterMs > RETRY_AFTER_MAX_MS;
-      const isHarmless = untouched || count === 0 || isPatient && isUnsent;
-      if (last || !(isHarmless || (isUnknown && isRepeatable(request)))) { // (client.R1)
+      const isHarmless = untouched || count === 0 || (isPatient || areSeveral) && isUnsent;
+      const isSafe = isRepeatable(request) && !(mayComeLate && request.isHarmfulLate);
+      if (areSeveral && status !== undefined && status >= 500) await this.checkNode(request.signal);
+      if (last || !(isHarmless || (isUnknown && isSafe))) { // (client.R1)
         const error = attempt.kind === "unreachable"
-          ? new UnreachableError(this.#options.url, attempt.cause)
+          ? new UnreachableError(attempt.url, attempt.cause)
           : doubtful && untouched
           ? new RefusedError(unknownOutcome(status), true) // (client.R4)
           : new RefusedError(attempt.problem, doubtful);
@@ -230,7 +255,7 @@ export class Requester {
         throw error;
       }
       // A read changes nothing, so nothing about it is in doubt.
-      doubtful ||= isUnknown && (request.method ?? "GET") !== "GET";
+      doubtful ||= isUnknown && !(areSeveral && isUnsent) && (request.method ?? "GET") !== "GET";
       if (isUnknown && !isUnsent) {
         for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
       }
@@ -240,10 +265,20 @@ export class Requester {
     }
   }
 
+  /** After a server's error: leaves the node if it isn't ready and another is. Rejects with the signal's reason. */
+  async checkNode(signal: AbortSignal | undefined): Promise<void> {
+    const checking = this.#addresses.check();
+    if (checking) await unlessAborted(checking, signal);
+  }
+
   /** One attempt, whose headers were checked. Rejects with an `UnsendableError`, or the signal's reason. */
   async attempt<Body>(request: WrittenRequest): Promise<Attempt<Body>> {
     const { signal } = request;
     signal?.throwIfAborted();
+    this.#checked();
+    const choosing = this.#addresses.choosing();
+    if (choosing) await unlessAborted(choosing, signal);
+    const { url } = this;
     const exchange = this.exchange(request);
     const unwatch = onAbort(signal, () => exchange.abort(signal?.reason));
     let response: HttpResponse;
@@ -251,7 +286,7 @@ export class Requester {
       response = await exchange.response;
     } catch (cause) {
       signal?.throwIfAborted();
-      return { kind: "unreachable", cause };
+      return { kind: "unreachable", url, cause };
     } finally {
       unwatch();
     }
@@ -270,17 +305,30 @@ export class Requester {
   /** Sends `request` once, and gives it up without an answer in time. Throws an `UnsendableError`. */
   exchange(request: WrittenRequest, onText?: (text: string) => void): Exchange {
     const { method = "GET", path, text: body } = request;
-    const transport = this.#checked();
-    const url = addressOf(this.#options.url, path);
+    const transport = this.#checked().get(this.url)!;
+    const url = addressOf(this.url, path);
     const exchange = transport({ url, method, headers: this.#headersOf(request), body, onText });
+    const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream: onText !== undefined });
     const timer = setTimeout(
       () =>
         exchange.abort(new DOMException(`no response within ${ANSWER_MS_MAX} ms`, "TimeoutError")),
       ANSWER_MS_MAX,
     );
-    const done = () => clearTimeout(timer);
-    exchange.response.then(done, done);
-    return exchange;
+    const done = (how?: "failed" | "abandoned") => {
+      clearTimeout(timer);
+      visit.end(how);
+    };
+    exchange.response.then(
+      ({ status }) => done(status >= 500 ? "abandoned" : undefined),
+      () => done("failed"),
+    );
+    return {
+      response: exchange.response,
+      abort(reason) {
+        visit.end("abandoned");
+        exchange.abort(reason);
+      },
+    };
   }
 
   /** One attempt of a request whose response is a stream, which may take any time. */
@@ -288,7 +336,7 @@ export class Requester {
     const { method = "GET", path, text, signal } = request;
     this.#checked();
     checkHeaders(request.headers ?? {});
-    return await this.#fetch(addressOf(this.#options.url, path), {
+    return await this.#fetch(addressOf(this.url, path), {
       method,
       headers: this.#headersOf(request),
       ...(text !== undefined && { body: text }),
@@ -296,9 +344,15 @@ export class Requester {
     });
   }
 
-  /** The API's address. */
+  /** The address in use. */
   get url(): string {
-    return this.#options.url;
+    return this.#addresses.url;
+  }
+
+  /** Watches the stream that is opened next, and calls `giveUp` if its node is left. */
+  visit(giveUp: (reason: Error) => void): Visit {
+    this.#checked();
+    return this.#addresses.visit({ giveUp, isStream: true });
   }
 
   /** How long to wait after the `attempt`th failure, ms. */
@@ -316,14 +370,28 @@ export class Requester {
     return Object.assign(all, headers);
   }
 
-  /** The transport; throws an `UnsendableError` if the address or the key is invalid. */
-  #checked(): Transport {
-    if (this.#transport !== undefined) return this.#transport;
-    const { url, fetch } = this.#options;
+  /** The transports; throws an `UnsendableError` if an address or the key is invalid. */
+  #checked(): ReadonlyMap<string, Transport> {
+    if (this.#transports !== undefined) return this.#transports;
+    const { fetch } = this.#options;
+    const { urls } = this.#addresses;
+    if (urls.length === 0) {
+      throw new UnsendableError("the url is an empty list: give the address of at least one node");
+    }
     checkHeaders(this.#headersOf({ path: "" }));
-    if (fetch === undefined) checkAddress(url);
-    return this.#transport = fetch === undefined ? platformTransport(url) : fetchTransport(fetch);
+    if (fetch === undefined) urls.forEach(checkAddress);
+    return this.#transports = new Map(
+      urls.map((
+        url,
+      ) => [url, fetch === undefined ? platformTransport(url) : fetchTransport(fetch)]),
+    );
   }
+}
+
+/** Asks whether the node at `url` is ready. That needs no key, and counts towards no rate limit. */
+export function askReady(transport: Transport, url: string): Exchange {
+  const ready = addressOf(url, "/readyz");
+  return transport({ url: ready, method: "GET", headers: {}, body: undefined, onText: undefined });
 }
 
 /**

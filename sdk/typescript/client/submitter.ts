@@ -83,6 +83,8 @@ export class Submitter {
       text,
       headers: first ? { ...headers, "batch-token": first.token } : headers,
       repeatable: isSafeToRepeat(how),
+      // Without an id, only its key tells that it is a repetition, and the key may be free again.
+      isHarmfulLate: id === undefined && sharesKey(how),
       retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),

@@ -3,7 +3,7 @@
  * @module
  */
 import { isTransient, RefusedError, UnreachableError } from "../client/failures.ts";
-import { type ApiRequest, Requester, type RequesterOptions } from "../client/requester.ts";
+import { type ApiRequest, type ClientOptions, Requester } from "../client/requester.ts";
 import type { Attempt, Report, Verdict } from "../worker/protocol.ts";
 
 interface Paged {
@@ -23,7 +23,7 @@ export class TrialSource {
   #nodes: readonly Requester[];
 
   /** When a node fails, the next one is asked. */
-  constructor(nodes: readonly RequesterOptions[]) {
+  constructor(nodes: readonly ClientOptions[]) {
     this.#nodes = nodes.map((options) => new Requester(options));
   }
 

@@ -20,6 +20,7 @@ export interface Seen {
   readonly method: string;
   readonly path: string;
   readonly body: string;
+  readonly headers: Readonly<IncomingMessage["headers"]>;
 }
 
 export class Balancer implements AsyncDisposable {
@@ -73,7 +74,7 @@ export class Balancer implements AsyncDisposable {
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { method = "GET", url: path = "/", headers } = incoming;
     const body = await buffer(incoming);
-    const seen = { method, path, body: body.toString() };
+    const seen = { method, path, body: body.toString(), headers };
     const node = this.nodes[this.seen.push(seen) % this.nodes.length];
     if (this.hints) outgoing.writeEarlyHints({ link: "</style.css>; rel=preload" });
     await this.holds(seen);

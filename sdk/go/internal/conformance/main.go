@@ -31,7 +31,11 @@ func main() {
 	if len(os.Args) != 3 || json.Unmarshal([]byte(os.Args[2]), &s) != nil {
 		log.Fatal("usage: conformance worker|client JSON")
 	}
-	client, err := orrery.NewClient(orrery.ClientOptions{URL: s.URL, Key: s.Key})
+	options := orrery.ClientOptions{URL: s.URL, Key: s.Key}
+	if os.Args[1] == "client" && s.URLs != nil {
+		options.URL, options.URLs = "", s.URLs
+	}
+	client, err := orrery.NewClient(options)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -196,8 +196,8 @@ def _worker(parser: argparse.ArgumentParser, namespace: argparse.Namespace) -> W
         level=namespace.log_level.upper(), format="%(asctime)s %(levelname)s %(name)s: %(message)s"
     )
     if namespace.url is not None and configured("url") is None:
-        # Jobs that call `.delay` submit to the same node, or to the first.
-        configure(_urls(namespace.url)[0], configured("key"), ca_file=namespace.ca_file)
+        # Jobs that call `.delay` submit to the same nodes.
+        configure(_urls(namespace.url), configured("key"), ca_file=namespace.ca_file)
     try:
         return Worker(handlers, **worker_options(namespace))
     except (TypeError, ValueError) as error:

@@ -32,6 +32,7 @@ from .waiting import events
         ({"url": "http://orrery"}, 'Did you mean "URL"?'),
         ({"BROKER": "x"}, "The keys are URL"),
         ({"URL": "redis://:s3cret@cache"}, "not that of its store"),
+        ({"URL": ["http://orrery", "redis://:s3cret@cache"]}, "not that of its store"),
         ({"KEY": b"s3cret"}, "must be text"),
         ({"EAGER": "False"}, "True or False"),
         ({"CONCURRENCY": "4"}, "a whole number"),

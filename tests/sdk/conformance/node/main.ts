@@ -457,8 +457,8 @@ async function* inputLines(): AsyncGenerator<string> {
   }
 }
 
-async function serveCalls({ url, key }: Settings): Promise<void> {
-  const client = createClient({ url, key: key ?? undefined, bigint: true });
+async function serveCalls({ url, urls, key }: Settings): Promise<void> {
+  const client = createClient({ url: urls ?? url, key: key ?? undefined, bigint: true });
   for await (const line of inputLines()) {
     const call = readJson(line, true) as Call;
     const outcome = await answer(client, call).then((ok) => ({ ok }), errorOf);

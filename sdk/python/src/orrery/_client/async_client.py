@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
@@ -13,7 +13,7 @@ from .._errors import UnreachableError
 from .._handler.definition import Handler
 from .._job import Job, JobState
 from .._protocol import stand_in
-from .._protocol.http import Response, Transport
+from .._protocol.http import Response
 from .._protocol.keys import Key
 from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, payload_for
 from .._protocol.per_process import PerProcess
@@ -23,6 +23,7 @@ from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
+from .failover import Failover, transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events_async
@@ -44,16 +45,16 @@ class AsyncClient:
 
     def __init__(
         self,
-        url: str | None = None,
+        url: str | Sequence[str] | None = None,
         key: str | None = None,
         *,
         attempts: int = 6,
         ca_file: str | None = None,
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
-        self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
+        self._transport = transport_to(url, key, client_tls(ca_file, ssl_context))
         self._streams: StreamSource = self._transport
-        self._calls = Calls(attempts)
+        self._calls = Calls(attempts, has_several_nodes=isinstance(self._transport, Failover))
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
         self._threads = PerProcess(partial(ThreadPoolExecutor, 32, "orrery-client"))

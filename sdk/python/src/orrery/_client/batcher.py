@@ -23,6 +23,7 @@ from .batch_format import (
     responses_of,
 )
 from .calls import Request
+from .failover import Failover
 from .retry_age import retry_age_header
 
 STALL_SECONDS = 2
@@ -50,7 +51,7 @@ class _Turn:
 class Batcher:
     """Safe to share between threads."""
 
-    def __init__(self, transport: Transport) -> None:
+    def __init__(self, transport: Transport | Failover) -> None:
         self._transport = transport
         self._alone_until = 0.0
         self._lock = threading.Lock()

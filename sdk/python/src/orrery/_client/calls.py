@@ -197,8 +197,9 @@ def _with_each_job(
 
 
 class Calls:
-    def __init__(self, attempts: int) -> None:
+    def __init__(self, attempts: int, has_several_nodes: bool = False) -> None:
         self.attempts = max(1, attempts)
+        self._has_several_nodes = has_several_nodes
         self._serial = SerialBatches()
 
     def request(self, method: str, path: str, body: object = None) -> Call[Any]:
@@ -249,9 +250,19 @@ class Calls:
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
         body = to_bytes(request, "the payload")
         plain = (lambda: untraced(request)) if "traceContext" in request else None
+        # Without an id, only its key tells that it is a repetition, and the key may be free again.
+        is_harmful_late = "unique" in request and "id" not in request
         try:
             response, _ = yield from self._send(
-                "POST", "/job", body, headers, repeatable, [RetryAge()], plain, first
+                "POST",
+                "/job",
+                body,
+                headers,
+                repeatable,
+                [RetryAge()],
+                plain,
+                first,
+                is_harmful_late,
             )
         except RefusedError as error:
             if (
@@ -474,11 +485,13 @@ class Calls:
         ages: Sequence[RetryAge] = (),
         plain: Callable[[], object] | None = None,
         first: FirstAttempt | None = None,
+        is_harmful_late: bool = False,
     ) -> Call[tuple[Response, bool]]:
         """Returns the response, and whether an earlier attempt may have been applied too.
 
         `ages` has one for each job or flow that the request submits. `plain` gives the body
-        without trace contexts. `first` is an attempt that was made already.
+        without trace contexts. `first` is an attempt that was made already. `is_harmful_late`:
+        it could make a second job if a silent node handled it long after its repetition.
         """
         if repeatable is None:
             repeatable = method in ("GET", "PUT", "DELETE")
@@ -491,10 +504,14 @@ class Calls:
             all_headers = {**(headers or {}), **retry_age_header(age.seconds for age in ages)}
             request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
             error: RefusedError | UnreachableError
+            may_come_late = False
             try:
                 response: Response = earlier.response() if earlier else (yield request)
             except UnreachableError as unreachable:
                 error, untouched, again, wait = unreachable, False, repeatable, 0.0
+                if self._has_several_nodes:
+                    may_come_late, untouched = unreachable._was_sent, not unreachable._was_sent
+                    again = untouched or (repeatable and not is_harmful_late)
             else:
                 if response.ok:
                     return response, doubtful
@@ -512,7 +529,7 @@ class Calls:
             if _is_final(error):
                 raise error
             is_unknown = isinstance(error, UnreachableError) or is_outcome_unknown(error.status)
-            if is_unknown and earlier and earlier.is_follower:
+            if is_unknown and earlier and earlier.is_follower and not may_come_late:
                 again, attempt = True, 0  # The next one finds out what became of it.
             if not again or attempt >= self.attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")

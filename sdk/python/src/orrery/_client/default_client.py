@@ -24,7 +24,7 @@ _worker_urls: Sequence[str] = ()
 
 
 def configure(
-    url: str | None = None,
+    url: str | Sequence[str] | None = None,
     key: str | None = None,
     *,
     attempts: int = 6,

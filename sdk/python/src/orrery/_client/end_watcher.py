@@ -17,6 +17,7 @@ from .._errors import UnreachableError
 from .._protocol.http import Transport
 from .._values.parsing import parse
 from .batch_format import UNSUPPORTED_SECONDS, is_about_every_call
+from .failover import Failover
 
 _REQUESTS_MAX = 3
 _IDS_MAX = 2_000
@@ -47,7 +48,7 @@ class _Group:
 class EndWatcher:
     """Safe to share between threads."""
 
-    def __init__(self, transport: Transport) -> None:
+    def __init__(self, transport: Transport | Failover) -> None:
         self._transport = transport
         self._alone_until = 0.0
         self._lock = threading.Lock()

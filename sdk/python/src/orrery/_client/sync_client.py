@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ssl
 import time
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent import futures
 from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
@@ -13,7 +13,7 @@ from .._errors import UnreachableError
 from .._handler.definition import Handler
 from .._job import Job, JobState
 from .._protocol import stand_in
-from .._protocol.http import Response, Transport
+from .._protocol.http import Response
 from .._protocol.keys import Key
 from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, payload_for
 from .._protocol.per_process import PerProcess
@@ -23,6 +23,7 @@ from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
+from .failover import Failover, transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
@@ -39,7 +40,8 @@ class Client:
     """Submits and reads jobs. Make one and share it between threads, also across a fork.
 
     Args:
-        url: of any node. Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
+        url: of any node, or a list of several: the first is used, and another when it fails.
+            Default: `ORRERY_URL`, or else `http://127.0.0.1:8080`.
         key: the API key. Default: `ORRERY_KEY`.
         attempts: how often a call is tried, if it is safe to repeat.
         ca_file: the certificates to trust for HTTPS, instead of the system's.
@@ -48,16 +50,16 @@ class Client:
 
     def __init__(
         self,
-        url: str | None = None,
+        url: str | Sequence[str] | None = None,
         key: str | None = None,
         *,
         attempts: int = 6,
         ca_file: str | None = None,
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
-        self._transport = Transport(url, key, client_tls(ca_file, ssl_context))
+        self._transport = transport_to(url, key, client_tls(ca_file, ssl_context))
         self._streams: StreamSource = self._transport
-        self._calls = Calls(attempts)
+        self._calls = Calls(attempts, has_several_nodes=isinstance(self._transport, Failover))
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
 

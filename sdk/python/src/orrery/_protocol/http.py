@@ -4,6 +4,7 @@ It doesn't use urllib3, which takes twice the processor time for a request, keep
 for ever, and can't give up a request that waits.
 """
 
+import asyncio
 import contextlib
 import functools
 import http.client
@@ -11,7 +12,7 @@ import os
 import re
 import ssl
 import time
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from email.utils import parsedate_to_datetime
 from typing import Any
@@ -72,6 +73,23 @@ def check_header(value: str, what: str) -> str:
     return value
 
 
+def _close_soon(loop: asyncio.AbstractEventLoop, connection: AsyncConnection) -> None:
+    """May be called from any thread, also when the loop has been closed."""
+    with contextlib.suppress(RuntimeError):
+        loop.call_soon_threadsafe(connection.close)
+
+
+def urls_of(url: str | Sequence[str] | None) -> list[str]:
+    """At least one. A text may have several, with commas between them, as `ORRERY_URL` may."""
+    default = os.environ.get("ORRERY_URL") or DEFAULT_URL
+    given = [url] if url is None or isinstance(url, str) else url
+    # A comma that no scheme follows may be part of a path.
+    urls = [one for text in given for one in re.split(r"(?i)\s*,\s*(?=https?://)", text or default)]
+    if not urls:
+        raise UnsendableError("url is an empty list: give the address of at least one node")
+    return urls
+
+
 class Transport:
     """Safe to share between threads, and to use after a fork."""
 
@@ -82,7 +100,7 @@ class Transport:
         tls: TlsSettings | ssl.SSLContext,
         connect_seconds: float = 10,
     ) -> None:
-        self.url = url or os.environ.get("ORRERY_URL") or DEFAULT_URL
+        self.url = url or urls_of(None)[0]
         self.key = key if key is not None else os.environ.get("ORRERY_KEY", "")
         self.tls = tls
         parts = urlsplit(self.url)
@@ -155,14 +173,14 @@ class Transport:
 
     @contextlib.contextmanager
     def follow(
-        self, path: str, headers: Mapping[str, str], timeout: float
+        self, path: str, headers: Mapping[str, str], timeout: float, on_open: OnOpen | None = None
     ) -> Iterator[tuple[Response, Iterator[bytes]]]:
         """Gives the response to a GET, and the body of a 200 piece by piece, as it arrives.
 
         Raises an `UnreachableError` if the connection breaks, or is silent for `timeout` seconds.
         """
         with (
-            self._sending("GET", path, None, timeout, headers) as connection,
+            self._sending("GET", path, None, timeout, headers, on_open) as connection,
             contextlib.closing(connection),
             connection.getresponse() as response,
         ):
@@ -172,13 +190,15 @@ class Transport:
 
     @contextlib.asynccontextmanager
     async def follow_async(
-        self, path: str, headers: Mapping[str, str], timeout: float
+        self, path: str, headers: Mapping[str, str], timeout: float, on_open: OnOpen | None = None
     ) -> AsyncIterator[tuple[Response, AsyncIterator[bytes]]]:
         """As `follow`. It needs no thread, so a process can follow thousands."""
         connection = AsyncConnection(self._host, self._tls, timeout)
         was_sent = False
         try:
             await connection.connect(min(timeout, self._connect_seconds))
+            if on_open is not None:
+                on_open(functools.partial(_close_soon, asyncio.get_running_loop(), connection))
             was_sent = True
             status, reason, got = await connection.get(
                 self._prefix + path, {**self._headers, **headers}

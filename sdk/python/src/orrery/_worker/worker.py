@@ -24,7 +24,7 @@ from .._handler.definition import Handler, by_name, declared_tasks
 from .._handler.hooks import Hooks
 from .._handler.middleware import Middleware, hooks_of
 from .._handler.runners import Runners, Threads
-from .._protocol.http import Transport
+from .._protocol.http import Transport, urls_of
 from .._protocol.per_process import PerProcess
 from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
@@ -178,9 +178,7 @@ class Worker:
             )
         files = TlsSettings(ca_file=ca_file, cert_file=cert_file, key_file=key_file)
         tls = worker_tls(files, ssl_context)
-        urls = [url] if url is None or isinstance(url, str) else url
-        if not (checked := [Transport(one, key, tls) for one in urls]):
-            raise ValueError("url is an empty list: give the address of at least one node")
+        checked = [Transport(one, key, tls) for one in urls_of(url)]
         self._endpoint = Endpoint([one.url for one in checked], checked[0].key, tls)
         note_worker(self._endpoint.urls)
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000

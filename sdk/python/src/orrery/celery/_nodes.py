@@ -16,7 +16,7 @@ from kombu.exceptions import OperationalError
 from .._client.calls import Request
 from .._client.sync_client import Client
 from .._errors import RefusedError, UnreachableError, UnsendableError
-from .._protocol.http import Response
+from .._protocol.http import Response, urls_of
 from ._names import valid_name
 
 logger = logging.getLogger("orrery")
@@ -52,7 +52,7 @@ class Nodes:
         self.lease = self.options.get("lease", "15s")
         self.ca_file: str | None = self.options.get("ca_file")
         urls = connection.alt or [connection.hostname]
-        self.urls = tuple(dict.fromkeys((url or "").strip() for url in urls))
+        self.urls = tuple(dict.fromkeys(urls_of([(url or "").strip() for url in urls])))
         # kombu's own failover would forget broker_transport.
         connection.cycle = None
         if other := _OTHER_SCHEME.match(self.urls[0]):
@@ -67,7 +67,7 @@ class Nodes:
                 " name your own certificate authority as ca_file in broker_transport_options."
             )
         try:
-            self._clients = _clients_of(self.urls, self.ca_file, self._client_type)
+            self._client = _client_of(self.urls, self.ca_file, self._client_type)
         except UnsendableError as error:
             raise ImproperlyConfigured(
                 "broker_url must look like http://127.0.0.1:8080, and an API key belongs"
@@ -109,15 +109,14 @@ class Nodes:
                 time.sleep(2)
 
     def _try_each(self, work: Callable[[Client], T]) -> T:
-        clients = list(self._clients)
-        for at, client in enumerate(clients, 1):
+        # The client leaves a node that has failed.
+        for _ in self.urls:
             try:
-                return work(client)
+                return work(self._client)
             except (RefusedError, UnreachableError) as error:
                 status = error.status if isinstance(error, RefusedError) else 503
                 if status < 500 and status not in (408, 429):
                     raise OperationalError(f"Orrery has refused the request: {error}") from error
-                self._clients[:] = clients[at:] + clients[:at]
                 last = error
         raise NodeAwayError(f"no node of broker_url takes the request: {last}") from last
 
@@ -165,6 +164,6 @@ def unless_too_late() -> Iterator[None]:
 
 
 @functools.cache
-def _clients_of(urls: tuple[str, ...], ca_file: str | None, kind: type[Client]) -> list[Client]:
-    """All connections share this list, in which a node that has failed goes to the end."""
-    return [kind(url, attempts=2, ca_file=ca_file) for url in urls]
+def _client_of(urls: tuple[str, ...], ca_file: str | None, kind: type[Client]) -> Client:
+    """All connections share it, and so keep away from a node that has failed."""
+    return kind(urls, attempts=2, ca_file=ca_file)

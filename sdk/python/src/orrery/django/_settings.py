@@ -20,6 +20,7 @@ from .._compat import number_hint
 from .._handler.defaults import NO_TIMEOUT, TABLES
 from .._handler.definition import Handler, allows_retries
 from .._handler.middleware import Middleware, hooks_of
+from .._protocol.http import urls_of
 from .._protocol.options import RETRY_RULES, for_api
 from .._protocol.task_settings import CHOICES, Submission
 from .._tasks.discovery import load_middleware
@@ -37,9 +38,11 @@ def _text(value: Any) -> str | None:
 
 def _url(value: Any) -> str | None:
     with contextlib.suppress(ValueError):
-        parts = urlsplit(value if isinstance(value, str) else "")
-        if parts.scheme in ("http", "https") and parts.hostname:
-            return None
+        texts = [value] if isinstance(value, str) else value
+        if _list(texts) is None and all(texts):
+            urls = map(urlsplit, urls_of(texts))
+            if all(url.scheme in ("http", "https") and url.hostname for url in urls):
+                return None
     return 'the address of a node, such as "http://127.0.0.1:8080", not that of its store'
 
 

@@ -51,10 +51,8 @@ class Command(BaseCommand):
             worker = Worker(handlers, **options)
         except (TypeError, ValueError) as error:
             raise CommandError(str(error)) from error
-        # The jobs that tasks submit go to the same node, or to the first.
+        # The jobs that tasks submit go to the same nodes.
         node = {name: options[name] for name in ("url", "ca_file") if name in options}
-        if flags["url"] is not None:
-            node["url"] = options["url"][0]
         configure(**configured_arguments() | node)
         give_bases_connections(handlers)
         prepare_connections()

@@ -1,0 +1,315 @@
+package orrery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	// A node is checked while a request has been open for so long, with at least as long between checks.
+	checkAfter = time.Second
+	// A node that doesn't answer a check within this time is silent. Workers wait as long.
+	silentAfter = 4 * time.Second
+)
+
+var (
+	errNodeSilent   = errors.New("the node is silent, so it was left")
+	errNodeNotReady = errors.New("the node isn't ready, so it was left")
+
+	// A comma that no scheme follows may be part of a path or a password.
+	nextAddress = regexp.MustCompile(`(?i),\s*https?://`)
+)
+
+// addresses chooses which of a client's several nodes gets its requests. It begins with the first.
+//
+// A request that takes long may be at a dead node, or just be slow. So the client doesn't judge the
+// request, but asks the node's /readyz beside it, and compares: it leaves a node that is silent or not
+// ready only for one that is ready. What all nodes share, such as a full store or a slow link of the
+// client, then moves nothing.
+type addresses struct {
+	http    *http.Client
+	targets []*target
+
+	mu        sync.Mutex // also for the fields of the targets
+	current   *target
+	hasChosen bool // the first check has ended
+}
+
+type target struct {
+	at       int
+	url      *url.URL
+	open     map[*nodeVisit]struct{}
+	checking chan struct{} // closed when the check that is under way has ended
+	checked  time.Time
+}
+
+// nodeVisit is a request under way, and then the body of its response.
+type nodeVisit struct {
+	io.ReadCloser
+	addresses *addresses
+	target    *target
+	isStream  bool // it only reads, and can go on at another node
+	ctx       context.Context
+	giveUp    context.CancelCauseFunc
+	timer     *time.Timer
+}
+
+// addressError says which of several addresses has failed.
+type addressError struct {
+	error
+	url *url.URL
+}
+
+func (e *addressError) Unwrap() error { return e.error }
+
+// parseURLs reads the addresses of a client. There is at least one.
+func parseURLs(options ClientOptions) ([]*url.URL, error) {
+	texts, isList := options.URLs.([]string)
+	switch {
+	case !isList && options.URLs != nil:
+		return nil, fmt.Errorf("orrery: URLs must be a []string, but is a %T", options.URLs)
+	case len(texts) > 0 && options.URL != "":
+		return nil, errors.New("orrery: the client has both URL and URLs; put all addresses into URLs")
+	case len(texts) == 0:
+		texts = splitAddresses(options.URL)
+	}
+	urls := make([]*url.URL, len(texts))
+	for i, text := range texts {
+		var err error
+		if urls[i], err = parseURL(text); err != nil {
+			return nil, err
+		}
+	}
+	return urls, nil
+}
+
+func splitAddresses(text string) (parts []string) {
+	for at := nextAddress.FindStringIndex(text); at != nil; at = nextAddress.FindStringIndex(text) {
+		parts = append(parts, strings.TrimSpace(text[:at[0]]))
+		text = strings.TrimSpace(text[at[0]+1:])
+	}
+	return append(parts, text)
+}
+
+func newAddresses(urls []*url.URL, client *http.Client) *addresses {
+	a := &addresses{http: client}
+	for at, address := range urls {
+		a.targets = append(a.targets, &target{at: at, url: address, open: map[*nodeVisit]struct{}{}})
+	}
+	a.current = a.targets[0]
+	return a
+}
+
+// open sends a request to the node in use, and watches it until its body is closed. The first requests
+// wait for a check, so that none is lost at a node that was silent before.
+func (a *addresses) open(ctx context.Context, isStream bool, send func(context.Context, *url.URL) (*http.Response, error)) (*http.Response, error) {
+	a.mu.Lock()
+	hasChosen := a.hasChosen
+	a.mu.Unlock()
+	if !hasChosen {
+		a.check(ctx)
+	}
+	v := a.begin(ctx, isStream)
+	sentAt := time.Now()
+	res, err := send(v.ctx, v.target.url)
+	if err != nil {
+		// A caller's own short deadline says nothing about the node.
+		err = v.fail(err, ctx.Err() == nil || time.Since(sentAt) > responseTimeout-silentAfter)
+		v.giveUp(nil)
+		return nil, err
+	}
+	if res.StatusCode >= http.StatusInternalServerError {
+		v.checkIfDue()
+	}
+	v.ReadCloser, res.Body = res.Body, v
+	return res, nil
+}
+
+func (a *addresses) begin(ctx context.Context, isStream bool) *nodeVisit {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	v := &nodeVisit{addresses: a, target: a.current, isStream: isStream}
+	v.ctx, v.giveUp = context.WithCancelCause(ctx)
+	v.target.open[v] = struct{}{}
+	v.timer = time.AfterFunc(checkAfter, func() {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if _, isOpen := v.target.open[v]; isOpen && v.ctx.Err() == nil {
+			a.beginCheckIfDue(v.target)
+			v.timer.Reset(checkAfter)
+		}
+	})
+	return v
+}
+
+// check leaves the node in use if it isn't ready and another is. With one address, a is nil.
+func (a *addresses) check(ctx context.Context) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	ended := a.beginCheck(a.current)
+	a.mu.Unlock()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	}
+}
+
+// beginCheckIfDue needs a.mu.
+func (a *addresses) beginCheckIfDue(t *target) {
+	if time.Since(t.checked) >= checkAfter {
+		a.beginCheck(t)
+	}
+}
+
+// beginCheck needs a.mu.
+func (a *addresses) beginCheck(t *target) <-chan struct{} {
+	if t.checking == nil {
+		t.checking = make(chan struct{})
+		go func() {
+			ready, why := a.compare(t)
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			if ready != nil {
+				a.leave(t, ready, why)
+			}
+			close(t.checking)
+			t.checking, t.checked, a.hasChosen = nil, time.Now(), true
+		}()
+	}
+	return t.checking
+}
+
+// compare returns the node for which t is to be left, and why; or nil.
+func (a *addresses) compare(t *target) (*target, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	own := make(chan error, 1)
+	go func() { own <- a.ask(ctx, t) }()
+	why := errNodeSilent
+	select {
+	case why = <-own:
+	case <-time.After(silentAfter):
+	}
+	if why == nil {
+		return nil, nil
+	}
+	ready := a.firstReady(ctx, t)
+	select {
+	case why = <-own: // A late answer counts too: this process may have been stopped meanwhile.
+	default:
+	}
+	if why == nil {
+		return nil, nil
+	}
+	return ready, why
+}
+
+func (a *addresses) firstReady(ctx context.Context, except *target) *target {
+	ctx, cancel := context.WithTimeout(ctx, silentAfter)
+	defer cancel()
+	answers := make(chan *target, len(a.targets))
+	for _, other := range a.targets {
+		go func() {
+			if other != except && a.ask(ctx, other) == nil {
+				answers <- other
+			} else {
+				answers <- nil
+			}
+		}()
+	}
+	for range a.targets {
+		if ready := <-answers; ready != nil {
+			return ready
+		}
+	}
+	return nil
+}
+
+// ask returns nil if the node is ready. It needs no key, and counts towards no rate limit.
+func (a *addresses) ask(ctx context.Context, t *target) error {
+	for range 2 { // The first try may meet an idle connection that was closed.
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.url.String()+"/readyz", nil)
+		if err != nil {
+			break
+		}
+		res, err := a.http.Do(req)
+		if err != nil {
+			continue
+		}
+		_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, smallAnswerMax)) // so that the connection is kept
+		res.Body.Close()
+		if res.StatusCode >= http.StatusInternalServerError {
+			return errNodeNotReady
+		}
+		return nil // Any other refusal is that of a proxy which doesn't pass the route on.
+	}
+	return errNodeSilent
+}
+
+// leave needs a.mu. A node that still answers keeps the requests that aren't streams.
+func (a *addresses) leave(t, ready *target, why error) {
+	if a.current == t {
+		a.current = ready
+	}
+	for v := range t.open {
+		if v.isStream || why == errNodeSilent {
+			delete(t.open, v)
+			v.giveUp(why)
+		}
+	}
+}
+
+func (v *nodeVisit) Read(into []byte) (int, error) {
+	count, err := v.ReadCloser.Read(into)
+	if err != nil && err != io.EOF {
+		err = v.fail(err, v.ctx.Err() == nil)
+	}
+	return count, err
+}
+
+func (v *nodeVisit) Close() error {
+	defer v.giveUp(nil)
+	v.addresses.mu.Lock()
+	v.end()
+	v.addresses.mu.Unlock()
+	return v.ReadCloser.Close()
+}
+
+// end needs the lock of the addresses. It returns false if the request was given up, or has ended before.
+func (v *nodeVisit) end() bool {
+	_, wasOpen := v.target.open[v]
+	delete(v.target.open, v)
+	v.timer.Stop()
+	return wasOpen
+}
+
+func (v *nodeVisit) fail(err error, isNodeFault bool) error {
+	a := v.addresses
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if v.end() && a.current == v.target {
+		if isNodeFault {
+			a.current = a.targets[(v.target.at+1)%len(a.targets)]
+		} else {
+			// Callers with short deadlines would otherwise never find out that the node is silent.
+			a.beginCheckIfDue(v.target)
+		}
+	}
+	return &addressError{err, v.target.url}
+}
+
+func (v *nodeVisit) checkIfDue() {
+	v.addresses.mu.Lock()
+	defer v.addresses.mu.Unlock()
+	v.addresses.beginCheckIfDue(v.target)
+}

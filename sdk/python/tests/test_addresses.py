@@ -1,0 +1,19 @@
+"""How lists of addresses are read. The conformance suite has what a client does with them."""
+
+import pytest
+
+import orrery
+from orrery._protocol.http import urls_of
+
+
+def test_the_variable_may_have_several_addresses(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ORRERY_URL", "http://a/x,y , https://b")
+    assert urls_of(None) == ["http://a/x,y", "https://b"]
+
+
+@pytest.mark.parametrize(
+    ("urls", "message"), [([], "empty list"), (["http://a", "b:8080"], "must begin with http")]
+)
+def test_a_client_refuses_a_wrong_list(urls: list[str], message: str) -> None:
+    with pytest.raises(orrery.UnsendableError, match=message):
+        orrery.Client(urls)

@@ -1,0 +1,152 @@
+/**
+ * Addresses: which of a client's nodes gets its requests.
+ *
+ * Intuition: a request that takes long may be at a dead node, or just be slow. So the client doesn't judge the request,
+ * but asks the node's `/readyz` beside it, and compares: it leaves a node that is silent or not ready only for one that
+ * is ready. What all nodes share, such as a full store or a slow link of the client, then moves nothing.
+ *
+ * Invariants: client.N1. With one address, nothing is checked or given up. client.N2. A request is given up only if its
+ * node doesn't answer a check that another node answers, or if it is a stream at a node that is left.
+ *
+ * Not here: whether a call is repeated at the next node (requester.ts).
+ * @module
+ */
+import type { Exchange } from "./transport.ts";
+
+/** A node is checked while a request has been open for so long, with at least as long between checks, ms. */
+const CHECK_AFTER_MS = 1_000;
+/** A node that doesn't answer a check within this time is silent, ms: as long as workers wait. */
+const SILENT_MS = 4_000;
+
+/** A request under way. */
+export interface Visit {
+  readonly url: string;
+  /** Tells how it has ended. `abandoned`: it was given up before an answer, or the answer was a server's error. */
+  end(how?: "failed" | "abandoned"): void;
+}
+
+interface OpenRequest {
+  readonly giveUp: (reason: Error) => void;
+  /** It only reads, and can go on at another node. */
+  readonly isStream: boolean;
+}
+
+interface Target {
+  readonly url: string;
+  readonly open: Set<OpenRequest>;
+  checking?: Promise<void> | undefined;
+  /** As `Date.now()`. */
+  checkedMs?: number;
+}
+
+/** The addresses in `url`. A text may have several, with commas between them, as in an environment variable. */
+export function addressesOf(url: string | readonly string[]): readonly string[] {
+  return [url].flat().flatMap((one) => one?.split?.(/\s*,\s*(?=https?:\/\/)/i) ?? one);
+}
+
+/** One per client. It begins at the first address. */
+export class Addresses {
+  readonly urls: readonly string[];
+  readonly #targets: readonly Target[];
+  readonly #askReady: (url: string) => Exchange;
+  #current: Target;
+  #hasChosen = false;
+
+  /** `askReady` sends `GET /readyz`. */
+  constructor(urls: readonly string[], askReady: (url: string) => Exchange) {
+    this.urls = urls;
+    this.#targets = (urls.length > 0 ? urls : [""]).map((url) => ({ url, open: new Set() }));
+    this.#current = this.#targets[0]!;
+    this.#askReady = askReady;
+  }
+
+  get areSeveral(): boolean {
+    return this.urls.length > 1;
+  }
+
+  /** The address in use. */
+  get url(): string {
+    return this.#current.url;
+  }
+
+  /** The first check, until it has ended. Calls wait for it, so that none is lost at a node that was silent before. */
+  choosing(): Promise<void> | undefined {
+    return this.#hasChosen ? undefined : this.check();
+  }
+
+  /** Leaves the node in use if it isn't ready and another is. */
+  check(target = this.#current): Promise<void> | undefined {
+    if (!this.areSeveral) return; // (client.N1)
+    return target.checking ??= this.#compare(target).finally(() => {
+      target.checking = undefined;
+      target.checkedMs = Date.now();
+      this.#hasChosen = true;
+    });
+  }
+
+  /** Watches a request to the node in use, until its `end`. */
+  visit(request: OpenRequest): Visit {
+    const target = this.#current;
+    const { url, open } = target;
+    if (!this.areSeveral) return { url, end() {} };
+    const checkIfDue = () => {
+      if (Math.abs(Date.now() - (target.checkedMs ?? 0)) >= CHECK_AFTER_MS) void this.check(target);
+    };
+    const timer = setInterval(checkIfDue, CHECK_AFTER_MS);
+    open.add(request);
+    return {
+      url,
+      end: (how) => {
+        clearInterval(timer);
+        if (!open.delete(request) || target !== this.#current) return;
+        if (how === "failed") this.#current = this.#others(target)[0]!;
+        // Callers with short time limits would otherwise never find out that the node is silent.
+        if (how === "abandoned") checkIfDue();
+      },
+    };
+  }
+
+  /** In the order of the list, from behind `target`. */
+  #others(target: Target): Target[] {
+    const at = this.#targets.indexOf(target);
+    return [...this.#targets.slice(at + 1), ...this.#targets.slice(0, at)];
+  }
+
+  async #compare(target: Target): Promise<void> {
+    let cleanUps: (() => void)[] | undefined = [];
+    const within = <Value>(answer: Promise<Value>) =>
+      new Promise<Value | void>((resolve) => {
+        const timer = setTimeout(resolve, SILENT_MS);
+        cleanUps?.push(() => clearTimeout(timer));
+        answer.then(resolve, () => resolve());
+      });
+    // Any other refusal is that of a proxy which doesn't pass the route on.
+    const askOnce = async ({ url }: Target) => {
+      const exchange = this.#askReady(url);
+      cleanUps?.push(() => exchange.abort(new Error("the check has ended")));
+      return (await exchange.response).status < 500;
+    };
+    // The first try may meet an idle connection that was closed.
+    const ask = (one: Target) =>
+      askOnce(one).catch((error) => cleanUps ? askOnce(one) : Promise.reject(error));
+    try {
+      // A late answer counts too: this process may have been too busy to read it.
+      let isReady: boolean | undefined;
+      if (await within(ask(target).then((answer) => isReady = answer))) return;
+      const ready = await within(Promise.any(
+        this.#others(target).map(async (other) => await ask(other) ? other : Promise.reject()),
+      ));
+      if (!ready || isReady) return;
+      if (this.#current === target) this.#current = ready;
+      const why = `the node ${isReady === false ? "isn't ready" : "is silent"}, so it was left`;
+      for (const request of target.open) {
+        if (isReady === false && !request.isStream) continue; // (client.N2)
+        target.open.delete(request);
+        request.giveUp(new Error(why));
+      }
+    } finally {
+      for (const cleanUp of cleanUps) cleanUp();
+      cleanUps = undefined;
+    }
+  }
+}

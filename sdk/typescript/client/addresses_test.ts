@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { addressOf } from "../bullmq/link.ts";
+import { type Client, createClient } from "../client.ts";
+import { addressesOf } from "./addresses.ts";
+
+/** A client of the nodes a and b. `atA` answers for a; b accepts everything. */
+function setup(atA: (path: string) => Response, url = ["http://a", "http://b"]) {
+  const asked: string[] = [];
+  const answer: typeof fetch = async (input) => {
+    const { hostname, pathname } = new URL(String(input));
+    asked.push(hostname + pathname);
+    await undefined;
+    if (hostname === "a") return atA(pathname);
+    return Response.json({ id: "j", jobs: [{ index: 0, id: "j" }], errors: [] });
+  };
+  return { asked, client: createClient({ url, fetch: answer, wait: () => Promise.resolve() }) };
+}
+
+function broken(path: string): Response {
+  if (path === "/readyz") return Response.json({});
+  throw new TypeError("connection reset");
+}
+
+Deno.test("addressesOf() splits a text only where an address begins", () => {
+  assert.deepEqual(addressesOf("http://a/x,y , HTTPS://b"), ["http://a/x,y", "HTTPS://b"]);
+  assert.deepEqual(addressesOf(addressOf({ url: "http://a,http://b" }).url), [
+    "http://a",
+    "http://b",
+  ]);
+});
+
+Deno.test("a client with a list of one address checks nothing", async () => {
+  const { asked, client } = setup(() => new Response("", { status: 503 }), ["http://a"]);
+  await assert.rejects(client.workers(), { status: 503 });
+  assert.deepEqual(new Set(asked), new Set(["a/workers"]));
+});
+
+Deno.test("a client refuses an empty list, and a list with a wrong address", async () => {
+  await assert.rejects(createClient({ url: [] }).workers(), /the url is an empty list/);
+  const client = createClient({ url: ["http://127.0.0.1:1", "127.0.0.1:2"] });
+  await assert.rejects(client.workers(), { name: "UnsendableError" });
+});
+
+Deno.test("calls that could take effect twice fail with their node's address, and the next call moves", async () => {
+  const calls: ((client: Client) => Promise<unknown>)[] = [
+    (client) => client.submit("n", 1, { debounce: { key: "k", wait: "1s" } }),
+    (client) => client.submit("n", 1, { unique: { key: "k" } }),
+    (client) => client.schedules.trigger("s"),
+    (client) => client.job("j").retry(),
+    (client) => client.matching({ queue: "q" }).apply("retry"),
+  ];
+  for (const call of calls) {
+    const { asked, client } = setup(broken);
+    await assert.rejects(call(client), { name: "UnreachableError", url: "http://a" });
+    await client.workers();
+    assert.deepEqual(asked.filter((one) => one.startsWith("b")), ["b/workers"]);
+  }
+});
+
+Deno.test("a list leaves a node that refuses its jobs one by one, and is no longer ready", async () => {
+  let isReady = true;
+  const { asked, client } = setup((path) => {
+    if (path === "/readyz") return new Response("", { status: isReady ? 200 : 503 });
+    isReady = false;
+    return Response.json({ jobs: [], errors: [{ index: 0, status: 503 }] });
+  });
+  assert.equal((await client.submitMany([{ name: "n" }]))[0]?.kind, "accepted");
+  assert.deepEqual(asked.filter((one) => one.endsWith("/jobs")), ["a/jobs", "b/jobs"]);
+});
+
+Deno.test("the url of a client's options is still text for programs that read it", () => {
+  const options: Parameters<typeof createClient>[0] = { url: "http://a" };
+  const same: ConstructorParameters<typeof Client>[0] = options;
+  assert.equal(options.url.toUpperCase(), same.url.toUpperCase());
+});

@@ -1,0 +1,248 @@
+/**
+ * FailoverCases: a client with several addresses, each of which is a proxy that fails on demand.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { createClient } from "../../../sdk/typescript/client.ts";
+import { Balancer, type Seen } from "./balancer.ts";
+import { type Program, until } from "./program.ts";
+import { KEYS, say, type Scene } from "./scene.ts";
+
+const HOUR_MS = 3_600_000;
+const NEVER = new Promise<void>(() => {});
+
+const isCheck = ({ path }: Seen) => path === "/readyz";
+const callsAt = ({ seen }: Balancer) => seen.filter((request) => !isCheck(request));
+
+/** The answer of a call that must succeed. */
+export async function ok<Value = string>(client: Program, call: object): Promise<Value> {
+  const answer = await client.call(call);
+  assert.deepEqual(Object.keys(answer), ["ok"], Deno.inspect(answer) + client.errors);
+  return answer.ok as Value;
+}
+
+/** A call of `submit`, for a job that no worker needs to run. */
+export function submission(scene: Scene, payload: unknown, options: object = {}) {
+  const job = { name: scene.name("echo"), payload, queue: scene.queue, delayMs: HOUR_MS };
+  return { call: "submit", ...job, ...options };
+}
+
+/** The sorted payloads of the scene's jobs. */
+export async function payloads(scene: Scene): Promise<unknown[]> {
+  return (await scene.jobs()).map(({ payload }) => payload).sort();
+}
+
+/** A client that has made a call at the first of its two addresses. */
+async function begin(scene: Scene) {
+  const [first, second] = [await scene.balancer(), await scene.balancer()];
+  const client = scene.client({ urls: [first.url, second.url] });
+  // A node that the machine keeps from answering a check would rightly be left.
+  for (const one of [first, second]) one.refuses = (request) => isCheck(request) ? 204 : undefined;
+  assert.deepEqual(await client.call({ call: "get", id: "none" }), {
+    error: "refused",
+    status: 404,
+  });
+  assert.deepEqual(second.seen, []);
+  return { first, second, client };
+}
+
+/**
+ * Makes the address silent from its next call on. The returned function hands the calls that it has swallowed to a
+ * node, as a frozen node would find them when it wakes, and resolves when they are answered.
+ */
+function silence(scene: Scene, balancer: Balancer): () => Promise<void> {
+  const from = callsAt(balancer).length;
+  balancer.holds = () => callsAt(balancer).length > from ? NEVER : undefined;
+  return async () => {
+    const swallowed = callsAt(balancer).slice(from);
+    assert.ok(swallowed.length > 0);
+    for (const { method, path, body, headers } of swallowed) {
+      const { host: _host, connection: _connection, ...others } = headers;
+      assert.equal(others.authorization, `Bearer ${KEYS.user}`);
+      await until(async () => {
+        const init = { method, body, headers: others as Record<string, string> };
+        const response = await fetch(scene.nodes[0] + path, init);
+        await response.text();
+        return response.status < 500;
+      }, () => `an answer to the late ${method} ${path}`);
+    }
+  };
+}
+
+/** Only the TypeScript client promises the order of calls that aren't awaited. */
+export async function keepsOrderOfKey(scene: Scene): Promise<void> {
+  const [first, second] = [await scene.balancer(), await scene.balancer()];
+  for (const one of [first, second]) one.refuses = (request) => isCheck(request) ? 204 : undefined;
+  const client = createClient({ url: [first.url, second.url], key: KEYS.user });
+  const { queue } = scene;
+  await client.queues.put(queue, { perKey: { ordered: true } });
+  const submit = (text: string) =>
+    client.submit(scene.name("script"), { do: [say(text)] }, { queue, concurrencyKey: "k" });
+  const texts = Array.from({ length: 40 }, (_, n) => `job ${n}`);
+  const wake = silence(scene, first);
+  await Promise.all(texts.map(submit));
+  await wake();
+  const last = await submit("last");
+  const worker = await scene.worker();
+  await worker.says(last.id, "last");
+  assert.deepEqual(worker.allSaid().map(({ text }) => text), [...texts, "last"]);
+}
+
+export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+  "concurrent submissions leave a silent node, and its late requests make no second job": async (
+    scene,
+  ) => {
+    const { first, client } = await begin(scene);
+    const wake = silence(scene, first);
+    const names = ["a", "b", "c", "d", "e"];
+    const jobs = names.map((name) => submission(scene, name));
+    const answers = await ok<object[]>(client, { call: "together", jobs });
+    assert.deepEqual(answers.flatMap(Object.keys), names.map(() => "ok"));
+    await wake();
+    assert.deepEqual(await payloads(scene), names);
+    assert.ok(first.seen.filter(isCheck).every(({ headers }) => !headers.authorization));
+  },
+
+  "a list of jobs leaves a silent node, and exists once": async (scene) => {
+    const { first, client } = await begin(scene);
+    const wake = silence(scene, first);
+    const jobs = ["a", "b"].map((name) => submission(scene, name));
+    assert.deepEqual(await ok(client, { call: "submitMany", jobs }), ["accepted", "accepted"]);
+    await wake();
+    assert.deepEqual(await payloads(scene), ["a", "b"]);
+  },
+
+  "items keep their order across a move, and a late one isn't added again": async (scene) => {
+    const { first, client } = await begin(scene);
+    const item = (n: number) =>
+      submission(scene, n, { delayMs: undefined, collect: { waitMs: HOUR_MS, size: 3 } });
+    await ok(client, item(1));
+    const wake = silence(scene, first);
+    for (const n of [2, 3, 4]) await ok(client, item(n));
+    await wake();
+    assert.deepEqual(await payloads(scene), [[1, 2, 3], [4]]);
+  },
+
+  "signals keep their order across a move, and a late one isn't received again": async (scene) => {
+    const { first, client } = await begin(scene);
+    await scene.worker();
+    const wait = { op: "wait", kind: "signal", signal: "go" };
+    const id = await scene.script([wait, wait, wait]);
+    const signal = (payload: number) => ok(client, { call: "signal", id, name: "go", payload });
+    const wake = silence(scene, first);
+    await signal(1);
+    await signal(2);
+    await wake();
+    await signal(3);
+    assert.deepEqual((await scene.ends(id)).result, [{ body: 1 }, { body: 2 }, { body: 3 }]);
+  },
+
+  "a unique job without an id isn't repeated at another node, but the next call goes there": async (
+    scene,
+  ) => {
+    const { first, second, client } = await begin(scene);
+    const wake = silence(scene, first);
+    const unique = submission(scene, "unique", { uniqueKey: scene.queue });
+    assert.deepEqual(await client.call(unique), { error: "unreachable" });
+    assert.deepEqual(callsAt(second), []);
+    await ok(client, submission(scene, "next"));
+    await wake();
+    assert.deepEqual(await payloads(scene), ["next", "unique"]);
+  },
+
+  "the unique jobs of a list aren't repeated at another node, unless they have ids": async (
+    scene,
+  ) => {
+    const { first, second, client } = await begin(scene);
+    const wake = silence(scene, first);
+    const unique = (name: string, id?: string) =>
+      submission(scene, name, { uniqueKey: `${scene.queue}-${name}`, id });
+    await client.call({ call: "submitMany", jobs: [unique("a", `${scene.queue}-a`), unique("b")] });
+    assert.deepEqual(callsAt(second).filter(({ body }) => body.includes('"b"')), []);
+    assert.deepEqual(await payloads(scene), ["a"]);
+    await wake();
+    assert.equal((await payloads(scene)).filter((name) => name === "a").length, 1);
+  },
+
+  "a retry isn't repeated at another node": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    silence(scene, first);
+    assert.deepEqual(await client.call({ call: "retry", id: "any" }), { error: "unreachable" });
+    assert.deepEqual(callsAt(second), []);
+  },
+
+  "any call goes to the next node if the first refuses connections": async (scene) => {
+    const [gone, other] = [await Balancer.start(scene.nodes), await scene.balancer()];
+    const client = scene.client({ urls: [gone.url, other.url] });
+    // The client then keeps no connection, whose end would leave it in doubt.
+    gone.refuses = (request) => isCheck(request) ? 204 : 404;
+    gone.refusalHeaders = { connection: "close" };
+    await client.call({ call: "get", id: "none" });
+    await gone[Symbol.asyncDispose]();
+    await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));
+    assert.deepEqual(await payloads(scene), ["unique"]);
+  },
+
+  "a new client sends no call to a node that is silent, and reads commas as a list": async (
+    scene,
+  ) => {
+    const [silent, other] = [await scene.balancer(), await scene.balancer()];
+    silent.holds = () => NEVER;
+    const client = scene.client({ url: `${silent.url}, ${other.url}` });
+    await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));
+    assert.deepEqual(callsAt(silent), []);
+  },
+
+  "a stream goes on at another node": async (scene) => {
+    const { first, client } = await begin(scene);
+    await scene.worker();
+    const id = await scene.script([{ op: "step", name: "s", do: [{ op: "emit", value: "x" }] }]);
+    await scene.ends(id);
+    silence(scene, first);
+    const events = await ok<{ type: string }[]>(client, { call: "stream", id });
+    assert.deepEqual(events.map(({ type }) => type).filter((one) => one !== "job"), [
+      "chunk",
+      "end",
+    ]);
+  },
+
+  "a slow call at a node that answers is neither cut nor repeated": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    // Five checks take longer than it takes to leave a silent node.
+    const checks = first.seen.filter(isCheck).length + 5;
+    first.holds = async (request) => {
+      if (isCheck(request)) return;
+      await until(() => first.seen.filter(isCheck).length >= checks, () => "the client's checks");
+    };
+    await ok(client, submission(scene, "slow", { uniqueKey: scene.queue }));
+    assert.deepEqual(second.seen, []);
+  },
+
+  "a call is not cut while no node answers checks": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    second.holds = () => NEVER;
+    first.holds = async (request) => {
+      if (isCheck(request)) return await NEVER;
+      await until(() => second.seen.length >= 2, () => "a second comparison");
+    };
+    await ok(client, submission(scene, "slow", { uniqueKey: scene.queue }));
+    assert.deepEqual(callsAt(second), []);
+  },
+
+  "a node that isn't ready is left": async (scene) => {
+    const { first, client } = await begin(scene);
+    first.refuses = () => 503;
+    await ok(client, submission(scene, "moved", { uniqueKey: scene.queue }));
+    assert.equal(callsAt(first).filter(({ method }) => method === "POST").length, 1);
+  },
+
+  "a refusal of a node that is ready, as for a full store or a rate limit, moves nothing": async (
+    scene,
+  ) => {
+    const { first, second, client } = await begin(scene);
+    const statuses = [503, 429];
+    first.refuses = (request) => isCheck(request) ? 204 : statuses.shift();
+    await ok(client, submission(scene, "stays"));
+    assert.deepEqual(second.seen, []);
+  },
+};
