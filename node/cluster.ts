@@ -16,6 +16,7 @@ import { PROTOCOL } from "../runtime/transport/wire/message.ts";
 import { type CurveKeys, fingerprintOf, readKeys } from "../runtime/transport/zmq/keys.ts";
 import { openZmqTransport } from "../runtime/transport/zmq/driver.ts";
 import { VERSION } from "../runtime/version.ts";
+import { watchAddress } from "./joining/address_fault.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 
 export interface NodeClusterOptions {
@@ -53,6 +54,7 @@ export class NodeCluster {
       transport,
       key: keys && fingerprintOf(keys),
       secondKey: keys?.second?.fingerprint,
+      addressFault: watchAddress(transport.address, node),
       shards: config.shards,
       chance: Math.random,
       identity: {

@@ -99,6 +99,8 @@ export const REDIS_SWEEP_MAX = 200;
 
 /** A node that has not renewed for this long, by the store's clock, may lose its shards. */
 export const SESSION_TTL_MS = 3_000;
+/** The size of a message that tests a link: more than one packet, also with jumbo frames of 9,001 bytes. */
+export const LARGE_PROBE_BYTES = 9_216;
 /** How often a session is renewed: four chances within its life. */
 export const SESSION_RENEW_MS = 750;
 /** A session that is about to lapse is checked this long after, ms: timers may fire this early. */

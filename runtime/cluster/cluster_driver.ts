@@ -44,6 +44,8 @@ export interface ClusterOptions {
   readonly key?: string | undefined;
   /** That of a further key which it accepts, while the cluster's key is being changed. */
   readonly secondKey?: string | undefined;
+  /** See `Notes.addressFault`; absent: nothing is known of the machine. */
+  readonly addressFault?: (() => string | undefined) | undefined;
   /** Number of shards of the cluster. */
   readonly shards: number;
   /** Uniform in [0, 1). */
@@ -63,6 +65,8 @@ export interface ClusterOptions {
 const GOSSIP = "gossip";
 const RELEASED = "shards/released";
 const RENEW = "roster/renew";
+/** How long a probe waits for its answer, ms: longer than a connection may be silent before it is given up. */
+const PROBE_MS = 5_000;
 
 /** A node's part in its cluster. */
 export class Cluster implements RemoteNodes {
@@ -206,9 +210,23 @@ export class Cluster implements RemoteNodes {
     return { peer: transport.address, key, secondKey };
   }
 
-  ping({ boot, peer }: ListedNode): void {
-    const address = peer || this.#addresses.get(boot);
-    if (address && address !== this.contact.peer) this.#membership.ping(boot, address);
+  ping(to: ListedNode): void {
+    const address = this.#addressOf(to);
+    if (address !== undefined) this.#membership.ping(to.boot, address);
+  }
+
+  /** It is gossip without news, which all versions answer when they are asked. */
+  async probe(to: ListedNode, bytes: number): Promise<boolean> {
+    const { transport, identity: { boot: from } } = this.#options;
+    const address = this.#addressOf(to);
+    if (address === undefined) return false;
+    const body = { kind: "gossip", from, updates: [], loads: [], padding: "x".repeat(bytes) };
+    return await transport.ask(address, GOSSIP, body, { deadlineMs: PROBE_MS })
+      .then(() => true, fallBackTo(false));
+  }
+
+  addressFault(): string | undefined {
+    return this.#options.addressFault?.();
   }
 
   reconnect({ peer }: ListedNode): void {
@@ -301,6 +319,12 @@ export class Cluster implements RemoteNodes {
 
   get #others(): readonly ListedNode[] {
     return this.#system?.participation.view.others ?? [];
+  }
+
+  /** Undefined if it has none, or names this node's. */
+  #addressOf({ boot, peer }: ListedNode): string | undefined {
+    const address = peer || this.#addresses.get(boot);
+    return address === this.contact.peer ? undefined : address;
   }
 
   #isOnStandby(boot: InstanceId): boolean {

@@ -4,6 +4,7 @@
  */
 import type { Clock, Timer } from "../clock.ts";
 import { SESSION_TTL_MS } from "../limits.ts";
+import { LOSS_WITHIN_MS, PacketLoss, RESEND_MS, resendsWithin } from "./packet_loss.ts";
 import { RoundTrips } from "./round_trips.ts";
 import type { Delay, Delays } from "./session_notes.ts";
 
@@ -18,6 +19,9 @@ const WORST_WITHIN_MS = 15_000;
 /** The use of the processor is a mean over about this time, ms. */
 const BUSY_OVER_MS = 5_000;
 
+/** A sound link carries at least so much in a millisecond. */
+const BYTES_PER_MS = 1_000;
+
 export interface DelayMeterOptions {
   readonly clock: Clock;
   /** The processor time that this process has used, ms; absent: its work takes none. */
@@ -26,10 +30,13 @@ export interface DelayMeterOptions {
 
 /** One per node. Times are monotonic, ms. */
 export class DelayMeter {
+  readonly storeLoss = new PacketLoss();
   readonly #options: DelayMeterOptions;
   readonly #renewals = new RoundTrips();
   readonly #pauses = new Breaks();
   readonly #outages = new Breaks();
+  /** How many lost packets each pause or large call may have looked like. */
+  #excuses: readonly { readonly count: number; readonly atMs: number }[] = [];
   #renewedMs = Infinity;
   #firstMs = Infinity;
   #busy = 0;
@@ -52,6 +59,16 @@ export class DelayMeter {
     };
   }
 
+  /** See `Losses.excused`. */
+  get excused(): number {
+    return this.#recentExcuses().reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /** A call of this size to the store was late. It has held up others, and its jobs may have come from a peer. */
+  carried(bytes: number): void {
+    this.#excuse(Math.floor(bytes / BYTES_PER_MS / RESEND_MS));
+  }
+
   /** The store has answered a renewal. */
   renewed(askedMs: number): void {
     const nowMs = this.#options.clock.monotonicMs();
@@ -60,6 +77,7 @@ export class DelayMeter {
     this.#firstMs = Math.min(this.#firstMs, nowMs);
     this.#renewedMs = nowMs;
     this.#renewals.note(askedMs, nowMs);
+    this.storeLoss.note(askedMs, nowMs);
   }
 
   /** Pauses and the use of the processor are measured from now on. Idempotent. */
@@ -72,6 +90,17 @@ export class DelayMeter {
     this.#ticker = undefined;
   }
 
+  #excuse(count: number): void {
+    if (count === 0) return;
+    this.#excuses = [...this.#recentExcuses(), { count, atMs: this.#options.clock.monotonicMs() }];
+  }
+
+  /** They outlast the round trips that they have held up, which are noted later. */
+  #recentExcuses() {
+    const sinceMs = this.#options.clock.monotonicMs() - LOSS_WITHIN_MS - SESSION_TTL_MS;
+    return this.#excuses.filter(({ atMs }) => atMs > sinceMs);
+  }
+
   #tickLater(): void {
     const { clock, processorMs = () => 0 } = this.#options;
     const [setMs, usedMs] = [clock.monotonicMs(), processorMs()];
@@ -79,6 +108,8 @@ export class DelayMeter {
       const nowMs = clock.monotonicMs();
       const tookMs = Math.max(TICK_MS, nowMs - setMs);
       if (tookMs - TICK_MS > JITTER_MS) this.#pauses.note(tookMs - TICK_MS, nowMs);
+      // The pause may have begun at any time since the timer was set.
+      this.#excuse(resendsWithin(tookMs));
       const share = (processorMs() - usedMs) / tookMs;
       this.#busy += (share - this.#busy) * Math.min(1, tookMs / BUSY_OVER_MS);
       this.#tickLater();

@@ -6,7 +6,14 @@ import type { NodeName } from "../ids.ts";
 import { REFUSAL_KEPT_MS, SESSION_RENEW_MS } from "../limits.ts";
 import { isLoopback, parseAddress } from "../transport/address.ts";
 import type { Exclusion } from "./roster.ts";
-import { keysFit, type ListedNode, type Notes, type Slow } from "./session_notes.ts";
+import {
+  type Contact,
+  keysFit,
+  type ListedNode,
+  type Notes,
+  type Slow,
+  type StoreFault,
+} from "./session_notes.ts";
 
 const OTHER_ID = "give one of the two another name (--id), or remove node.id; on several " +
   "machines, also set node.peer";
@@ -14,11 +21,14 @@ const OTHER_ID = "give one of the two another name (--id), or remove node.id; on
 const SLOW_WORK = ". Even so, it finishes its attempts, and does the work that no other node can";
 const CHECK_PROCESSOR = "check its CPU limit, and whether its machine is overloaded or swaps";
 
+const CHECK_MTU =
+  "check the MTU of the network, VPN or overlay between them, and whether it loses packets";
+
 /** For callers without a key, so without hosts and addresses. */
 export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
   const names = by.map((one) => one.node).sort();
   if (reason === "replaced" && names.includes(node)) {
-    return `another process was started as node ${node}; ${OTHER_ID}`;
+    return `another process was started as node ${node}; ${twinAdvice(by)}`;
   }
   const why = {
     "joining": "it is joining",
@@ -44,12 +54,15 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
       return "it is joining";
     case "key":
     case "unreachable":
-      return mismatchOf(one, by, names) ?? `it can't reach ${names}, or couldn't lately: open ` +
+      return mismatchOf(one, by, names) ?? smallOnlyOf(one, by) ??
+        `it can't reach ${names}, or couldn't lately: open ` +
           "node.peer's port between the machines in both directions, or correct node.advertise";
     case "clock":
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "store":
-      return `it can't reach the store: ${storeAdvice(one.notes)}; its log has the error`;
+      return one.notes.storeFault
+        ? storeFaultText(one.notes.storeFault)
+        : `it can't reach the store: ${storeAdvice(one.notes)}; its log has the error`;
     case "slow":
       return `it is far slower than ${names}, or was lately${
         one.notes.slow ? `: ${slowText(one.notes.slow)}` : ""
@@ -59,20 +72,75 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
         `they stay away, within ${REFUSAL_KEPT_MS / 60_000} minutes`;
     case "replaced":
       return by.some(({ node }) => node === one.node)
-        ? `another process was started as node ${names}; if that is no deploy, ${OTHER_ID}`
+        ? `another process was started as node ${names}; if that is no deploy, ${
+          twinAdvice([...by, one])
+        }`
         : `it was replaced by ${names}; if that is no deploy, stop that side`;
   }
+}
+
+/** Names what a node has found out about an exclusion, which makes its explanation more exact; undefined: nothing. */
+export function causeOf(one: ListedNode, { reason, by }: Exclusion): string | undefined {
+  const notes = [one, ...by].map(({ notes }) => notes);
+  if (reason === "store") return one.notes?.storeFault;
+  if (reason === "replaced") return notes.some((said) => said?.whyAlone) ? "alone" : undefined;
+  if (reason !== "unreachable") return undefined;
+  return notes.some((said) => said?.addressFault)
+    ? "address"
+    : smallOnlyOf(one, by) && "small-only";
+}
+
+/** Why a node keeps away from a store that answers its renewals; undefined: its checks haven't told yet. */
+export function storeFaultText(fault: StoreFault | undefined): string {
+  if (fault === undefined) return "calls to the store have failed, and the link isn't checked yet";
+  return fault === "small-only"
+    ? `only small messages pass between it and the store, or did lately: ${CHECK_MTU}`
+    : "its commits get no answer from the store, or didn't lately, although its renewals do: " +
+      "check the network, firewall and connection pooler between them; its log has the error";
+}
+
+/** See `Notes.addressFault`. Equal loopback addresses are on different machines, which has its own advice. */
+export function sharedAddressFault(
+  { peer }: Contact,
+  others: readonly ListedNode[],
+): string | undefined {
+  const twins = others.filter((one) => one.peer === peer && peer !== "" && !isOnLoopback(one));
+  if (twins.length === 0) return undefined;
+  return `advertises the same address as ${
+    twins.map(({ node }) => node).sort().join(", ")
+  }: give ` +
+    "each node an address or port of its own in node.advertise, one that leads to that node";
+}
+
+/** What helps two processes with one name. Another name doesn't, if one of them can join no cluster. */
+function twinAdvice(twins: readonly ListedNode[]): string {
+  const why = twins.find(({ notes }) => notes?.whyAlone)?.notes?.whyAlone;
+  return why === undefined ? OTHER_ID : `note that one of the two joins no cluster, because ${why}`;
+}
+
+function smallOnlyOf(one: ListedNode, others: readonly ListedNode[]): string | undefined {
+  const names = others.filter((other) =>
+    one.notes?.smallOnly?.includes(other.boot) || other.notes?.smallOnly?.includes(one.boot)
+  ).map(titleOf).sort().join(", ");
+  if (names === "") return undefined;
+  return `only small messages pass between it and ${names}, or did lately: ${CHECK_MTU}`;
 }
 
 /** A process that stands still misses the store's answers, however well its network works. */
 function storeAdvice({ delays }: Notes): string {
   const { usualMs = 0, worstMs = 0 } = delays?.pauses ?? {};
-  const network = "check its network, and the password in its store.url";
+  const network = "check its network, also for a wrong MTU, and the password in its store.url";
   if (usualMs === 0 && worstMs < SESSION_RENEW_MS) return network;
   return `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}; otherwise ${network}`;
 }
 
-function slowText({ cause, ms }: Slow): string {
+function slowText({ cause, ms, lostPercent }: Slow): string {
+  if (lostPercent !== undefined) {
+    return `${lostPercent} % of its round trips to ${
+      cause === "store" ? "the store" : "another node"
+    } ` +
+      "were late, as when packets are lost; check its network for packet loss";
+  }
   return {
     store: `the store took ${ms} ms to answer it; check its network`,
     outages: `it lost the store again and again, for ${ms} ms; check its network`,
@@ -111,6 +179,10 @@ function mismatchOf(one: ListedNode, others: readonly ListedNode[], names: strin
     return `${used}, ${how} cluster key: check store.url, and give all nodes of a cluster the ` +
       "same file in security.curve.secretKeyFile";
   }
+  const own = one.notes?.addressFault ?? sharedAddressFault(one, others);
+  if (own !== undefined) return `it can't reach ${names}, and ${own}`;
+  const other = others.find(({ notes }) => notes?.addressFault);
+  if (other) return `it can't reach ${names}, and node ${other.node} ${other.notes?.addressFault}`;
   if (![one, ...others].some(isOnLoopback)) return null;
   return `${used}, but a loopback address can't be reached from another machine or container: on ` +
     'all nodes, set node.peer to "0.0.0.0:7400", and security.curve (orrery keygen creates the key)';

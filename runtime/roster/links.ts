@@ -7,13 +7,16 @@
  * Invariants: roster.K1. A node that is dead, paused or without the store never becomes unreachable. roster.K2. A link
  * that broke counts as broken until it has worked for a while, and that doubles each time, so no node flaps.
  * roster.K3. A slow node sees few renewals, and would take long to count them. So it goes by the time without an answer.
+ * roster.K4. A link that loses large messages is broken, however well pings pass.
  * @module
  */
 import type { InstanceId } from "../ids.ts";
 import { SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
+import { PacketLoss } from "./packet_loss.ts";
 import { nextProbationMs } from "./probation.ts";
 import { RoundTrips } from "./round_trips.ts";
-import type { Delays, ListedNode } from "./session_notes.ts";
+import type { Delays, ListedNode, Loss } from "./session_notes.ts";
+import { SizeChecks } from "./size_checks.ts";
 import { SLOW_MS } from "./slowness.ts";
 
 /**
@@ -23,12 +26,18 @@ import { SLOW_MS } from "./slowness.ts";
 const SILENT_MISSES = 2;
 const RECONNECT_MISSES = 4;
 const UNREACHABLE_MISSES = 6;
+/** Large messages in a row whose loss breaks a link (roster.K4). */
+const LARGE_FAILURES = 2;
 /** Renewals follow each other at once while shards move; those within this time count as one, ms. */
 const MISS_MS = 500;
 
 /** Times are monotonic, ms. */
 interface Link {
   readonly pings: RoundTrips;
+  readonly loss: PacketLoss;
+  readonly sizes: SizeChecks;
+  /** Large messages were lost since it last counted as sound. */
+  wasSmallOnly: boolean;
   answeredMs: number;
   /** The first ping without an answer; Infinity: none is open. */
   unansweredMs: number;
@@ -52,6 +61,9 @@ export class Links {
   asked({ boot, leaseUntilMs }: ListedNode, nowMs: number): void {
     const link = this.#links.get(boot) ?? {
       pings: new RoundTrips(),
+      loss: new PacketLoss(),
+      sizes: new SizeChecks(),
+      wasSmallOnly: false,
       answeredMs: -Infinity,
       unansweredMs: Infinity,
       waitingSinceMs: Infinity,
@@ -69,7 +81,10 @@ export class Links {
   answered(boot: InstanceId, nowMs: number, askedMs?: number): boolean {
     const link = this.#links.get(boot);
     if (link === undefined) return false;
-    if (askedMs !== undefined) link.pings.note(askedMs, nowMs);
+    if (askedMs !== undefined) {
+      link.pings.note(askedMs, nowMs);
+      link.loss.note(askedMs, nowMs);
+    }
     const isFirst = link.answeredMs === -Infinity;
     if (!isFirst && link.misses >= SILENT_MISSES && isBroken(link, nowMs)) {
       link.brokenUntilMs = nowMs + link.probationMs; // (roster.K2)
@@ -83,6 +98,37 @@ export class Links {
     return isFirst;
   }
 
+  /** Undefined if that node isn't listed. */
+  measuresOf(boot: InstanceId): Pick<Link, "loss" | "sizes"> | undefined {
+    return this.#links.get(boot);
+  }
+
+  /** Tells whether a check of the link's sizes should begin. A broken one must keep passing them (roster.K2). */
+  needsCheck(boot: InstanceId, nowMs: number): boolean {
+    const link = this.#links.get(boot);
+    return link !== undefined && (link.sizes.isDue(nowMs) || isBroken(link, nowMs));
+  }
+
+  /** Another link is in trouble. Whether this node's are too decides which node has to go. */
+  hurryChecks(): void {
+    for (const { sizes } of this.#links.values()) sizes.hurry();
+  }
+
+  /** The large message of a check was answered, or lost (roster.K4). */
+  largeEnded(boot: InstanceId, { hasPassed, nowMs }: { hasPassed: boolean; nowMs: number }): void {
+    const link = this.#links.get(boot);
+    if (link === undefined) return;
+    const [wasBroken, failures] = [isBroken(link, nowMs), link.sizes.failures];
+    link.sizes.largeEnded(hasPassed, nowMs);
+    link.wasSmallOnly &&= wasBroken;
+    if (link.sizes.failures === failures || !wasBroken && !isBroken(link, nowMs)) return;
+    if (!wasBroken) {
+      link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
+    }
+    link.wasSmallOnly = true;
+    link.brokenUntilMs = nowMs + link.probationMs;
+  }
+
   /** Takes in the listed nodes, and forgets the others. Returns those for which a new connection should be tried. */
   observe(nodes: readonly ListedNode[], nowMs: number): ListedNode[] {
     const listed = new Set(nodes.map(({ boot }) => boot));
@@ -92,7 +138,7 @@ export class Links {
       if (link === undefined || nowMs - link.waitingSinceMs < MISS_MS) return false;
       if (leaseUntilMs === link.leaseUntilMs) return false; // (roster.K1)
       Object.assign(link, { leaseUntilMs, waitingSinceMs: nowMs, misses: link.misses + 1 });
-      if (nowMs < link.brokenUntilMs) {
+      if (nowMs < link.brokenUntilMs || link.sizes.failures >= LARGE_FAILURES) {
         if (link.misses >= SILENT_MISSES) link.brokenUntilMs = nowMs + link.probationMs;
       } else if (link.misses === UNREACHABLE_MISSES) {
         link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
@@ -116,11 +162,27 @@ export class Links {
     link.probationMs = nextProbationMs(link.probationMs, nowMs - link.brokenUntilMs);
   }
 
-  /** `needsAnswer`: also those that have never answered. */
-  silent({ needsAnswer }: { readonly needsAnswer: boolean }): InstanceId[] {
-    return this.#where(({ misses, answeredMs }) =>
-      misses >= SILENT_MISSES || needsAnswer && answeredMs === -Infinity
+  /** `needsAnswer`: also those that have never answered a ping, or a large message. */
+  silent(nowMs: number, { needsAnswer }: { readonly needsAnswer: boolean }): InstanceId[] {
+    return this.#where(({ misses, answeredMs, sizes }) =>
+      misses >= SILENT_MISSES || sizes.isInDoubt(nowMs) ||
+      needsAnswer && (answeredMs === -Infinity || !sizes.hasPassed)
     );
+  }
+
+  smallOnly(nowMs: number): InstanceId[] {
+    return this.#where((link) =>
+      link.sizes.isInDoubt(nowMs) || link.wasSmallOnly && isBroken(link, nowMs)
+    );
+  }
+
+  /** Of the links that have lost packets. */
+  losses(nowMs: number): [InstanceId, Loss][] {
+    return Array.from(
+      this.#links,
+      ([boot, { loss }]): [InstanceId, Loss] => [boot, loss.lossAt(nowMs)],
+    )
+      .filter(([, { lost }]) => lost > 0);
   }
 
   unreachable(nowMs: number): InstanceId[] {
@@ -144,6 +206,6 @@ export class Links {
   }
 }
 
-function isBroken({ misses, brokenUntilMs }: Link, nowMs: number): boolean {
-  return misses >= UNREACHABLE_MISSES || nowMs < brokenUntilMs;
+function isBroken({ misses, sizes, brokenUntilMs }: Link, nowMs: number): boolean {
+  return misses >= UNREACHABLE_MISSES || sizes.failures >= LARGE_FAILURES || nowMs < brokenUntilMs;
 }

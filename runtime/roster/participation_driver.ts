@@ -7,6 +7,7 @@
  * an attempt. roster.P2. A node that steps out ends that session, so the members take over from it as from one that
  * has stopped. It stays out for a session's length at least, after which it trusts none of its permits. roster.P3. A node
  * that has lost the store is excluded without stepping out, which it couldn't: its session lapses, as after a pause.
+ * If only its renewals pass, it leaves them out (roster.L4).
  * roster.P4. Nor does a slow node step out. It reaches the store and its peers, so it stays a member without shards: its
  * attempts go on, it relays requests, and it gets the work that no other node can take.
  * @module
@@ -19,15 +20,14 @@ import type { InstanceId } from "../ids.ts";
 import { SESSION_RENEW_MS, SESSION_TTL_MS, SLOW_STOP_MS, STORE_RETRY_MIN_MS } from "../limits.ts";
 import type { SessionHooks, ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import type { Claimant, Fence, Store } from "../store/port.ts";
-import { skewText, summaryOf } from "./explanation.ts";
+import { skewText, storeFaultText, summaryOf } from "./explanation.ts";
 import { type Exclusion, keepsOut, NO_STORE } from "./roster.ts";
 import { RosterLog, type RosterLogOptions } from "./roster_log_driver.ts";
 import { RosterView, type RosterViewOptions } from "./roster_view_driver.ts";
-import { contactText, type ListedNode, standbyOf } from "./session_notes.ts";
+import { contactText, type ListedNode, listedNodeOf, standbyOf } from "./session_notes.ts";
 import { StoreLoss } from "./store_loss_driver.ts";
 
 export interface ParticipationOptions extends RosterViewOptions, RosterLogOptions {
-  readonly store: Store;
   /** No other process can use it. */
   readonly hasOwnStore?: boolean | undefined;
   readonly ownership: () => Pick<ShardOwnership, "start" | "stop" | "renewSoon" | "renewOther">;
@@ -59,6 +59,8 @@ export interface Workload {
 /** One per node. */
 export class Participation implements SessionHooks {
   readonly view: RosterView;
+  /** The store for all of the node's work, whose calls tell how well the link to it works. */
+  readonly store: Store;
   readonly #options: ParticipationOptions;
   readonly #log: RosterLog;
   readonly #storeLoss: StoreLoss | undefined;
@@ -74,13 +76,15 @@ export class Participation implements SessionHooks {
   /** Monotonic, ms. */
   #outUntilMs = -Infinity;
   #watchUntilMs = -Infinity;
+  #shownMs = -Infinity;
   #publishedLinks = "";
 
   constructor(options: ParticipationOptions) {
-    this.#options = options;
-    this.view = new RosterView(options);
-    this.#log = new RosterLog(options);
     const { clock, peers } = options;
+    const { meter, storeChecks } = this.view = new RosterView(options, () => this.#hurry());
+    this.store = peers ? storeChecks.watched((bytes) => meter.carried(bytes)) : options.store;
+    this.#options = { ...options, store: this.store };
+    this.#log = new RosterLog(options);
     this.#storeLoss = peers && new StoreLoss({
       clock,
       peers,
@@ -150,9 +154,7 @@ export class Participation implements SessionHooks {
 
   /** A ping was answered. */
   answered(boot: InstanceId, askedMs?: number): void {
-    if (!this.view.answered(boot, askedMs) || this.#state !== "standby") return;
-    this.#hurried = true;
-    if (this.#timer !== undefined) this.#lookAfter(0);
+    if (this.view.answered(boot, askedMs)) this.#hurry();
   }
 
   /** Reads the sessions now if this node is alone, and so reads them seldom. Rejects with a `Fault`. */
@@ -166,8 +168,14 @@ export class Participation implements SessionHooks {
   /** Renews the standby session of a peer that can't reach the store; false: this node can't either. */
   async renewFor(peer: Claimant, contact: string): Promise<boolean> {
     if (!this.#storeLoss?.canHelp) return false;
+    const { notes } = listedNodeOf({ ...peer, contact, leaseUntilMs: 0 });
+    if (notes?.storeFault && !this.view.storeChecks.vouches()) return false; // (roster.L4)
     const options = { ttlMs: SESSION_TTL_MS, opening: true, contact };
     return await this.#options.ownership().renewOther(standbyOf(peer), options);
+  }
+
+  beforeRenewal(): Promise<void> | undefined {
+    return this.#storeLoss?.staysOut ? this.#checkOnStandby() : undefined;
   }
 
   contact(): string {
@@ -187,7 +195,7 @@ export class Participation implements SessionHooks {
   }
 
   read(reading: SessionsReading): void {
-    if (!this.isMember) return;
+    if (!this.isMember || this.#storeLoss?.staysOut) return;
     const { view } = this;
     const exclusion = this.#read(reading);
     if (keepsOut(exclusion)) return void this.#stepOut(exclusion!);
@@ -214,6 +222,25 @@ export class Participation implements SessionHooks {
     await this.#endStandbySession();
   }
 
+  #hurry(): void {
+    if (this.#state !== "standby") return;
+    this.#hurried = true;
+    if (this.#timer !== undefined) this.#lookAfter(0);
+  }
+
+  /** Renews the standby session in place of the node's own, and rejects unless a check then passes (roster.L5). */
+  async #checkOnStandby(): Promise<void> {
+    const { clock } = this.#options;
+    const { storeChecks } = this.view;
+    if (clock.monotonicMs() - this.#shownMs >= SESSION_RENEW_MS) {
+      await this.#renewStandbySession();
+      this.#shownMs = clock.monotonicMs();
+      if (!storeChecks.isBroken) await storeChecks.renewed();
+    }
+    if (!this.#storeLoss?.staysOut) return;
+    throw new Fault("store.renew", "timeout", { message: storeFaultText(storeChecks.fault) });
+  }
+
   #storeAnswered(storeNowMs: number, askedMs: number): void {
     this.#options.checkedClock.compare(storeNowMs, askedMs);
     this.view.meter.renewed(askedMs);
@@ -222,7 +249,7 @@ export class Participation implements SessionHooks {
 
   /** (roster.P3) */
   #storeLost(): void {
-    if (!this.isMember || this.#exclusion === NO_STORE) return;
+    if (!this.isMember) return;
     this.#hasStandbySession = true;
     this.#exclude(NO_STORE);
   }
@@ -302,7 +329,8 @@ export class Participation implements SessionHooks {
       if (this.#state !== "standby") return;
       this.#hasRead = true;
       health(null);
-      const exclusion = this.#read({ sessions, storeNowMs });
+      const listed = this.#read({ sessions, storeNowMs });
+      const exclusion = this.#hasNoStore ? NO_STORE : listed;
       this.#log.clock();
       if (!keepsOut(exclusion) && this.#mayEnter) return this.#enter(exclusion);
       if (keepsOut(exclusion) && exclusion?.reason !== "joining") this.#exclude(exclusion);
@@ -317,6 +345,11 @@ export class Participation implements SessionHooks {
     this.#lookAfter(Math.max(0, nextMs - clock.monotonicMs()));
   }
 
+  /** On standby, a node that only missed some answers may enter at once. */
+  get #hasNoStore(): boolean {
+    return this.#storeLoss?.staysOut === true && (this.isMember || this.view.storeChecks.isBroken);
+  }
+
   get #mayEnter(): boolean {
     return this.#options.clock.monotonicMs() >= this.#outUntilMs;
   }
@@ -326,7 +359,7 @@ export class Participation implements SessionHooks {
     const { ownership, claimant, clock } = this.#options;
     const holder = this.view.others.find((one) => one.node === claimant.node && !one.isStandby);
     if (holder !== undefined) {
-      this.#log.tookId(holder);
+      this.#log.tookId(holder, this.view.own);
       // If that process lives, it shows up on standby by then.
       this.#watchUntilMs = clock.monotonicMs() + 2 * SESSION_TTL_MS;
     }
@@ -346,7 +379,10 @@ export class Participation implements SessionHooks {
   /** Returns the store's time. Before the sessions were read there is nothing to note, and it only asks for that. */
   async #renewStandbySession(): Promise<number> {
     const { store, claimant, clock } = this.#options;
-    const contact = this.#contactOf({ isStandby: true });
+    const contact = this.#contactOf({
+      isStandby: true,
+      ...(this.#hasNoStore && { hasNoStore: true }),
+    });
     const opening = this.#hasStandbySession = this.#hasRead;
     const askedMs = clock.monotonicMs();
     const options = { ttlMs: SESSION_TTL_MS, opening, contact };
@@ -376,5 +412,11 @@ export class Participation implements SessionHooks {
 /** What the others should read at once. */
 function linksOf({ notes }: RosterView["own"]): string {
   const isInDoubt = notes.silent.length > 0;
-  return `${notes.silent} ${notes.unreachable} ${notes.slow?.cause} ${isInDoubt && notes.workers}`;
+  return [
+    notes.silent,
+    notes.unreachable,
+    notes.smallOnly,
+    notes.slow?.cause,
+    isInDoubt && notes.workers,
+  ].join(" ");
 }

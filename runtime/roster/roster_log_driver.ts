@@ -1,10 +1,10 @@
 /**
- * RosterLog: logs each change of who takes no part, and of this node's clock, once.
+ * RosterLog: logs each change of who takes no part and why, and of this node's clock, once.
  * @module
  */
 import type { InstanceId } from "../ids.ts";
 import type { CheckedClock } from "./checked_clock.ts";
-import { explain, skewText, titleOf } from "./explanation.ts";
+import { causeOf, explain, skewText, titleOf } from "./explanation.ts";
 import type { Exclusion } from "./roster.ts";
 import type { RosterView } from "./roster_view_driver.ts";
 import type { ListedNode } from "./session_notes.ts";
@@ -18,10 +18,16 @@ export interface RosterLogOptions {
   ) => void;
 }
 
+/** What was logged of an exclusion. Its cause may be found a moment later, and is then logged too. */
+interface Told {
+  readonly reason: Exclusion["reason"];
+  readonly hasCause: boolean;
+}
+
 export class RosterLog {
   readonly #options: RosterLogOptions;
-  #ownReason: Exclusion["reason"] | undefined;
-  #excluded: ReadonlySet<InstanceId> = new Set();
+  #own: Told | undefined;
+  #excluded: ReadonlyMap<InstanceId, Told> = new Map();
   #wasClockWrong = false;
 
   constructor(options: RosterLogOptions) {
@@ -31,8 +37,9 @@ export class RosterLog {
   own(own: ListedNode, exclusion: Exclusion | undefined): void {
     const { log } = this.#options;
     const reason = exclusion?.reason;
-    if (reason === this.#ownReason) return;
-    this.#ownReason = reason;
+    const hasCause = exclusion !== undefined && causeOf(own, exclusion) !== undefined;
+    if (reason === this.#own?.reason && (this.#own?.hasCause || !hasCause)) return;
+    this.#own = reason && { reason, hasCause };
     if (exclusion === undefined) return log("info", "node takes part", { event: "node.admitted" });
     const message = `node takes no part: ${explain(own, exclusion)}`;
     log("warn", message, { event: "node.excluded", reason });
@@ -41,10 +48,14 @@ export class RosterLog {
   others(view: RosterView): void {
     const before = this.#excluded;
     const excluded = view.others.filter(({ boot }) => view.exclusionOf(boot));
-    this.#excluded = new Set(excluded.map(({ boot }) => boot));
-    for (const one of excluded.filter(({ boot }) => !before.has(boot))) {
+    const told = this.#excluded = new Map<InstanceId, Told>();
+    for (const one of excluded) {
       const { node, boot } = one;
       const exclusion = view.exclusionOf(boot)!;
+      const was = before.get(boot);
+      const hasCause = was?.hasCause || causeOf(one, exclusion) !== undefined;
+      told.set(boot, { reason: exclusion.reason, hasCause });
+      if (was?.hasCause === hasCause) continue;
       const message = `node ${titleOf(one)} takes no part: ${explain(one, exclusion)}`;
       const fields = { event: "member.excluded", node, boot, reason: exclusion.reason };
       this.#options.log("warn", message, fields);
@@ -52,8 +63,9 @@ export class RosterLog {
   }
 
   /** No warning: mostly that process was killed a moment ago. */
-  tookId(holder: ListedNode): void {
-    const message = `this node replaces ${titleOf(holder)}, whose session was still open`;
+  tookId(holder: ListedNode, { notes }: ListedNode): void {
+    const alone = notes?.whyAlone ? `; it joins no cluster, because ${notes.whyAlone}` : "";
+    const message = `this node replaces ${titleOf(holder)}, whose session was still open${alone}`;
     this.#options.log("info", message, { event: "node.replacing", boot: holder.boot });
   }
 

@@ -6,17 +6,22 @@
  * a sign of a broken link.
  * @module
  */
+import { fallBackTo } from "../caught_bug.ts";
 import type { Timer } from "../clock.ts";
 import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
 import { type InstanceId, versionOfInstance } from "../ids.ts";
-import { REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
+import { LARGE_PROBE_BYTES, REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import type { Claimant } from "../store/port.ts";
 import { isOlder } from "../version_order.ts";
 import type { CheckedClock } from "./checked_clock.ts";
 import { DelayMeter, type DelayMeterOptions } from "./delay_meter_driver.ts";
+import { sharedAddressFault } from "./explanation.ts";
 import { FutureLeases } from "./future_leases.ts";
 import { Links } from "./links.ts";
 import { listingOf } from "./listing.ts";
+import { LossProbes } from "./loss_probes_driver.ts";
+import { excusedBy, mayBeLossy } from "./lossy_links.ts";
+import type { PacketLoss } from "./packet_loss.ts";
 import {
   type Exclusion,
   hasRightClock,
@@ -29,11 +34,14 @@ import {
 import {
   type Contact,
   type Description,
+  isMeasured,
   keysFit,
   type ListedNode,
+  type Losses,
   type Notes,
 } from "./session_notes.ts";
 import { Slowness } from "./slowness.ts";
+import { StoreChecks, type StoreChecksOptions } from "./store_checks_driver.ts";
 import { WorkerLinks } from "./worker_links.ts";
 
 /** A node's way to the others. */
@@ -41,6 +49,10 @@ export interface PeerLinks {
   readonly contact: Contact;
   /** The answer comes on a connection that the other node opens, so it proves both directions. */
   ping(to: ListedNode): void;
+  /** Sends so many bytes on this node's own connection; false: no answer came in time. Every version answers. */
+  probe(to: ListedNode, bytes: number): Promise<boolean>;
+  /** See `Notes.addressFault`. */
+  addressFault(): string | undefined;
   /** Gives up the connection and the calls that wait on it. */
   reconnect(to: ListedNode): void;
   /** Asks that node to renew this one's standby session; false: it didn't. */
@@ -49,7 +61,7 @@ export interface PeerLinks {
   hasLeft(boot: InstanceId): boolean;
 }
 
-export interface RosterViewOptions extends DelayMeterOptions {
+export interface RosterViewOptions extends DelayMeterOptions, StoreChecksOptions {
   readonly checkedClock: CheckedClock;
   readonly claimant: Claimant;
   readonly description: Description;
@@ -75,10 +87,18 @@ export class RosterView {
   isDraining = false;
   readonly workerLinks = new WorkerLinks();
   readonly meter: DelayMeter;
+  readonly storeChecks: StoreChecks;
   readonly futureLeases = new FutureLeases();
   #slowness = new Slowness();
   readonly #options: RosterViewOptions;
   readonly #links = new Links();
+  readonly #lossProbes: LossProbes;
+  /** The checks of sizes that are under way. */
+  readonly #checks = new Map<InstanceId, Promise<void>>();
+  /** The nodes that some node found silent or unreachable at the last reading. */
+  #doubted: ReadonlySet<InstanceId> = new Set();
+  #isClosed = false;
+  readonly #onFirstCheck: () => void;
   readonly #sessions = new OwnershipView();
   #others: readonly ListedNode[] = [];
   #lapsed: readonly ListedNode[] = [];
@@ -91,7 +111,11 @@ export class RosterView {
   /** Monotonic, ms. */
   #doubtUntilMs = -Infinity;
 
-  constructor(options: RosterViewOptions) {
+  /** `onFirstCheck`: a large message has passed to a process for the first time. */
+  constructor(options: RosterViewOptions, onFirstCheck: () => void) {
+    this.#onFirstCheck = onFirstCheck;
+    this.storeChecks = new StoreChecks(options);
+    this.#lossProbes = new LossProbes(options.clock);
     this.#options = options;
     this.meter = new DelayMeter(options);
   }
@@ -101,19 +125,26 @@ export class RosterView {
     const { claimant, peers, description, checkedClock, clock } = this.#options;
     const { isStandby, isDraining } = this;
     const nowMs = clock.monotonicMs();
+    const silent = this.#links.silent(nowMs, { needsAnswer: isStandby });
+    const unreachable = this.#links.unreachable(nowMs);
+    const smallOnly = this.#links.smallOnly(nowMs);
     const notes: Notes = {
       ...description,
       isDraining,
       skewMs: Math.round(checkedClock.skewMs / SKEW_STEP_MS) * SKEW_STEP_MS,
       hasWrongClock: checkedClock.isWrong,
       overruledMs: this.#overruledMs,
-      silent: this.#links.silent({ needsAnswer: isStandby }),
-      unreachable: this.#links.unreachable(nowMs),
+      silent,
+      unreachable,
+      smallOnly: smallOnly.length > 0 ? smallOnly : undefined,
+      addressFault: silent.length + unreachable.length > 0 ? this.#addressFault : undefined,
+      storeFault: this.storeChecks.fault,
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
         links: this.#staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
+        losses: this.#lossesAt(nowMs),
       },
       slow: this.#slowness.slow,
       workers: this.workerLinks.stateAt(nowMs),
@@ -189,6 +220,9 @@ export class RosterView {
     const lapsed = this.#lapsed = listing.lapsed.filter(isOther);
     for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
       peers?.reconnect(one);
+      this.#links.measuresOf(one.boot)?.sizes.hurry();
+      // At once, before a large message blocks the new connection too.
+      void Promise.resolve(this.#checks.get(one.boot)).then(() => this.#check(one));
     }
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
     this.#judgeSpeed(listing.living.find((one) => !isOther(one)));
@@ -198,9 +232,8 @@ export class RosterView {
       if (isInDoubt(own, one)) this.#links.judgeByTime(one, now);
     }
     const living: ListedNode[] = [this.own, ...others];
-    if (living.some(({ notes }) => notes?.silent.length || notes?.unreachable.length)) {
-      this.checkAllLinks();
-    }
+    this.#followDoubts(living);
+    this.#measureLosses(living);
     this.#roster = rosterOf({ ...listing, living, lapsed });
     this.#slowNodes = new Set(
       living.flatMap(({ boot, notes, isStandby }) =>
@@ -216,8 +249,84 @@ export class RosterView {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#pings?.cancel();
+    this.#lossProbes.close();
     this.meter.stop();
+  }
+
+  get #addressFault(): string | undefined {
+    const { peers } = this.#options;
+    return peers?.addressFault() ?? (peers && sharedAddressFault(peers.contact, this.#others));
+  }
+
+  #lossesAt(nowMs: number): Losses {
+    const store = this.meter.storeLoss.lossAt(nowMs);
+    const links = this.#staysWhenSlow ? [] : this.#links.losses(nowMs);
+    return {
+      store: store.lost > 0 ? store : undefined,
+      links: links.length > 0 ? Object.fromEntries(links) : undefined,
+      excused: this.meter.excused || undefined,
+    };
+  }
+
+  #followDoubts(living: readonly ListedNode[]): void {
+    const before = this.#doubted;
+    this.#doubted = new Set(
+      living.flatMap(({ notes }) => notes ? [...notes.silent, ...notes.unreachable] : []),
+    );
+    if (this.#doubted.size > 0) this.checkAllLinks();
+    if ([...this.#doubted].every((boot) => before.has(boot))) return;
+    this.#links.hurryChecks();
+    for (const one of this.#others) this.#check(one);
+  }
+
+  /** Only members are compared. One that is slow already measures its own links, to learn when they are mended. */
+  #measureLosses([own, ...others]: readonly ListedNode[]): void {
+    const { clock, store, peers } = this.#options;
+    const members = [own!, ...others].filter(isMeasured).filter((one) => !one.isStandby);
+    if (peers === undefined || this.isStandby || members.length < 2) return;
+    const sound = members.filter(({ notes }) => !notes.slow);
+    const isCompared = own!.notes?.slow !== undefined ||
+      sound.some((one) => mayBeLossy(one, sound));
+    const measure = (loss: PacketLoss, excused: number, probe: () => Promise<boolean>) => {
+      const untilMs = clock.monotonicMs() + SESSION_TTL_MS;
+      const needsMore = () =>
+        clock.monotonicMs() < untilMs &&
+        loss.needsMore(clock.monotonicMs(), { excused: this.meter.excused + excused, isCompared });
+      this.#lossProbes.measure({ loss, needsMore, probe });
+    };
+    measure(this.meter.storeLoss, 0, () => store.sessions().then(() => true, fallBackTo(false)));
+    for (const one of sound) {
+      const { loss } = this.#links.measuresOf(one.boot) ?? {};
+      if (loss !== undefined) measure(loss, excusedBy(one), () => peers.probe(one, 0));
+    }
+  }
+
+  /** Begins a check of the sizes that the link carries, if it needs one (size_checks.ts). */
+  #check(one: ListedNode): void {
+    const { boot } = one;
+    if (this.#isClosed || this.#checks.has(boot) || !this.#canCall(one)) return;
+    if (!this.#links.needsCheck(boot, this.#options.clock.monotonicMs())) return;
+    this.#checks.set(boot, this.#sendBothSizes(one).finally(() => this.#checks.delete(boot)));
+  }
+
+  async #sendBothSizes(one: ListedNode): Promise<void> {
+    const { clock, peers } = this.#options;
+    const { sizes } = this.#links.measuresOf(one.boot)!;
+    const askedMs = clock.monotonicMs();
+    if (!await peers!.probe(one, 0)) return;
+    sizes.smallPassed(askedMs, clock.monotonicMs());
+    const isFirst = !sizes.hasPassed;
+    const hasPassed = await peers!.probe(one, LARGE_PROBE_BYTES);
+    this.#links.largeEnded(one.boot, { hasPassed, nowMs: clock.monotonicMs() });
+    if (isFirst && hasPassed) this.#onFirstCheck();
+  }
+
+  /** A node before 0.5.0 names no key, but gossip may know it. */
+  #canCall(one: ListedNode): boolean {
+    const { peers } = this.#options;
+    return peers !== undefined && (one.peer === "" || keysFit(peers.contact, one));
   }
 
   /** The notes of a lease that lies ahead compare a clock with the store's former one. */
@@ -300,8 +409,8 @@ export class RosterView {
     const { clock, peers } = this.#options;
     for (const one of nodes) {
       this.#links.asked(one, clock.monotonicMs());
-      // A node before 0.5.0 names no key, but gossip may know it.
-      if (peers && (one.peer === "" || keysFit(peers.contact, one))) peers.ping(one);
+      if (this.#canCall(one)) peers!.ping(one);
+      this.#check(one);
     }
     if (this.#others.length === 0) return;
     this.#pings ??= clock.after(SESSION_RENEW_MS, () => {

@@ -40,6 +40,12 @@ export interface Notes extends Description {
   /** The nodes that don't answer it at present, and those with which that has lasted (links.ts). */
   readonly silent: readonly InstanceId[];
   readonly unreachable: readonly InstanceId[];
+  /** Those of them to which only small messages pass, or did lately (size_checks.ts); absent: none. */
+  readonly smallOnly?: readonly InstanceId[] | undefined;
+  /** Why others may not reach its address, in words that follow its name. Only while some link is in doubt. */
+  readonly addressFault?: string | undefined;
+  /** What fails although the store answers its renewals (store_checks_driver.ts). */
+  readonly storeFault?: StoreFault | undefined;
   /** Absent before 0.7.0. */
   readonly delays?: Delays | undefined;
   /** It is far slower than its peers, or was lately (slowness.ts). */
@@ -53,6 +59,22 @@ export interface Notes extends Description {
   readonly refusal?: Refusal | undefined;
   /** What the members need to know of its work, and no link may be left to tell them. */
   readonly work?: unknown;
+}
+
+export type StoreFault = "small-only" | "commits";
+
+/** So many packets were lost in so many round trips, over the last seconds (packet_loss.ts). */
+export interface Loss {
+  readonly lost: number;
+  readonly of: number;
+}
+
+/** Links that have lost nothing are left out. */
+export interface Losses {
+  readonly store?: Loss | undefined;
+  readonly links?: Readonly<Record<InstanceId, Loss>> | undefined;
+  /** So many of each link's may have been the node's own pauses and large jobs instead; absent: none. */
+  readonly excused?: number | undefined;
 }
 
 /** Over the last seconds. */
@@ -75,12 +97,16 @@ export interface Delays {
   readonly workers: Delay;
   /** The share of a core that it uses. */
   readonly busy: number;
+  /** Absent before 0.10.0. */
+  readonly losses?: Losses | undefined;
 }
 
 export interface Slow {
-  readonly cause: Exclude<keyof Delays, "busy">;
+  readonly cause: Exclude<keyof Delays, "busy" | "losses">;
   /** The usual delay when it was found slow. */
   readonly ms: number;
+  /** Present if the link loses packets: the share of its round trips that did. */
+  readonly lostPercent?: number | undefined;
 }
 
 /** The members that a node couldn't join. It leaves them the store for a while after they have gone. */
@@ -98,6 +124,13 @@ export interface ListedNode extends Claimant, Contact {
   readonly isStandby: boolean;
   /** Undefined before 0.6.0. */
   readonly notes: Notes | undefined;
+}
+
+/** One that notes its delays. */
+export type Measured = ListedNode & { readonly notes: { readonly delays: Delays } };
+
+export function isMeasured(one: ListedNode): one is Measured {
+  return one.notes?.delays !== undefined;
 }
 
 /** No id of a node or instance has it. */

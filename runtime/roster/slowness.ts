@@ -8,11 +8,19 @@
  * nodes, and those are not much less busy. So a slow store, overload and a burst of requests exclude nobody.
  * roster.S2. Slow links count against a node only if they all end at it, and neither end is held up itself.
  * roster.S3. It stays slow until that delay is below its limit and has halved, and then for a probation.
+ * Not here: links that lose packets, which also make a node slow (lossy_links.ts).
  * @module
  */
+import { LossyLinks, remainsLossy } from "./lossy_links.ts";
 import { nextProbationMs, PROBATION_MS_MAX } from "./probation.ts";
 import { canTakeOver, lineUp } from "./roster.ts";
-import type { Delays, ListedNode, Slow } from "./session_notes.ts";
+import {
+  type Delays,
+  isMeasured,
+  type ListedNode,
+  type Measured,
+  type Slow,
+} from "./session_notes.ts";
 
 /** A shorter delay makes no node slow, ms. Zones of one region are a few ms apart. */
 export const SLOW_MS = 100;
@@ -25,10 +33,9 @@ const SATURATED = 0.7;
 /** Pauses come first, because they show in the others too. */
 const OWN_CAUSES = ["pauses", "store", "outages", "workers"] as const;
 
-type Measured = ListedNode & { readonly notes: { readonly delays: Delays } };
-
 /** One per node. */
 export class Slowness {
+  readonly #lossyLinks = new LossyLinks();
   #slow: Slow | undefined;
   #probationMs = 0;
   /** Monotonic, ms. */
@@ -49,7 +56,8 @@ export class Slowness {
       ...peers,
       ...nodes.filter(isMeasured).filter(({ notes }) => notes.slow?.cause === "links"),
     ];
-    const found = ownDelay(own, witnesses, nodes.length + 1) ?? slowLinks(own, nodes);
+    const lossy = this.#lossyLinks.judge(own, { peers, nodes: nodes.length + 1 }, nowMs);
+    const found = ownDelay(own, witnesses, nodes.length + 1) ?? slowLinks(own, nodes) ?? lossy;
     if (this.#slow === undefined) {
       this.#slow = found;
       if (this.#slow === undefined) return;
@@ -57,7 +65,7 @@ export class Slowness {
       this.#probationMs = this.#slow.cause === "workers"
         ? PROBATION_MS_MAX
         : nextProbationMs(this.#probationMs, nowMs - this.#untilMs);
-    } else if (!remains(this.#slow, own, peers)) {
+    } else if (!remains(this.#slow, own, peers) && !remainsLossy(own, peers)) {
       if (found !== undefined || nowMs >= this.#untilMs) this.#slow = found;
       return;
     }
@@ -68,10 +76,6 @@ export class Slowness {
 /** A timer sees only the rest of a pause, and each message of a request meets one. */
 function slowMsOf(cause: Slow["cause"]): number {
   return cause === "pauses" ? SLOW_MS / 2 : SLOW_MS;
-}
-
-function isMeasured(one: ListedNode): one is Measured {
-  return one.notes?.delays !== undefined;
 }
 
 /** (roster.S1) */

@@ -50,6 +50,8 @@ const IDLE_OBSERVE_MS = 30_000;
 
 /** Who decides whether the node has a session. */
 export interface SessionHooks {
+  /** Defined if the session may only be renewed once this has resolved. It may reject with a `Fault`. */
+  beforeRenewal(): Promise<void> | undefined;
   /** Stored with each renewal, for other nodes. */
   contact(): string;
   /** The store's time at a renewal that began at `askedMs` (monotonic). */
@@ -326,6 +328,8 @@ export class ShardOwnership {
 
   async #renewSession({ opening }: { opening: boolean }): Promise<Renewal> {
     const { clock, store, claimant, session } = this.#options;
+    const permitted = session?.beforeRenewal();
+    if (permitted !== undefined) await permitted;
     const askedMs = this.#askedMs = clock.monotonicMs();
     const contact = session?.contact();
     const renewal = await store.renew(claimant, { ttlMs: SESSION_TTL_MS, opening, contact });

@@ -196,6 +196,10 @@ export class MemoryStore implements Store {
     return this.#answer("leave", () => void this.#ownership.leave(claimant));
   }
 
+  echo(text: string): Promise<string> {
+    return this.#answer("echo", () => text);
+  }
+
   sessions(): Promise<readonly Session[]> {
     return this.#answer("sessions", () => this.#ownership.sessions(this.clock.wallMs()));
   }

@@ -40,6 +40,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     release: (claimant, shards, reservation) =>
       around("release", () => inner.release(claimant, shards, reservation)),
     fences: () => around("fences", () => inner.fences()),
+    ...(inner.echo && { echo: (text) => around("echo", () => inner.echo!(text)) }),
     pipelineDepth: inner.pipelineDepth,
     backup: inner.backup,
     inbox: inner.inbox,

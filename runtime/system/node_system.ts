@@ -124,8 +124,9 @@ export class NodeSystem implements ActorSystem {
   #closed = false;
 
   constructor(options: SystemOptions) {
-    const { clock, store, claimant, log, remoteNodes: elsewhere } = options;
-    this.#options = options;
+    const { clock, claimant, log, remoteNodes: elsewhere } = options;
+    const { store } = this.participation = this.#makeParticipation(options);
+    this.#options = { ...options, store };
     this.deadLetters = new DeadLetters((letter) => this.#logDeadLetter(letter));
     this.#health = new StoreHealth({ clock, tell: (fault) => this.#logHealth(fault) });
     this.#commits = new GroupCommit(store, (fault) => this.#health.writeFailed(fault), {
@@ -133,7 +134,6 @@ export class NodeSystem implements ActorSystem {
       committed: () => this.#health.committed(),
       heldBack: (fault) => this.#logFull(fault),
     });
-    this.participation = this.#makeParticipation();
     this.#marks = options.reindexMarks && new ReindexMarks({
       ...options.reindexMarks,
       clock,
@@ -477,10 +477,10 @@ export class NodeSystem implements ActorSystem {
     return clock.monotonicMs() < (this.#firstShardsByMs ??= clock.monotonicMs() + FIRST_SHARDS_MS);
   }
 
-  #makeParticipation(): Participation {
-    const { clock, checkedClock, description, remoteNodes } = this.#options;
+  #makeParticipation(options: SystemOptions): Participation {
+    const { clock, checkedClock, description, remoteNodes } = options;
     return new Participation({
-      ...this.#options,
+      ...options,
       checkedClock: checkedClock ?? new CheckedClock(clock),
       description: description ?? { roles: [], process: "" },
       peers: remoteNodes,

@@ -29,6 +29,8 @@ export interface MessageInFlight {
   readonly bytes: number;
   /** It goes back on a connection that its receiver has opened. */
   readonly isReply?: true;
+  /** The same for all messages of one connection, in both directions. */
+  readonly connection: object;
 }
 
 /** Decides when messages arrive, or that they are lost. */
@@ -137,7 +139,7 @@ export class MemoryTransport extends ExchangeTransport {
     const send = (bytes: Uint8Array, length: number): SendResult => {
       if (this.hub.at(address) === undefined) return "held";
       const copy = bytes.slice(0, length);
-      this.hub.carry({ from: this.address, to: address, bytes: length }, () => {
+      this.hub.carry({ from: this.address, to: address, bytes: length, connection: lane() }, () => {
         const target = this.hub.at(address);
         target?.arrived(copy, this, lane());
       });
@@ -160,7 +162,8 @@ export class MemoryTransport extends ExchangeTransport {
     const send = (bytes: Uint8Array, length: number): SendResult => {
       if (this.hub.at(to.address) !== to) return "gone";
       const copy = bytes.slice(0, length);
-      this.hub.carry({ from: this.address, to: to.address, bytes: length, isReply: true }, () => {
+      const message = { from: this.address, to: to.address, bytes: length, connection: back };
+      this.hub.carry({ ...message, isReply: true }, () => {
         if (this.hub.at(to.address) === to) to.exchange.received(back, copy, copy.length, "");
       });
       return "sent";

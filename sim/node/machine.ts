@@ -12,6 +12,7 @@ import type { QueueSlotLimits } from "../../dispatch/slots.ts";
 import { laneOf } from "../../actors/job/stored/indexing.ts";
 import { CLOCK_SKEW_MS_MAX } from "../../runtime/limits.ts";
 import { type FaultPlan, faultyStore } from "../../runtime/store/faulty_store.ts";
+import type { StoreOp } from "../../runtime/store/wrapped_driver.ts";
 import type { Observe, SimEvent } from "../record/events.ts";
 import type { Mutation } from "../mutations/mutation.ts";
 import type { Plan } from "../plan.ts";
@@ -52,7 +53,7 @@ export class Machine {
   /** The live process, or null. */
   process: SimProcess | null = null;
   /** What happens to each of its calls of the store; undefined: the same as to the other machines'. */
-  storeLink: FaultPlan | undefined;
+  storeLink: FaultPlan | ((op: StoreOp) => FaultPlan | undefined) | undefined;
   readonly #options: MachineOptions;
   readonly #limits = new Map<string, QueueSlotLimits>();
   #boots = 0;
@@ -99,7 +100,9 @@ export class Machine {
       clock: time,
       decide: ({ op }) => {
         rate.count();
-        return this.storeLink ?? storeFaults.fate(op);
+        const { storeLink } = this;
+        return (typeof storeLink === "function" ? storeLink(op) : storeLink) ??
+          storeFaults.fate(op);
       },
     });
     this.process = new SimProcess({

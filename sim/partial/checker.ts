@@ -4,7 +4,7 @@
  * Invariants: sim.PF1. Nothing that is awaited takes longer than `PATIENCE_MS`: a ready node, the start of a job, the
  * next start in a limited queue, a schedule's next run, a cancellation. sim.PF2. No job starts early or over its limit.
  * sim.PF3. A job of a healthy worker starts once. sim.PF4. A stray node owns no shard and runs no job. sim.PF5. A node
- * stops being ready at most once for one fault.
+ * stops being ready at most once for one fault. sim.PF6. A link that half works costs one node, at its end.
  * @module
  */
 import type { Failure } from "../run.ts";

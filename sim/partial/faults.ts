@@ -2,9 +2,11 @@
  * Faults: begins each partial fault, and ends it.
  * @module
  */
+import { smallOnly } from "../../runtime/transport/testing/bad_links.ts";
 import { addressOf } from "../node/cluster_node.ts";
 import type { Machine } from "../node/machine.ts";
 import type { WorkerCluster } from "../workers/worker_cluster.ts";
+import { failingCommits } from "../world/store_faults.ts";
 import type { PartialFault } from "./plan.ts";
 
 const HOUR_MS = 3_600_000;
@@ -74,6 +76,15 @@ export const BEGIN: Readonly<Record<PartialFault, (scene: Scene) => Heal>> = {
     storeFaults.addedDelayMs = random.pick([200, 600, 600]);
     return () => storeFaults.addedDelayMs = 0;
   },
+  "small-only-link": ({ cluster, members: [one, other] }) =>
+    narrow(cluster, [one, other], [one, other]),
+  "small-only-node": ({ cluster, members: [one, ...others] }) =>
+    all([narrow(cluster, [one], others), narrow(cluster, others, [one])]),
+  "small-only-inwards": ({ cluster, members: [one, ...others] }) => narrow(cluster, others, [one]),
+  "failing-commits": ({ members: [one] }) => {
+    one.storeLink = failingCommits;
+    return () => one.storeLink = undefined;
+  },
 };
 
 function has(machines: readonly Machine[], address: string): boolean {
@@ -87,6 +98,18 @@ function all(heals: readonly Heal[]): Heal {
 function cut(cluster: WorkerCluster, ones: readonly Machine[], others: readonly Machine[]): Heal {
   return cluster.drop(({ from, to }) =>
     has(ones, from) && has(others, to) || has(ones, to) && has(others, from)
+  );
+}
+
+/** Only small messages pass from the senders to the receivers. */
+function narrow(
+  cluster: WorkerCluster,
+  senders: readonly Machine[],
+  receivers: readonly Machine[],
+): Heal {
+  const isLost = smallOnly();
+  return cluster.drop((message) =>
+    has(senders, message.from) && has(receivers, message.to) && isLost(message)
   );
 }
 

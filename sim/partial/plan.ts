@@ -20,7 +20,18 @@ export const FAULTS = [
   "slow-store",
 ] as const;
 
-export type PartialFault = typeof FAULTS[number];
+/** Some packets still pass, so these may take longer to find. */
+export const HALF_FAULTS = [
+  "small-only-link",
+  "small-only-node",
+  "small-only-inwards",
+  "failing-commits",
+] as const;
+
+/** Seeds from this one on have those faults too. Tests name earlier ones for what they have found. */
+export const FIRST_HALF_SEED = 500;
+
+export type PartialFault = typeof FAULTS[number] | typeof HALF_FAULTS[number];
 
 export interface PartialPlan {
   readonly fault: PartialFault;
@@ -39,8 +50,9 @@ export const FAULT_MS = 40_000;
 /** Consecutive seeds take the faults in turn. */
 export function partialPlanOf(seed: number): PartialPlan {
   const random = new Random(seed).fork("partial");
+  const faults = seed < FIRST_HALF_SEED ? FAULTS : [...HALF_FAULTS, ...FAULTS];
   return {
-    fault: FAULTS[seed % FAULTS.length]!,
+    fault: faults[(seed < FIRST_HALF_SEED ? seed : seed - FIRST_HALF_SEED) % faults.length]!,
     nodes: random.int(2, 7),
     atMs: random.int(10_000, 12_000),
     leaseMs: random.pick([4_000, 15_000]),

@@ -19,7 +19,7 @@ import { ScheduleClients } from "../world/schedule_clients.ts";
 import { RUN_BEGAN_MS } from "../world/wall_clock.ts";
 import { NARROW, PACED, ProgressChecker, STUBBORN_QUEUE } from "./checker.ts";
 import { BEGIN, type Scene } from "./faults.ts";
-import { FAULT_MS, type PartialPlan, partialPlanOf } from "./plan.ts";
+import { FAULT_MS, HALF_FAULTS, type PartialPlan, partialPlanOf } from "./plan.ts";
 
 /** By then the nodes have divided the shards, ms. */
 const BEGIN_MS = 5_000;
@@ -29,6 +29,8 @@ const SUBMIT_EVERY_MS = 1_500;
 const RECOVERY_MS = 60_000;
 /** Longer than a lease and the detection of a fault together, ms. */
 const LONG_JOB_MS = 30_000;
+/** With the checker's patience, work resumes within 30 s of a fault that lets some packets pass, ms. */
+const HALF_FAULT_MS = 20_000;
 const DELAY_MS = 1_800_000;
 const WORKERS = 6;
 const DIRECT_HANDLER = WORKER_HANDLERS[0]!;
@@ -97,13 +99,15 @@ class World {
     const draw = () => rest.splice(random.int(0, rest.length - 1), 1)[0]!;
     const members: Scene["members"] = [draw(), draw(), ...rest];
     this.#note(`the fault begins: ${members.map(({ name }) => name)}`);
-    checker.excuse(0);
+    const isHalf = HALF_FAULTS.some((fault) => fault === this.#plan.fault);
+    checker.excuse(isHalf ? HALF_FAULT_MS : 0);
     const disturbed = (forMs: number) => {
       this.#isDisturbed = true;
       checker.excuse(forMs);
     };
     const heal = BEGIN[this.#plan.fault]({ cluster, members, disturbed });
     await this.#pass(FAULT_MS);
+    if (isHalf) this.#mustBeOut(members);
     // Also that of the worker which may reach only a node on standby (dispatch.SB2).
     const long = await cluster.stored(this.#ids.filter((id) => id.startsWith("long")));
     if (long.some((job) => job?.state !== "completed")) {
@@ -248,6 +252,15 @@ class World {
     const schedule = SCHEDULES.find((id) => jobId.startsWith(id));
     if (schedule === undefined) this.checker.began(jobId, attempt);
     else this.checker.expect(`a run of ${schedule}`);
+  }
+
+  /** (sim.PF6) */
+  #mustBeOut([one, other]: Scene["members"]): void {
+    const out = this.#members.filter((machine) => !isReady(machine));
+    const isOneLink = this.#plan.fault === "small-only-link" ||
+      this.#members.length === 2 && this.#plan.fault !== "failing-commits";
+    if (out.length === 1 && (out[0] === one || isOneLink && out[0] === other)) return;
+    this.checker.fail("exclusion", `these nodes are out: ${out.map(({ name }) => name)}`);
   }
 
   /** (sim.PF4) */

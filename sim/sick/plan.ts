@@ -7,6 +7,9 @@ import { Random } from "../world/random.ts";
 /** A number: so many ms are added to each round trip; 0 is a healthy link. */
 export type Link = number | "refused" | "silent";
 
+/** Only small messages pass to the other nodes; or commits fail while renewals pass; or a tenth of the packets is lost. */
+export type HalfFault = "small-only-peers" | "failing-commits" | "lossy-store" | "lossy-peers";
+
 export interface SickPlan {
   readonly nodes: number;
   /** The index of the sick node. */
@@ -26,6 +29,8 @@ export interface SickPlan {
   readonly atMs: number;
   /** The fault is a short spike, which ends after this time, ms. Absent: it lasts to the end of the window. */
   readonly spikeMs?: number;
+  /** Its links are otherwise healthy. */
+  readonly half?: HalfFault;
   /** One long job causes the processor's pauses, on whichever node runs it. It begins on the sick one. */
   readonly isCausedByJob?: boolean;
   /** The sick node has a handler, a worker and a client that no other node has. */
@@ -35,8 +40,12 @@ export interface SickPlan {
 }
 
 /** From this long after the fault's beginning, and for so long, the two runs are compared, ms. */
-export const SETTLE_MS = 10_000;
+const SETTLE_MS = 10_000;
 export const WINDOW_MS = 25_000;
+/** A link that half works may take so long to find, ms. */
+const HALF_SETTLE_MS = 30_000;
+/** From this seed on, some have such a link. Tests name earlier ones for what they have found. */
+const FIRST_HALF_SEED = 700;
 
 const SLOW_MS = { min: 20, max: 1_600 } as const;
 /** Slow ones, as under a quota; pausing ones; and a frozen one. */
@@ -55,8 +64,21 @@ const PROCESSORS = [
 export function sickPlanOf(seed: number): SickPlan {
   const random = new Random(seed).fork("course");
   const plan = withCourse(lastingFaultOf(seed), random);
+  if (seed >= FIRST_HALF_SEED && random.chance(0.25)) return withHalfFault(seed, random);
   if (!isOnlySlow(plan)) return plan;
   return { ...plan, hasOwnWork: random.chance(0.5), areOthersFull: random.chance(0.15) };
+}
+
+export function settleMsOf({ half }: SickPlan): number {
+  return half === undefined ? SETTLE_MS : HALF_SETTLE_MS;
+}
+
+function withHalfFault(seed: number, random: Random): SickPlan {
+  const plan = lastingFaultOf(seed);
+  const half = random.pick<HalfFault>(
+    ["small-only-peers", "failing-commits", "lossy-store", "lossy-peers"],
+  );
+  return { ...plan, store: 0, peers: plan.peers.map(() => 0), workers: 0, processor: null, half };
 }
 
 /** Tells whether all links of the sick node work, however slowly. */
@@ -98,6 +120,7 @@ export function textOfPlan(plan: SickPlan): string {
   const { nodes, sick, store, peers, workers, processor, routing } = plan;
   const pauses = processor ? `, still for ${processor.stillMs} ms after ${processor.runMs}` : "";
   const course = [
+    plan.half && `, ${plan.half}`,
     plan.spikeMs && `, for ${plan.spikeMs} ms`,
     plan.isCausedByJob && ", caused by a job",
     plan.hasOwnWork && ", with work of its own",

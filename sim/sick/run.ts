@@ -16,7 +16,7 @@ import { hashText } from "../world/random.ts";
 import { compare, hasEnded, type JobFate } from "./checker.ts";
 import { sicken } from "./faults.ts";
 import { harmOf } from "./harm.ts";
-import { SETTLE_MS, type SickPlan, sickPlanOf, textOfPlan, WINDOW_MS } from "./plan.ts";
+import { settleMsOf, type SickPlan, sickPlanOf, textOfPlan, WINDOW_MS } from "./plan.ts";
 import { WorkerConnection } from "./worker_connection.ts";
 import { WorkerNetwork } from "./worker_network.ts";
 import { isLong, LIMITS, needsSickNode, SLOTS, Workload } from "./workload.ts";
@@ -35,7 +35,8 @@ export async function runSick(
 ): Promise<Verdict> {
   const [killed, sick] = [new World(seed, plan), new World(seed, plan)];
   const unprotected = new World(seed, plan, { hasProtections: false });
-  const window = { fromMs: plan.atMs + SETTLE_MS, untilMs: plan.atMs + SETTLE_MS + WINDOW_MS };
+  const fromMs = plan.atMs + settleMsOf(plan);
+  const window = { fromMs, untilMs: fromMs + WINDOW_MS };
   const reference = (await killed.live("killed")).filter((job) => !needsSickNode(job, plan));
   const worse = compare(await sick.live("sick"), reference, window);
   await sick.recover();
@@ -96,7 +97,7 @@ class World {
   /** Runs until the end of the window. */
   async live(how: "sick" | "killed"): Promise<JobFate[]> {
     const [cluster, plan] = [this.cluster, this.#plan];
-    const untilMs = plan.atMs + SETTLE_MS + WINDOW_MS;
+    const untilMs = plan.atMs + settleMsOf(plan) + WINDOW_MS;
     const network = new WorkerNetwork(cluster);
     await this.#passUntil(BEGIN_MS);
     network.checkEvery(plan.checkEveryMs);
@@ -144,7 +145,7 @@ class World {
 
   #look(): void {
     const { time, machines } = this.cluster;
-    const { sick, peers } = this.#plan;
+    const { sick, peers, half } = this.#plan;
     const states = machines.map((machine, at) => {
       const { name, process } = machine;
       const { reason } = process?.system.participation.exclusion ?? {};
@@ -152,7 +153,8 @@ class World {
       if (reason || hasNoShards) this.lostNodes.add(at);
       const was = this.#excluded.get(machine);
       if (reason && was === false) this.#fail("steady", `${name} is excluded again`); // (sim.SN6)
-      const isBystander = at !== sick && peers[at < sick ? at : at - 1] === 0;
+      const isOtherEnd = machines.length === 2 && half?.endsWith("peers");
+      const isBystander = at !== sick && peers[at < sick ? at : at - 1] === 0 && !isOtherEnd;
       if (reason && !was && isBystander) {
         this.#fail("steady", `the healthy node ${name} is excluded`);
       }

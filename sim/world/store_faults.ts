@@ -12,6 +12,11 @@ const PATIENCE_MS_MAX = 2_000;
 /** How much later than its time-out a call may still take effect, ms. */
 const LATE_MS_MAX = 3_000;
 
+/** A link to the store on which commits get no answer, while renewals and reads pass. */
+export function failingCommits(op: StoreOp): FaultPlan | undefined {
+  return op === "apply" ? { replyDelayMs: PATIENCE_MS_MAX, fault: "timeout-before" } : undefined;
+}
+
 export class StoreFaults {
   profile: FaultProfile = "fair";
   /** Every answer comes so much later. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FAULTS } from "../../sim/partial/plan.ts";
+import { FAULTS, FIRST_HALF_SEED, HALF_FAULTS } from "../../sim/partial/plan.ts";
 import { runPartial } from "../../sim/partial/run.ts";
 import { textOfFailure } from "../../sim/verdict.ts";
 import { SimWorker } from "../../sim/workers/sim_worker.ts";
@@ -9,6 +9,16 @@ FAULTS.forEach((fault, first) => {
   Deno.test(`the work goes on while a partial fault lasts: ${fault}`, async () => {
     for (let round = 0; round < 3; round++) {
       const verdict = await runPartial(first + round * FAULTS.length, 20);
+      assert.ok(verdict.failure === null, textOfFailure(verdict));
+    }
+  });
+});
+
+HALF_FAULTS.forEach((fault, first) => {
+  Deno.test(`the work goes on while a link half works: ${fault}`, async () => {
+    for (let round = 0; round < 3; round++) {
+      const seed = FIRST_HALF_SEED + first + round * (HALF_FAULTS.length + FAULTS.length);
+      const verdict = await runPartial(seed, 20);
       assert.ok(verdict.failure === null, textOfFailure(verdict));
     }
   });

@@ -168,6 +168,15 @@ export class MongoStore implements Port.Store {
     return this.#inTurn("leave", (transaction) => leave(transaction, claimant));
   }
 
+  echo(text: string): Promise<string> {
+    return this.#connection.read("echo", async ({ collections, options }) => {
+      const stages = [{ $limit: 1 }, { $project: { text: { $literal: text } } }];
+      const [found] = await collections.settings.aggregate<{ text: string }>(stages, options)
+        .toArray();
+      return found?.text ?? "";
+    });
+  }
+
   sessions(): Promise<readonly Port.Session[]> {
     return this.#connection.read("sessions", (reader) => sessions(reader, this.#contacts));
   }

@@ -294,6 +294,12 @@ export class PostgresStore implements Store {
     await this.#database.call(CALLS.leave, [node, boot]);
   }
 
+  /** Not on the connection for commits, where it would wait behind large ones. */
+  echo(text: string): Promise<string> {
+    const statement = { op: "echo", text: "select $1::text", values: [text], writes: false };
+    return this.#database.select("searches", statement);
+  }
+
   sessions(): Promise<readonly Session[]> {
     return this.#ownership.sessions();
   }

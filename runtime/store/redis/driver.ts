@@ -379,6 +379,13 @@ export class RedisStore implements Store {
     await this.#inAll("leave", (group) => group.leave(claimant), { writes: true });
   }
 
+  /** As a script, because a user that may run the store's needn't have the right to `ECHO`. */
+  echo(text: string): Promise<string> {
+    return this.#calls.command("echo", (redis) => redis.eval("return ARGV[1]", 0, text)) as Promise<
+      string
+    >;
+  }
+
   sessions(): Promise<readonly Session[]> {
     return this.#group(0).sessions();
   }

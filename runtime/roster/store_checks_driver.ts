@@ -1,0 +1,172 @@
+/**
+ * StoreChecks: whether this node's link to the store carries more than its renewals.
+ *
+ * Intuition: a renewal is small, and may have a connection of its own. So when a real call fails, the node sends the
+ * store a large message that comes back, and then a commit that changes nothing.
+ *
+ * Invariants: roster.C1. A node whose calls succeed makes no check, unless a peer asks. roster.C2. A check begins only
+ * after the store has answered a renewal, so an outage fails one check at most. roster.C3. A link that broke counts as
+ * broken until its checks have passed for a probation. roster.C4. Commits that wait behind a large job break no link.
+ * @module
+ */
+import { fallBackTo } from "../caught_bug.ts";
+import type { Clock } from "../clock.ts";
+import { Fault } from "../fault.ts";
+import { ACTOR_ID_CHARS_MAX, actorId, shardOf } from "../ids.ts";
+import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
+import { bytesOf, bytesOfDraft } from "../store/batch.ts";
+import type { Store } from "../store/port.ts";
+import { wrapStore } from "../store/wrapped_driver.ts";
+import { RESEND_MS } from "./packet_loss.ts";
+import { nextProbationMs } from "./probation.ts";
+import type { StoreFault } from "./session_notes.ts";
+
+/** Checks in a row that must fail. */
+const FAILURES_MIN = 2;
+/** A failed call, or a large one, is remembered for so long, ms. */
+const RECENT_MS = 10_000;
+/** A check that has passed vouches for the store for so long, ms. */
+const VOUCHES_MS = 5_000;
+/** No actor has an id of this length without a separator. */
+const NO_ACTOR = actorId("link-check".padEnd(ACTOR_ID_CHARS_MAX, "-"));
+
+export interface StoreChecksOptions {
+  readonly clock: Clock;
+  readonly store: Store;
+  /** Number of shards of the cluster. */
+  readonly shards: number;
+}
+
+/** One per node. Times are monotonic, ms. */
+export class StoreChecks {
+  readonly #options: StoreChecksOptions;
+  #isDue = false;
+  #checking: Promise<void> | undefined;
+  #failures = 0;
+  #fault: StoreFault | undefined;
+  #probationMs = 0;
+  #brokenUntilMs = -Infinity;
+  #checkedMs = -Infinity;
+  #passedMs = -Infinity;
+  #failedMs = -Infinity;
+  #largeJobMs = -Infinity;
+
+  constructor(options: StoreChecksOptions) {
+    this.#options = options;
+  }
+
+  /** The store, for the node's work. `carried` hears the size of each commit or load that was late. */
+  watched(carried: (bytes: number) => void): Store {
+    const { store, clock } = this.#options;
+    const failed = (error: unknown) => this.#callFailed(error);
+    const watched = wrapStore(store, (_op, work) => {
+      const answer = work();
+      answer.catch(failed);
+      return answer;
+    });
+    const sized = <Answer>(answer: Promise<Answer>, sizesOf: (answer?: Answer) => number[]) => {
+      const askedMs = clock.monotonicMs();
+      const ended = (answer?: Answer) => {
+        if (clock.monotonicMs() - askedMs < RESEND_MS / 2) return;
+        const sizes = sizesOf(answer);
+        if (sizes.some((size) => size > LARGE_ACTOR_CHARS)) this.#largeJobMs = clock.monotonicMs();
+        carried(sizes.reduce((sum, size) => sum + size, 0));
+      };
+      answer.then(ended, (error) => (ended(), failed(error)));
+      return answer;
+    };
+    return {
+      ...watched,
+      apply: (batch) => sized(store.apply(batch), () => batch.map(bytesOf)),
+      load: (ids, options) =>
+        sized(
+          store.load(ids, options),
+          (all = []) => all.map((one) => one ? bytesOfDraft(one) : 0),
+        ),
+    };
+  }
+
+  /** What its checks have found, from the first that fails until the link is trusted again. */
+  get fault(): StoreFault | undefined {
+    return this.#failures > 0 || this.isBroken ? this.#fault : undefined;
+  }
+
+  /** Several checks in a row have failed, and the latest too. */
+  get isFailing(): boolean {
+    return this.#failures > 0 && this.isBroken;
+  }
+
+  /** (roster.C3) */
+  get isBroken(): boolean {
+    return this.#failures >= FAILURES_MIN ||
+      this.#options.clock.monotonicMs() < this.#brokenUntilMs;
+  }
+
+  /** A call has failed, and no check has passed since. */
+  get isInDoubt(): boolean {
+    return this.#failedMs > this.#passedMs || this.isBroken;
+  }
+
+  /** Tells a peer whose checks fail whether the store works for this node. If that isn't known, it finds out. */
+  vouches(): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#isDue ||= nowMs - this.#passedMs > VOUCHES_MS / 2;
+    return nowMs - this.#passedMs <= VOUCHES_MS && nowMs - this.#failedMs > RECENT_MS;
+  }
+
+  /** The store has answered a renewal (roster.C2). Resolves when the check that this begins has ended. */
+  renewed(): Promise<void> | undefined {
+    const isTooSoon = this.#options.clock.monotonicMs() - this.#checkedMs < SESSION_RENEW_MS / 2;
+    if (isTooSoon || !this.#isDue && !this.isInDoubt) return this.#checking; // (roster.C1)
+    return this.#checking ??= this.#check().finally(() => this.#checking = undefined);
+  }
+
+  #callFailed(error: unknown): void {
+    if (isUnanswered(error)) this.#failedMs = this.#options.clock.monotonicMs();
+  }
+
+  async #check(): Promise<void> {
+    const { clock } = this.#options;
+    this.#isDue = false;
+    this.#checkedMs = clock.monotonicMs();
+    const fault = await this.#probe();
+    const nowMs = clock.monotonicMs();
+    if (fault === undefined) {
+      if (this.isFailing) this.#brokenUntilMs = nowMs + this.#probationMs;
+      this.#failures = 0;
+      this.#passedMs = nowMs;
+      return;
+    }
+    this.#failedMs = nowMs;
+    if (fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.C4)
+    const wasBroken = this.isBroken;
+    this.#failures++;
+    this.#fault = fault;
+    if (!this.isBroken) return;
+    if (!wasBroken) {
+      this.#probationMs = nextProbationMs(this.#probationMs, nowMs - this.#brokenUntilMs);
+    }
+    this.#brokenUntilMs = nowMs + this.#probationMs;
+  }
+
+  async #probe(): Promise<StoreFault | undefined> {
+    const { store, shards } = this.#options;
+    if (await fails(store.echo?.("x".repeat(LARGE_PROBE_BYTES)))) return "small-only";
+    // No owner has the epoch 0, so the store refuses the write.
+    const write = { id: NO_ACTOR, shard: shardOf(NO_ACTOR, shards), epoch: 0, stream: "log" };
+    if (await fails(store.apply([{ kind: "append", ...write, lines: ["x"] }]))) return "commits";
+  }
+}
+
+/** A store that is full, or only reads, has answered. */
+function isUnanswered(error: unknown): boolean {
+  return error instanceof Fault && (error.code === "timeout" || error.code === "unavailable");
+}
+
+async function fails(call: Promise<unknown> | undefined): Promise<boolean> {
+  return await call?.then(
+    () => false,
+    (error) => isUnanswered(error) || fallBackTo(false)(error),
+  ) ??
+    false;
+}
