@@ -105,6 +105,8 @@ export interface Handout {
   readonly isOld: boolean;
   /** The size of all of them. */
   readonly chars: number;
+  /** The node that has the poll, and sends the answer. */
+  readonly via: InstanceId;
   /** The other nodes of the cluster at that time. */
   readonly nodes: readonly InstanceId[];
 }
@@ -124,6 +126,8 @@ export interface LeaseHost {
   readonly onLoss: () => void;
   /** A worker has shown that it has this attempt's large input. */
   readonly inputReceived: (key: AttemptKey) => void;
+  /** A worker has shown whether the answer with this attempt has reached it. */
+  readonly answerEnded: (lease: Lease, handout: Handout, hasArrived: boolean) => void;
   /** A lease has begun to run. */
   readonly held: () => void;
   /** The job has handled the attempt's end. `answer`: that end came from its worker, and was stored. */
@@ -286,8 +290,15 @@ export class Lease implements Execution {
     if (this.stop?.reason === "timeout") this.stop = undefined;
   }
 
+  /** Its worker has finished the poll without it. */
+  missed(): void {
+    if (this.#handout !== undefined) this.#host.answerEnded(this, this.#handout, false);
+    this.end(NOT_RECEIVED);
+  }
+
   /** Its worker was heard at this time. */
   renew(heardMs: number): void {
+    if (!this.isReceived && this.#handout) this.#host.answerEnded(this, this.#handout, true);
     if (!this.isReceived && this.order.hadLargeInput) this.#host.inputReceived(this.order.key);
     // It may have arrived only now. But one that was taken over may have run for long, unless it was seen on its way.
     if (this.#handout !== undefined || this.#transfer?.seenAtMs) this.extend(heardMs);

@@ -42,6 +42,7 @@ import {
   TAKEN_OVER,
 } from "./lease_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
+import type { LinkReports } from "./link_reports_driver.ts";
 import type { LostAttempt } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
@@ -59,6 +60,8 @@ import { earliest, type Occupancy } from "./reservations_driver.ts";
 import { StoredEnds } from "./stored_ends.ts";
 
 const LOOK_EVERY_MS = 100;
+/** An answer with this much input fills a packet. One with less may too, with its headers and other fields. */
+const PACKET_CHARS = 1_500;
 
 const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
 const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
@@ -84,6 +87,7 @@ export interface LeasesOptions
   extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "revision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
+  readonly links: Pick<LinkReports, "answerEnded">;
   readonly mayWork: () => boolean;
   /** Tells for now whether a fault between nodes may keep a worker's heartbeats away (worker.L2). */
   readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
@@ -129,6 +133,7 @@ export class Leases {
       supervisor: options.self.boot,
       hooks: undefined,
       reports: options.attempts,
+      answerEnded: (lease, handout, hasArrived) => this.#answerEnded(lease, handout, hasArrived),
       inputReceived: (key) => options.attempts.inputReceived(key),
       held: () => this.#isLooking || this.#lookLater(),
       gone: (lease, answer) => this.#remove(lease, answer),
@@ -268,8 +273,17 @@ export class Leases {
       if (state !== "held" || listed.has(token) || worker.poll > finishedPoll) continue;
       if (!covers(key.namespaces, queue)) continue;
       const why = "dropped it without reporting its end";
-      lease.end(lease.isReceived ? lease.lost(why) : NOT_RECEIVED);
+      if (lease.isReceived) lease.end(lease.lost(why));
+      else lease.missed();
     }
+  }
+
+  #answerEnded({ terms }: Lease, { via, chars }: Handout, hasArrived: boolean): void {
+    const { links, registry } = this.#options;
+    if (hasArrived && chars < PACKET_CHARS) return;
+    const { id: workerId, poll } = terms.worker;
+    const key = registry.get(workerId)?.worker.key;
+    if (key !== undefined) links.answerEnded(key, { workerId, poll, via, hasArrived });
   }
 
   /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */

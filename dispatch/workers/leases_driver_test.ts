@@ -73,7 +73,13 @@ Deno.test("a time-out counts from a large answer's arrival, but not from a takeo
     lease.order = { ...lease.order, timeoutMs: 1_000 };
     lease.startedAtMs = clock.wallMs();
     if (!isTakenOver) {
-      leases.handOut([lease as never], { workerId: "w", isOld: false, chars: 500_000, nodes: [] });
+      leases.handOut([lease as never], {
+        workerId: "w",
+        isOld: false,
+        chars: 500_000,
+        via: "a" as never,
+        nodes: [],
+      });
       leases.heartbeat(SENDER, { held: [], finishedPoll: 0 });
     }
     const isStopped = async () => {

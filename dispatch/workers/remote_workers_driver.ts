@@ -136,6 +136,7 @@ export class RemoteWorkers implements Runner {
       ...options,
       registry,
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
+      links: this.links,
       onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
       unheard: () => this.standby.unheard(),

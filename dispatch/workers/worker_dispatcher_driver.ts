@@ -145,7 +145,7 @@ export class WorkerDispatcher {
     const take = new Take(request, { clock, leases, worker });
     this.#arrived.push({ take, from });
     matchAgain();
-    return this.#attemptsOf(take);
+    return this.#attemptsOf(take, from);
   }
 
   /** Nobody waits for the answer to this take any more. Attempts that it has already are given back by their leases. */
@@ -263,7 +263,7 @@ export class WorkerDispatcher {
     ownTakes.forEach((take, poll) => {
       if (take.woken > 0) {
         take.close();
-        polls.takes(poll, { from, request: take.request }, this.#attemptsOf(take));
+        polls.takes(poll, { from, request: take.request }, this.#attemptsOf(take, from));
       } else if (!take.isOpen) {
         polls.end(poll); // (worker.P3)
         for (const pool of tooOld?.keys() ?? []) this.#remoteOf(pool).expectNewPoll();
@@ -297,18 +297,22 @@ export class WorkerDispatcher {
     return { ...offer, except: { pool: fnv1a(name), workerIds } };
   }
 
-  #attemptsOf(take: Take): Promise<readonly HandedAttempt[]> {
+  #attemptsOf(take: Take, via: InstanceId): Promise<readonly HandedAttempt[]> {
     this.#takes.set(take.request.id, take);
-    return take.attempts().then((attempts) => this.#handOut(take, attempts));
+    return take.attempts().then((attempts) => this.#handOut(take, attempts, via));
   }
 
-  #handOut({ request }: Take, attempts: HandedAttempt[]): readonly HandedAttempt[] {
+  #handOut(
+    { request }: Take,
+    attempts: HandedAttempt[],
+    via: InstanceId,
+  ): readonly HandedAttempt[] {
     const { leases, peers } = this.#options;
     const { id, workerId, isOld = false } = request;
     this.#takes.delete(id);
     const chars = attempts.reduce((sum, attempt) => sum + charsOf(attempt), 0);
     // Taken out, because their leases keep the take in memory.
-    return leases.handOut(attempts.splice(0), { workerId, isOld, chars, nodes: peers.all() });
+    return leases.handOut(attempts.splice(0), { workerId, isOld, chars, via, nodes: peers.all() });
   }
 
   #reserve(

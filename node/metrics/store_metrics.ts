@@ -9,6 +9,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { Store, TransitionWrites, Write, WriteOutcome } from "../../runtime/store/port.ts";
+import { isLinkCheck } from "../../runtime/store/link_check.ts";
 import { type StoreOp, wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { type Histogram, HistogramMetric, type Metric } from "../../runtime/telemetry/meters.ts";
 import { BATCH_BOUNDS, CALL_BOUNDS } from "./limits.ts";
@@ -86,6 +87,7 @@ export class StoreMetrics {
     return this.#timed(this.#commit, () => store.apply(batch)).then((outcomes) => {
       for (let at = 0; at < outcomes.length; at++) {
         const { kind } = outcomes[at]!;
+        if (kind === "fenced" && isLinkCheck(batch[at]!)) continue;
         this.#writes[kind]++;
         if (kind === "applied") this.#cameWith(batch[at]!);
       }

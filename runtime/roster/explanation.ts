@@ -134,10 +134,17 @@ function storeAdvice({ delays }: Notes): string {
   return `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}; otherwise ${network}`;
 }
 
-function slowText({ cause, ms, lostPercent }: Slow): string {
+function slowText({ cause, ms, lostPercent, isSmallOnly }: Slow): string {
+  if (isSmallOnly) {
+    return `only small answers reach its workers or their load balancer: ${CHECK_MTU}`;
+  }
   if (lostPercent !== undefined) {
     return `${lostPercent} % of its round trips to ${
-      cause === "store" ? "the store" : "another node"
+      cause === "store"
+        ? "the store"
+        : cause === "workers"
+        ? "its workers or their load balancer"
+        : "other nodes"
     } ` +
       "were late, as when packets are lost; check its network for packet loss";
   }

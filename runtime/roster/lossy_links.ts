@@ -13,6 +13,8 @@ import type { Delay, ListedNode, Loss, Measured, Slow } from "./session_notes.ts
 const FAR_TIMES = 3;
 /** The others need so long to measure their links too, ms. */
 const CONFIRM_MS = 3_000;
+/** Answers to workers whose loss shows that only small ones pass. Each costs a worker some seconds. */
+const LOST_ANSWERS_MIN = 2;
 const NONE: Loss = { lost: 0, of: 0 };
 
 /** The nodes that one is compared with. */
@@ -33,7 +35,7 @@ export class LossyLinks {
     this.#lateMs = new Map(
       peers.filter(({ notes }) => !notes.delays.losses).map(({ boot, notes: { delays } }) => {
         const links = peers.map((other) => delays.links[other.boot]);
-        const isLate = [delays.store, ...links].some(hasLate);
+        const isLate = [delays.store, delays.workers, ...links].some(hasLate);
         return [boot, isLate ? nowMs : this.#lateMs.get(boot) ?? nowMs];
       }),
     );
@@ -43,14 +45,19 @@ export class LossyLinks {
         .every((other) => FAR_TIMES * shareOf(other) <= shareOf(loss)); // (roster.X2)
     const store = netStoreLoss(own);
     const link = ownLinkLoss(own, peers);
+    const { lost, of } = own.notes.delays.losses?.workers ?? NONE;
+    const workers = { lost: lost - excusedBy(own), of };
     const found = isLossy(store) &&
         2 * peers.filter((peer) => isFarBetter(peer, store, [])).length >= nodes
       ? slowBy("store", store)
       : link && peers.every((peer) => isFarBetter(peer, link, peers))
       ? slowBy("links", link)
+      : isLossy(workers) && peers.every((peer) => isFarBetter(peer, workers, [])) &&
+          servesWorkersBetter(peers, workers)
+      ? slowBy("workers", workers)
       : undefined;
     this.#foundMs = found ? Math.min(this.#foundMs, nowMs) : Infinity;
-    return nowMs - this.#foundMs >= CONFIRM_MS ? found : undefined;
+    return nowMs - this.#foundMs >= CONFIRM_MS ? found : lostAnswers(own, peers);
   }
 }
 
@@ -79,6 +86,21 @@ function ownLinkLoss(own: Measured, peers: readonly Measured[]): Loss | undefine
   const line = lineUp([own, ...peers]);
   const isLater = line.indexOf(own) > line.indexOf(peer);
   return isLater && isSuspect(linkLoss(peer, own)) ? loss : undefined;
+}
+
+/** Some peer has about as many requests, and none loses nearly as much (roster.X2). */
+function servesWorkersBetter(peers: readonly Measured[], own: Loss): boolean {
+  const losses = peers.map(({ notes: { delays: { losses } } }) =>
+    losses ? losses.workers ?? NONE : { lost: 0, of: own.of }
+  );
+  return losses.some(({ of }) => 2 * of >= own.of) &&
+    losses.every((loss) => FAR_TIMES * shareOf(loss) <= shareOf(own));
+}
+
+function lostAnswers(own: Measured, peers: readonly Measured[]): Slow | undefined {
+  const countOf = ({ notes }: Measured) => notes.delays.losses?.answers ?? 0;
+  if (countOf(own) < LOST_ANSWERS_MIN || peers.length === 0) return undefined;
+  return { cause: "workers", ms: RESEND_MS, isSmallOnly: true };
 }
 
 function slowBy(cause: Slow["cause"], loss: Loss): Slow {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Session } from "../store/port.ts";
 import { fc } from "../testing/fast_check.ts";
-import { explain } from "./explanation.ts";
+import { explain, summaryOf } from "./explanation.ts";
 import { rosterOf } from "./roster.ts";
 import { contactText, type ListedNode, listedNodeOf, standbyOf } from "./session_notes.ts";
 
@@ -114,6 +114,29 @@ Deno.test("explain() names the setting that keeps nodes apart", () => {
     const one = member("a", "", { whyAlone: "node.peer is null" }, own);
     assert.match(explain(one, { reason: "unreachable", by: [member("b", "", {}, other)] }), advice);
   }
+});
+
+Deno.test("explain() gives equal and lost addresses their own advice, at either end", () => {
+  const told = (one: ListedNode, other: ListedNode) =>
+    explain(one, { reason: "unreachable", by: [other] });
+  const addressFault = "has the address 10.0.0.3, which its machine has lost";
+  const twin = member("b", "", {}, { peer: "a:7400" });
+  assert.match(told(member("a"), twin), /advertises the same address as b: give each node/);
+  assert.match(told(member("a", "", { addressFault }), member("b")), /, and has the address/);
+  assert.match(
+    told(member("a"), member("b", "", { addressFault })),
+    /, and node b has the address/,
+  );
+});
+
+Deno.test("a node that is replaced by one without a cluster key isn't told to use --id", () => {
+  const whyAlone = "its API asks for keys, so its links need one too";
+  const exclusion = { reason: "replaced", by: [member("a", "", { whyAlone })] } as const;
+  for (const text of [explain(member("a"), exclusion), summaryOf(member("a").node, exclusion)]) {
+    assert.match(text, /joins no cluster, because its API asks for keys/);
+    assert.doesNotMatch(text, /--id/);
+  }
+  assert.match(explain(member("a"), { reason: "replaced", by: [member("a")] }), /--id/);
 });
 
 Deno.test("of two equal members that can't reach each other, the one that joined first stays", () => {

@@ -266,6 +266,7 @@ export class RosterView {
     return {
       store: store.lost > 0 ? store : undefined,
       links: links.length > 0 ? Object.fromEntries(links) : undefined,
+      ...this.workerLinks.lossesAt(nowMs),
       excused: this.meter.excused || undefined,
     };
   }

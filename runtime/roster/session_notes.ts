@@ -69,10 +69,14 @@ export interface Loss {
   readonly of: number;
 }
 
-/** Links that have lost nothing are left out. */
+/** Links to the store and to peers that have lost nothing are left out. */
 export interface Losses {
   readonly store?: Loss | undefined;
   readonly links?: Readonly<Record<InstanceId, Loss>> | undefined;
+  /** Of the requests of workers that also use other nodes; absent: it has had none. */
+  readonly workers?: Loss | undefined;
+  /** So many answers were lost on the way to workers that get large ones from other nodes; absent: none. */
+  readonly answers?: number | undefined;
   /** So many of each link's may have been the node's own pauses and large jobs instead; absent: none. */
   readonly excused?: number | undefined;
 }
@@ -107,6 +111,8 @@ export interface Slow {
   readonly ms: number;
   /** Present if the link loses packets: the share of its round trips that did. */
   readonly lostPercent?: number | undefined;
+  /** Its large answers don't reach the workers. */
+  readonly isSmallOnly?: true | undefined;
 }
 
 /** The members that a node couldn't join. It leaves them the store for a while after they have gone. */

@@ -9,12 +9,12 @@
  * broken until its checks have passed for a probation. roster.C4. Commits that wait behind a large job break no link.
  * @module
  */
-import { fallBackTo } from "../caught_bug.ts";
+import { reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
-import { ACTOR_ID_CHARS_MAX, actorId, shardOf } from "../ids.ts";
 import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
 import { bytesOf, bytesOfDraft } from "../store/batch.ts";
+import { linkCheckOf } from "../store/link_check.ts";
 import type { Store } from "../store/port.ts";
 import { wrapStore } from "../store/wrapped_driver.ts";
 import { RESEND_MS } from "./packet_loss.ts";
@@ -27,8 +27,6 @@ const FAILURES_MIN = 2;
 const RECENT_MS = 10_000;
 /** A check that has passed vouches for the store for so long, ms. */
 const VOUCHES_MS = 5_000;
-/** No actor has an id of this length without a separator. */
-const NO_ACTOR = actorId("link-check".padEnd(ACTOR_ID_CHARS_MAX, "-"));
 
 export interface StoreChecksOptions {
   readonly clock: Clock;
@@ -152,9 +150,7 @@ export class StoreChecks {
   async #probe(): Promise<StoreFault | undefined> {
     const { store, shards } = this.#options;
     if (await fails(store.echo?.("x".repeat(LARGE_PROBE_BYTES)))) return "small-only";
-    // No owner has the epoch 0, so the store refuses the write.
-    const write = { id: NO_ACTOR, shard: shardOf(NO_ACTOR, shards), epoch: 0, stream: "log" };
-    if (await fails(store.apply([{ kind: "append", ...write, lines: ["x"] }]))) return "commits";
+    if (await fails(store.apply([linkCheckOf(shards)]))) return "commits";
   }
 }
 
@@ -164,9 +160,11 @@ function isUnanswered(error: unknown): boolean {
 }
 
 async function fails(call: Promise<unknown> | undefined): Promise<boolean> {
-  return await call?.then(
-    () => false,
-    (error) => isUnanswered(error) || fallBackTo(false)(error),
-  ) ??
-    false;
+  try {
+    await call;
+    return false;
+  } catch (error) {
+    reportIfBug(error);
+    return isUnanswered(error);
+  }
 }

@@ -8,7 +8,7 @@
 import { type ActorId, actorId, type InstanceId, type NodeName, shardOf } from "../../ids.ts";
 import { metaOf } from "../../membership/testing/member_fixtures.ts";
 import { CheckedClock } from "../../roster/checked_clock.ts";
-import { type FaultPlan, faultyStore } from "../../store/faulty_store.ts";
+import { type DecideFault, faultyStore } from "../../store/faulty_store.ts";
 import { MemoryStore } from "../../store/memory.ts";
 import { NodeSystem, type SystemOptions } from "../../system/node_system.ts";
 import {
@@ -36,7 +36,7 @@ export interface TestClusterNode {
   /** The events that its runtime has logged. */
   readonly events: unknown[];
   /** The faults that its store calls meet from now on. */
-  storeFaults: () => FaultPlan;
+  storeFaults: DecideFault;
   /** Ends it without notice to others. */
   kill(): void;
   /** Drains, announces that it leaves, and ends. */
@@ -87,8 +87,8 @@ export class TestCluster {
     const events: unknown[] = [];
     const effects: string[] = [];
     const transport = this.#losing(this.hub.open({ node, boot, address }));
-    let faults = (): FaultPlan => ({});
-    const store = faultyStore(this.truth, { clock, decide: () => faults() });
+    let faults: DecideFault = () => ({});
+    const store = faultyStore(this.truth, { clock, decide: (call) => faults(call) });
     let seed = name.charCodeAt(0);
     const chance = () => (seed = seed * 16_807 % 2_147_483_647) / 2_147_483_647;
     const cluster = new Cluster({

@@ -1,0 +1,216 @@
+import assert from "node:assert/strict";
+import { TestCluster, type TestClusterNode } from "../cluster/testing/test_cluster.ts";
+import { LARGE_ACTOR_CHARS } from "../limits.ts";
+import type { FaultPlan } from "../store/faulty_store.ts";
+import type { StoreOp } from "../store/wrapped_driver.ts";
+import { counterDraft } from "../testing/counter.ts";
+import type { MessageInFlight } from "../transport/memory.ts";
+import { resendMs, smallOnly } from "../transport/testing/bad_links.ts";
+import { explain } from "./explanation.ts";
+
+const ALL = ["a1", "b1", "c1"];
+const LOST: FaultPlan = { replyDelayMs: 2_500, fault: "timeout-before" };
+const MINUTES_10 = 600_000;
+
+async function setup(names = ALL) {
+  const cluster = new TestCluster();
+  const nodes = await cluster.settled(...names);
+  const pass = (ms: number) => cluster.clock.pass(ms);
+  await pass(10_000);
+  let seed = 1;
+  const chance = () => (seed = seed * 48_271 % 2_147_483_647) / 2_147_483_647;
+  const lateMs = (share: number) => resendMs(share, chance);
+  const last = nodes.at(-1)!;
+  return {
+    cluster,
+    nodes,
+    last,
+    pass,
+    lateMs,
+    endsAtLast: ({ from, to }: MessageInFlight) => [from, to].includes(`${last.boot}:1`),
+    loseAtStore(some: readonly TestClusterNode[], share: number) {
+      for (const node of some) {
+        node.storeFaults = () => ({ delayMs: lateMs(share), replyDelayMs: 1 + lateMs(share) });
+      }
+    },
+    /** These calls get no answer. Each node then tries a commit. */
+    failAtStore(some: readonly TestClusterNode[], ops: readonly StoreOp[]) {
+      for (const node of some) {
+        node.storeFaults = ({ op }) => ops.includes(op) ? LOST : {};
+        cluster.create(node, `by-${node.boot}`).catch(() => {});
+      }
+    },
+    /** The owners of the shards, and how often each node has been excluded. */
+    async state() {
+      const exclusions = nodes.map(({ events }) =>
+        events.filter((one) => one === "node.excluded" || one === "node.admitted").join()
+          .split("node.admitted").filter((part) => part.includes("node.excluded")).length
+      );
+      return [[...new Set(await cluster.owners())].sort(), exclusions];
+    },
+    /** Why the last node is out, as the first one tells it. */
+    why() {
+      const { view } = nodes[0]!.system.participation;
+      const listed = view.others.find(({ boot }) => boot === last.boot)!;
+      return explain(listed, view.exclusionOf(last.boot)!);
+    },
+  };
+}
+
+/** The last node is out within 30 s, stays out for ten minutes, and returns after the cure. */
+async function assertOut(
+  { pass, state, why }: Awaited<ReturnType<typeof setup>>,
+  { advice, cure }: { readonly advice: RegExp; readonly cure: () => void },
+): Promise<void> {
+  for (const ms of [30_000, MINUTES_10]) {
+    await pass(ms);
+    assert.deepEqual(await state(), [["a1", "b1"], [0, 0, 1]]);
+    assert.match(why(), advice);
+  }
+  cure();
+  await pass(45_000);
+  assert.deepEqual(await state(), [ALL, [0, 0, 1]]);
+}
+
+for (const way of ["both ways", "inwards", "outwards"]) {
+  Deno.test(`an idle node whose peers' links pass only small messages, ${way}, is out (roster.K4)`, async () => {
+    const scene = await setup();
+    const isLost = smallOnly();
+    const isHit = ({ from, to }: MessageInFlight) =>
+      way !== "inwards" && from === "c1:1" || way !== "outwards" && to === "c1:1";
+    scene.cluster.hub.network = { fate: (one) => isHit(one) && isLost(one) ? [] : [1] };
+    await assertOut(scene, {
+      advice: /only small messages pass between it and a .*, b .*MTU/,
+      cure: () => scene.cluster.hub.network = { fate: () => [1] },
+    });
+  });
+}
+
+Deno.test("a newcomer to which only small messages pass never gets a shard", async () => {
+  const { cluster, pass } = await setup(["a1", "b1"]);
+  const isLost = smallOnly();
+  cluster.hub.network = {
+    fate: (one) => [one.from, one.to].includes("c1:1") && isLost(one) ? [] : [1],
+  };
+  const { system } = cluster.start("c1");
+  await pass(60_000);
+  assert.deepEqual([system.tally().moves.gained, system.participation.isOut], [0, true]);
+});
+
+Deno.test("a link that is cut whole gets no advice on its MTU (roster.Z1)", async () => {
+  const { cluster, pass, why } = await setup();
+  cluster.cut.add("c1:1");
+  await pass(30_000);
+  assert.match(why(), /open node\.peer's port/);
+});
+
+const STORE_FAULTS: [string, StoreOp[], RegExp][] = [
+  ["commits fail", ["apply"], /its commits get no answer from the store/],
+  [
+    "large messages fail",
+    ["apply", "echo"],
+    /only small messages pass between it and the store.*MTU/,
+  ],
+  ["reads of the sessions fail too", ["apply", "echo", "sessions"], /only small messages/],
+];
+for (const [what, ops, advice] of STORE_FAULTS) {
+  Deno.test(`a node whose renewals pass while its ${what} is out (roster.L4, roster.C3)`, async () => {
+    const scene = await setup();
+    scene.failAtStore([scene.last], ops);
+    await assertOut(scene, { advice, cure: () => scene.last.storeFaults = () => ({}) });
+  });
+}
+
+Deno.test("a node that passes only small messages on all its links is out, and says why (roster.L4)", async () => {
+  const scene = await setup();
+  const isLost = smallOnly();
+  scene.cluster.hub.network = { fate: (one) => scene.endsAtLast(one) && isLost(one) ? [] : [1] };
+  scene.failAtStore([scene.last], ["apply", "echo", "sessions"]);
+  await assertOut(scene, {
+    advice: /only small messages.*MTU/,
+    cure() {
+      scene.last.storeFaults = () => ({});
+      scene.cluster.hub.network = { fate: () => [1] };
+    },
+  });
+});
+
+Deno.test("commits that fail for all exclude nobody, also if only one node has any (roster.L4)", async () => {
+  for (const ops of [["apply"], ["apply", "echo"]] as const) {
+    const { nodes, last, failAtStore, pass, state } = await setup();
+    for (const node of nodes) {
+      node.storeFaults = ({ op }) => ops.some((one) => one === op) ? LOST : {};
+    }
+    failAtStore([last], ops);
+    await pass(120_000);
+    assert.deepEqual(await state(), [ALL, [0, 0, 0]]);
+  }
+});
+
+Deno.test("commits that wait behind a node's large jobs don't exclude it (roster.C4)", async () => {
+  const { cluster, last, pass, state } = await setup();
+  last.storeFaults = ({ op }) => op === "apply" ? LOST : {};
+  for (let at = 0; at < 20; at++) {
+    const draft = { ...counterDraft(`large-${at}`), body: "x".repeat(LARGE_ACTOR_CHARS + 1) };
+    last.system.create(draft).catch(() => {});
+    await pass(3_000);
+  }
+  assert.deepEqual([await state(), cluster.nodes.length], [[ALL, [0, 0, 0]], 3]);
+});
+
+Deno.test("an idle cluster makes no check of the store, and no probe (roster.C1, roster.X4)", async () => {
+  const { last, pass } = await setup();
+  const calls = new Map<StoreOp, number>();
+  last.storeFaults = ({ op }) => (calls.set(op, (calls.get(op) ?? 0) + 1), {});
+  await pass(MINUTES_10);
+  assert.deepEqual([calls.get("echo"), calls.get("apply")], [undefined, undefined]);
+  assert.equal(calls.get("sessions"), calls.get("renew"));
+});
+
+Deno.test("a node that loses a tenth of its packets to the store is slow, while all lose 2 % (roster.X2)", async () => {
+  const scene = await setup();
+  scene.loseAtStore(scene.nodes, 0.02);
+  scene.loseAtStore([scene.last], 0.1);
+  await assertOut(scene, {
+    advice: /round trips to the store were late.*packet loss/,
+    cure: () => scene.loseAtStore(scene.nodes, 0),
+  });
+});
+
+Deno.test("a node that loses a tenth of its packets to its peers is slow", async () => {
+  const scene = await setup();
+  const { cluster: { hub }, endsAtLast, lateMs } = scene;
+  hub.network = { fate: (one) => [1 + (endsAtLast(one) ? lateMs(0.1) : 0)] };
+  await assertOut(scene, {
+    advice: /round trips to other nodes were late.*packet loss/,
+    cure: () => hub.network = { fate: () => [1] },
+  });
+});
+
+for (const [share, names] of [[0.02, ALL], [0.02, ["a1", "b1"]], [0.06, ALL]] as const) {
+  Deno.test(`${names.length} nodes that all lose ${100 * share} % stay (roster.X2)`, async () => {
+    const { cluster, nodes, loseAtStore, lateMs, pass, state } = await setup([...names]);
+    loseAtStore(nodes, share);
+    cluster.hub.network = { fate: () => [1 + lateMs(share)] };
+    await pass(MINUTES_10);
+    assert.deepEqual(await state(), [names, names.map(() => 0)]);
+  });
+}
+
+Deno.test("round trips that a node's large jobs hold up are no lost packets (roster.X3)", async () => {
+  const { cluster, last, pass, state } = await setup();
+  // Each commit takes the whole link for 300 ms.
+  let busyUntilMs = 0;
+  last.storeFaults = ({ op }) => {
+    const nowMs = cluster.clock.monotonicMs();
+    if (op === "apply") busyUntilMs = nowMs + 300;
+    return { replyDelayMs: Math.max(1, busyUntilMs - nowMs) };
+  };
+  for (let at = 0; at < 100; at++) {
+    await Promise.all([
+      last.system.create({ ...counterDraft(`large-${at}`), body: "x".repeat(400_000) }),
+      pass(450 + at % 7 * 30),
+    ]);
+  }
+  assert.deepEqual(await state(), [ALL, [0, 0, 0]]);
+});
