@@ -65,8 +65,8 @@ export interface ClusterOptions {
 const GOSSIP = "gossip";
 const RELEASED = "shards/released";
 const RENEW = "roster/renew";
-/** How long a probe waits for its answer, ms: longer than a connection may be silent before it is given up. */
-const PROBE_MS = 5_000;
+/** How long a probe waits for its answer, ms. A node that is further away can't keep its session. */
+const PROBE_MS = SESSION_TTL_MS;
 
 /** A node's part in its cluster. */
 export class Cluster implements RemoteNodes {
@@ -221,7 +221,7 @@ export class Cluster implements RemoteNodes {
     const address = this.#addressOf(to);
     if (address === undefined) return false;
     const body = { kind: "gossip", from, updates: [], loads: [], padding: "x".repeat(bytes) };
-    return await transport.ask(address, GOSSIP, body, { deadlineMs: PROBE_MS })
+    return await transport.ask(address, GOSSIP, body, { deadlineMs: PROBE_MS, isProbe: true })
       .then(() => true, fallBackTo(false));
   }
 

@@ -37,6 +37,8 @@ export class DelayMeter {
   readonly #outages = new Breaks();
   /** How many lost packets each pause or large call may have looked like. */
   #excuses: readonly { readonly count: number; readonly atMs: number }[] = [];
+  /** The latest large call, and how long it may have taken on a sound link. */
+  #largeCall = { ms: 0, endMs: -Infinity };
   #renewedMs = Infinity;
   #firstMs = Infinity;
   #busy = 0;
@@ -49,7 +51,7 @@ export class DelayMeter {
   get delays(): Omit<Delays, "links" | "workers"> {
     const nowMs = this.#options.clock.monotonicMs();
     return {
-      store: this.#renewals.delay,
+      store: this.storeLoss.withoutLoss(this.#renewals.delay, nowMs),
       pauses: this.#pauses.delayAt(nowMs),
       // A new node can't vouch for the store before its start.
       outages: nowMs - this.#firstMs < USUAL.withinMs
@@ -66,7 +68,10 @@ export class DelayMeter {
 
   /** A call of this size to the store was late. It has held up others, and its jobs may have come from a peer. */
   carried(bytes: number): void {
-    this.#excuse(Math.floor(bytes / BYTES_PER_MS / RESEND_MS));
+    const ms = bytes / BYTES_PER_MS;
+    if (ms < RESEND_MS) return;
+    this.#excuse(ms / RESEND_MS);
+    this.#largeCall = { ms, endMs: this.#options.clock.monotonicMs() };
   }
 
   /** The store has answered a renewal. */
@@ -76,7 +81,9 @@ export class DelayMeter {
     if (gapMs > 2 / 3 * SESSION_TTL_MS) this.#outages.note(gapMs, nowMs);
     this.#firstMs = Math.min(this.#firstMs, nowMs);
     this.#renewedMs = nowMs;
-    this.#renewals.note(askedMs, nowMs);
+    // The time behind a large job would go to whichever node got that job.
+    const { ms, endMs } = this.#largeCall;
+    this.#renewals.note(Math.max(askedMs, Math.min(endMs, askedMs + ms)), nowMs);
     this.storeLoss.note(askedMs, nowMs);
   }
 
@@ -91,7 +98,7 @@ export class DelayMeter {
   }
 
   #excuse(count: number): void {
-    if (count === 0) return;
+    if (count <= 0) return;
     this.#excuses = [...this.#recentExcuses(), { count, atMs: this.#options.clock.monotonicMs() }];
   }
 
@@ -108,8 +115,8 @@ export class DelayMeter {
       const nowMs = clock.monotonicMs();
       const tookMs = Math.max(TICK_MS, nowMs - setMs);
       if (tookMs - TICK_MS > JITTER_MS) this.#pauses.note(tookMs - TICK_MS, nowMs);
-      // The pause may have begun at any time since the timer was set.
-      this.#excuse(resendsWithin(tookMs));
+      // The pause may have begun at any time since the timer was set, so a short one only may have been long enough.
+      this.#excuse(resendsWithin(tookMs) * Math.min(1, (tookMs - RESEND_MS) / TICK_MS));
       const share = (processorMs() - usedMs) / tookMs;
       this.#busy += (share - this.#busy) * Math.min(1, tookMs / BUSY_OVER_MS);
       this.#tickLater();

@@ -149,12 +149,14 @@ function slowText({ cause, ms, lostPercent, isSmallOnly }: Slow): string {
       "were late, as when packets are lost; check its network for packet loss";
   }
   return {
-    store: `the store took ${ms} ms to answer it; check its network`,
-    outages: `it lost the store again and again, for ${ms} ms; check its network`,
+    store: `the store took ${ms} ms to answer it; check its network for delay and packet loss`,
+    outages:
+      `it lost the store again and again, for ${ms} ms; check its network for packet loss and a wrong MTU`,
     pauses: `it stood still again and again, for ${ms} ms; ${CHECK_PROCESSOR}`,
     workers:
-      `the workers' requests took ${ms} ms longer; check the network between it and the load balancer`,
-    links: `another node took ${ms} ms to answer it; check the network between the nodes`,
+      `the workers' requests took ${ms} ms longer; check the network between it and the load balancer for delay and packet loss`,
+    links:
+      `another node took ${ms} ms to answer it; check the network between the nodes for delay and packet loss`,
   }[cause];
 }
 

@@ -189,9 +189,12 @@ export class Links {
     return this.#where((link) => isBroken(link, nowMs));
   }
 
-  get delays(): Delays["links"] {
+  delaysAt(nowMs: number): Delays["links"] {
     return Object.fromEntries(
-      Array.from(this.#links, ([boot, { pings }]) => [boot, pings.delay] as const)
+      Array.from(
+        this.#links,
+        ([boot, { pings, loss }]) => [boot, loss.withoutLoss(pings.delay, nowMs)] as const,
+      )
         .filter(([, { usualMs, worstMs }]) => worstMs >= SLOW_MS || usualMs >= SLOW_MS / 2),
     );
   }

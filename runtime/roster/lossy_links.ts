@@ -1,18 +1,24 @@
 /**
  * LossyLinks: whether this node's links lose far more packets than those of the others.
  *
- * Invariants: roster.X2. Loss counts against a node only if the links that don't end at it lose a third as much at
- * most. roster.X3. A round trip that a pause or a large job may have held up doesn't count against a node.
+ * Invariants: roster.X2. Loss counts against a node only if the links that don't end at it lose far
+ * less. roster.X3. A round trip that a pause or a large job may have held up doesn't count against a node.
  * @module
  */
 import type { InstanceId } from "../ids.ts";
-import { isLossy, isSuspect, LOSS_WITHIN_MS, RESEND_MS, shareOf } from "./packet_loss.ts";
+import {
+  isLossy,
+  isSuspect,
+  losesFarMore,
+  LOSS_WITHIN_MS,
+  RESEND_MS,
+  shareOf,
+} from "./packet_loss.ts";
 import { lineUp } from "./roster.ts";
 import type { Delay, ListedNode, Loss, Measured, Slow } from "./session_notes.ts";
 
-const FAR_TIMES = 3;
-/** The others need so long to measure their links too, ms. */
-const CONFIRM_MS = 3_000;
+/** From the first suspicion, the others need so long to measure their links too, ms. */
+const CONFIRM_MS = 4_000;
 /** Answers to workers whose loss shows that only small ones pass. Each costs a worker some seconds. */
 const LOST_ANSWERS_MIN = 2;
 const NONE: Loss = { lost: 0, of: 0 };
@@ -29,7 +35,7 @@ export interface Comparison {
 export class LossyLinks {
   /** When each node that measures no loss last noted a late round trip that wasn't to this node. */
   #lateMs = new Map<InstanceId, number>();
-  #foundMs = Infinity;
+  #suspectedMs = Infinity;
 
   judge(own: Measured, { peers, nodes }: Comparison, nowMs: number): Slow | undefined {
     this.#lateMs = new Map(
@@ -42,7 +48,7 @@ export class LossyLinks {
     const isFarBetter = (peer: Measured, loss: Loss, links: readonly ListedNode[]) =>
       nowMs - (this.#lateMs.get(peer.boot) ?? -Infinity) >= LOSS_WITHIN_MS &&
       [storeLoss(peer), ...links.map((other) => linkLoss(peer, other))]
-        .every((other) => FAR_TIMES * shareOf(other) <= shareOf(loss)); // (roster.X2)
+        .every((other) => losesFarMore(loss, other)); // (roster.X2)
     const store = netStoreLoss(own);
     const link = ownLinkLoss(own, peers);
     const { lost, of } = own.notes.delays.losses?.workers ?? NONE;
@@ -56,8 +62,9 @@ export class LossyLinks {
           servesWorkersBetter(peers, workers)
       ? slowBy("workers", workers)
       : undefined;
-    this.#foundMs = found ? Math.min(this.#foundMs, nowMs) : Infinity;
-    return nowMs - this.#foundMs >= CONFIRM_MS ? found : lostAnswers(own, peers);
+    const isSuspected = mayBeLossy(own, peers) || isSuspect(workers);
+    this.#suspectedMs = isSuspected ? Math.min(this.#suspectedMs, nowMs) : Infinity;
+    return (nowMs - this.#suspectedMs >= CONFIRM_MS ? found : undefined) ?? lostAnswers(own, peers);
   }
 }
 
@@ -66,7 +73,7 @@ export function remainsLossy(own: Measured, peers: readonly Measured[]): boolean
   const losses = [netStoreLoss(own), ...peers.map((peer) => netLinkLoss(own, peer))];
   return losses.some((loss) =>
     isSuspect(loss) &&
-    peers.some((peer) => FAR_TIMES / 2 * shareOf(storeLoss(peer)) <= shareOf(loss))
+    peers.some((peer) => 1.5 * shareOf(storeLoss(peer)) <= shareOf(loss))
   );
 }
 
@@ -94,7 +101,7 @@ function servesWorkersBetter(peers: readonly Measured[], own: Loss): boolean {
     losses ? losses.workers ?? NONE : { lost: 0, of: own.of }
   );
   return losses.some(({ of }) => 2 * of >= own.of) &&
-    losses.every((loss) => FAR_TIMES * shareOf(loss) <= shareOf(own));
+    losses.every((loss) => 3 * shareOf(loss) <= shareOf(own));
 }
 
 function lostAnswers(own: Measured, peers: readonly Measured[]): Slow | undefined {

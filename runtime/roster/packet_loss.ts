@@ -9,7 +9,7 @@
  * quick one follows soon.
  * @module
  */
-import type { Loss } from "./session_notes.ts";
+import type { Delay, Loss } from "./session_notes.ts";
 
 /** A round trip with a lost packet is at least this late, ms. */
 export const RESEND_MS = 180;
@@ -19,12 +19,17 @@ export const LOSS_WITHIN_MS = 15_000;
 const QUICK_MS_MAX = 150;
 /** More late round trips in a row are a delay (roster.X1). */
 const LATE_IN_A_ROW_MAX = 6;
+/** So many losses may account for a link's usual delay, with one more that isn't counted yet. */
+const LOST_IN_USUAL_MIN = 3;
 /** Round trips that follow a late one. A link that loses 10 % hardly ever passes so many in time. */
 const FOLLOWING = 30;
 /** Round trips that a comparison with another link needs. */
-const COMPARED = 100;
+const COMPARED = 150;
 /** A lossy link loses more than this share, and so many packets besides that 2 % in each direction never does by chance. */
 const LOSSY = { share: 0.08, besides: 7 } as const;
+
+/** A difference of so many standard deviations is no chance. */
+const DEVIATIONS = 3;
 
 /** Times are monotonic, ms. */
 export class PacketLoss {
@@ -54,6 +59,14 @@ export class PacketLoss {
     return { lost: trips.reduce((sum, { lost }) => sum + lost, 0), of: trips.length };
   }
 
+  /** By chance, most of a few round trips may have lost a packet. That doesn't make their link slow. */
+  withoutLoss(delay: Delay, nowMs: number): Delay {
+    const isChance = delay.usualMs >= RESEND_MS && this.lossAt(nowMs).lost >= LOST_IN_USUAL_MIN;
+    return isChance
+      ? { ...delay, usualMs: Math.min(delay.usualMs, Math.round(this.#quickMs)) }
+      : delay;
+  }
+
   /** `excused`: so many late round trips have other causes. `isCompared`: some link in the cluster may be lossy. */
   needsMore(
     nowMs: number,
@@ -81,6 +94,15 @@ export function isLossy({ lost, of }: Loss): boolean {
 /** Tells whether the link may turn out lossy, or hasn't recovered yet. */
 export function isSuspect({ lost, of }: Loss): boolean {
   return lost >= LOSSY.besides / 2 + LOSSY.share / 2 * of;
+}
+
+/** Tells whether one link loses twice as much as the other, and chance can't account for the difference. */
+export function losesFarMore(one: Loss, other: Loss): boolean {
+  // A link without losses doesn't note how often it was measured.
+  const of = other.lost === 0 ? Math.max(other.of, COMPARED) : other.of;
+  const share = Math.min(0.5, (one.lost + other.lost) / (one.of + of));
+  const deviation = Math.sqrt(share * (1 - share) * (1 / one.of + 1 / of));
+  return shareOf(one) - shareOf(other) >= Math.max(shareOf(other), DEVIATIONS * deviation);
 }
 
 export function shareOf({ lost, of }: Loss): number {

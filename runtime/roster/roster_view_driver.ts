@@ -49,7 +49,7 @@ export interface PeerLinks {
   readonly contact: Contact;
   /** The answer comes on a connection that the other node opens, so it proves both directions. */
   ping(to: ListedNode): void;
-  /** Sends so many bytes on this node's own connection; false: no answer came in time. Every version answers. */
+  /** Sends so many bytes on a connection for probes; false: no answer came in time. Every version answers. */
   probe(to: ListedNode, bytes: number): Promise<boolean>;
   /** See `Notes.addressFault`. */
   addressFault(): string | undefined;
@@ -93,8 +93,8 @@ export class RosterView {
   readonly #options: RosterViewOptions;
   readonly #links = new Links();
   readonly #lossProbes: LossProbes;
-  /** The checks of sizes that are under way. */
-  readonly #checks = new Map<InstanceId, Promise<void>>();
+  /** The nodes with which a check of sizes is under way. */
+  readonly #checks = new Set<InstanceId>();
   /** The nodes that some node found silent or unreachable at the last reading. */
   #doubted: ReadonlySet<InstanceId> = new Set();
   #isClosed = false;
@@ -142,7 +142,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.#staysWhenSlow ? {} : this.#links.delays,
+        links: this.#staysWhenSlow ? {} : this.#links.delaysAt(nowMs),
         workers: this.workerLinks.delayAt(nowMs),
         losses: this.#lossesAt(nowMs),
       },
@@ -220,9 +220,6 @@ export class RosterView {
     const lapsed = this.#lapsed = listing.lapsed.filter(isOther);
     for (const one of this.#links.observe([...others, ...lapsed], clock.monotonicMs())) {
       peers?.reconnect(one);
-      this.#links.measuresOf(one.boot)?.sizes.hurry();
-      // At once, before a large message blocks the new connection too.
-      void Promise.resolve(this.#checks.get(one.boot)).then(() => this.#check(one));
     }
     this.#ping(others.filter((one) => !this.#links.has(one.boot)));
     this.#judgeSpeed(listing.living.find((one) => !isOther(one)));
@@ -267,7 +264,7 @@ export class RosterView {
       store: store.lost > 0 ? store : undefined,
       links: links.length > 0 ? Object.fromEntries(links) : undefined,
       ...this.workerLinks.lossesAt(nowMs),
-      excused: this.meter.excused || undefined,
+      excused: Math.round(this.meter.excused) || undefined,
     };
   }
 
@@ -304,12 +301,20 @@ export class RosterView {
     }
   }
 
+  /** Among the messages of a node's work, TCP repairs a lost ping too soon for it to show. */
+  #probeOnce(one: ListedNode): void {
+    const { loss } = this.#links.measuresOf(one.boot)!;
+    if (this.isStandby || one.isStandby || !this.#canCall(one)) return;
+    this.#lossProbes.measureOnce({ loss, probe: () => this.#options.peers!.probe(one, 0) });
+  }
+
   /** Begins a check of the sizes that the link carries, if it needs one (size_checks.ts). */
   #check(one: ListedNode): void {
     const { boot } = one;
     if (this.#isClosed || this.#checks.has(boot) || !this.#canCall(one)) return;
     if (!this.#links.needsCheck(boot, this.#options.clock.monotonicMs())) return;
-    this.#checks.set(boot, this.#sendBothSizes(one).finally(() => this.#checks.delete(boot)));
+    this.#checks.add(boot);
+    void this.#sendBothSizes(one).finally(() => this.#checks.delete(boot));
   }
 
   async #sendBothSizes(one: ListedNode): Promise<void> {
@@ -401,7 +406,7 @@ export class RosterView {
   #nextToPing(): readonly ListedNode[] {
     if (this.#pingsAll) return this.#others;
     const answeredMs = ({ boot }: ListedNode) => Math.max(0, this.#links.answeredMs(boot));
-    const { delays } = this.#links;
+    const delays = this.#links.delaysAt(this.#options.clock.monotonicMs());
     return this.#others.toSorted((one, other) => answeredMs(one) - answeredMs(other))
       .filter(({ boot }, at) => at < PINGS_MAX || delays[boot] !== undefined);
   }
@@ -412,6 +417,7 @@ export class RosterView {
       this.#links.asked(one, clock.monotonicMs());
       if (this.#canCall(one)) peers!.ping(one);
       this.#check(one);
+      if (this.storeChecks.isWorking) this.#probeOnce(one);
     }
     if (this.#others.length === 0) return;
     this.#pings ??= clock.after(SESSION_RENEW_MS, () => {

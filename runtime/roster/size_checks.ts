@@ -51,7 +51,7 @@ export class SizeChecks {
   largeEnded(hasPassed: boolean, nowMs: number): void {
     const wasOverdue = nowMs >= this.#overdueMs;
     this.#overdueMs = Infinity;
-    // A connection that is given up takes the message with it.
+    // A probe also fails with another one on its connection.
     if (!hasPassed) return void (this.#failures += +wasOverdue);
     this.#failures = 0;
     this.#hasPassed = true;

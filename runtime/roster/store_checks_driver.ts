@@ -48,6 +48,7 @@ export class StoreChecks {
   #passedMs = -Infinity;
   #failedMs = -Infinity;
   #largeJobMs = -Infinity;
+  #workedMs = -Infinity;
 
   constructor(options: StoreChecksOptions) {
     this.#options = options;
@@ -63,7 +64,7 @@ export class StoreChecks {
       return answer;
     });
     const sized = <Answer>(answer: Promise<Answer>, sizesOf: (answer?: Answer) => number[]) => {
-      const askedMs = clock.monotonicMs();
+      const askedMs = this.#workedMs = clock.monotonicMs();
       const ended = (answer?: Answer) => {
         if (clock.monotonicMs() - askedMs < RESEND_MS / 2) return;
         const sizes = sizesOf(answer);
@@ -82,6 +83,11 @@ export class StoreChecks {
           (all = []) => all.map((one) => one ? bytesOfDraft(one) : 0),
         ),
     };
+  }
+
+  /** It has committed or loaded something within the last second. */
+  get isWorking(): boolean {
+    return this.#options.clock.monotonicMs() - this.#workedMs < 1_000;
   }
 
   /** What its checks have found, from the first that fails until the link is trusted again. */

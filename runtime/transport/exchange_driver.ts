@@ -26,20 +26,16 @@ import type { PeerConnection } from "./peer_connection.ts";
 import { type ExchangeOptions, PeerConnections } from "./peer_connections_driver.ts";
 import type { Slot } from "./wire/send_queue.ts";
 import { packBody, unpackBody } from "./wire/packing_driver.ts";
-import type { Handler, Transport } from "./port.ts";
+import type { AskOptions, Handler, Transport } from "./port.ts";
 import { isChannel, isWireText, KINDS, MessageReader, type WireEnvelope } from "./wire/message.ts";
 
 interface Ask {
   readonly lane: PeerConnection;
   readonly channel: string;
+  readonly isProbe: boolean;
   slot: Slot | undefined;
   readonly resolve: (reply: unknown) => void;
   readonly reject: (fault: Fault) => void;
-}
-
-interface AskOptions {
-  readonly deadlineMs: number;
-  readonly traceparent?: string;
 }
 
 /** A transport without connections: see {@link ExchangeOptions} for what it needs. */
@@ -75,8 +71,8 @@ export class Exchange {
 
   /** See the port. */
   ask(to: string, channel: string, body: unknown, options: AskOptions): Promise<unknown> {
-    const { traceparent = "" } = options;
-    const lane = this.#laneTo(to, channel, traceparent);
+    const { traceparent = "", isProbe = false } = options;
+    const lane = this.#laneTo(to, channel, traceparent, isProbe);
     if (lane === undefined) {
       const what = this.#closed ? "the transport is closed" : "address or channel is malformed";
       return refused("unavailable", to, channel, what);
@@ -92,7 +88,7 @@ export class Exchange {
       return refused("mismatch", to, channel, what);
     }
     return new Promise((resolve, reject) => {
-      const ask: Ask = { lane, channel, slot: undefined, resolve, reject };
+      const ask: Ask = { lane, channel, isProbe, slot: undefined, resolve, reject };
       const deadlineMs = Math.min(options.deadlineMs, TRANSPORT_DEADLINE_MS_MAX);
       if (this.#send(ask, { packed, deadlineMs, traceparent })) return;
       reject(faultOf("overloaded", to, channel, "too many messages are waiting"));
@@ -101,9 +97,7 @@ export class Exchange {
 
   forget(address: string): void {
     const lane = this.connections.peer(address);
-    if (lane === undefined) return;
-    this.#failAsks((ask) => ask.lane === lane, "the peer was removed");
-    this.connections.remove(lane);
+    if (lane !== undefined) this.#drop(lane, "the peer was removed");
   }
 
   /** Fails pending asks and closes all connections. Afterwards nothing is sent or handled. */
@@ -134,12 +128,17 @@ export class Exchange {
     }
   }
 
-  #laneTo(to: string, channel: string, traceparent: string): PeerConnection | "full" | undefined {
+  #laneTo(
+    to: string,
+    channel: string,
+    traceparent: string,
+    isProbe = false,
+  ): PeerConnection | "full" | undefined {
     if (this.#closed || !isChannel(channel)) return undefined;
     if (traceparent !== "" && !isWireText(traceparent)) return undefined;
-    const known = this.connections.peer(to);
+    const known = this.connections.peer(to, { isProbe });
     if (known !== undefined) return known;
-    return isPeerAddress(to) ? this.connections.open(to) ?? "full" : undefined;
+    return isPeerAddress(to) ? this.connections.open(to, { isProbe }) ?? "full" : undefined;
   }
 
   /** Queues an ask on its connection; false when the table or the queue is full. */
@@ -207,9 +206,15 @@ export class Exchange {
     this.#timer = undefined;
     for (const ask of this.#asks.expire(this.wiring.clock.monotonicMs())) {
       this.#fail(ask, "no answer before the deadline");
+      if (ask.isProbe) this.#drop(ask.lane, "another probe got no answer");
     }
     const nextMs = this.#asks.nextExpiryMs();
     if (nextMs !== undefined) this.#arm(nextMs);
+  }
+
+  #drop(lane: PeerConnection, why: string): void {
+    this.#failAsks((ask) => ask.lane === lane, why);
+    this.connections.remove(lane);
   }
 
   #failAsks(matches: (ask: Ask) => boolean, why: string): void {
@@ -267,7 +272,7 @@ export abstract class ExchangeTransport implements Transport {
     to: string,
     channel: string,
     body: unknown,
-    options: { readonly deadlineMs: number; readonly traceparent?: string },
+    options: AskOptions,
   ): Promise<unknown> {
     return this.exchange.ask(to, channel, body, options);
   }

@@ -125,8 +125,10 @@ export class MemoryTransport extends ExchangeTransport {
 
   /** Sends again what waits for `address`, which can be reached now. */
   resume(address: string): void {
-    const lane = this.exchange.connections.peer(address);
-    if (lane !== undefined) this.exchange.connections.drain(lane);
+    for (const isProbe of [false, true]) {
+      const lane = this.exchange.connections.peer(address, { isProbe });
+      if (lane !== undefined) this.exchange.connections.drain(lane);
+    }
   }
 
   /** Receives bytes from an unknown sender. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { transportContract } from "./contract.ts";
 import type { MessageInFlight } from "./memory.ts";
+import { smallOnly } from "./testing/bad_links.ts";
 import { faultFrom, MemoryTransportFixture, senderOf } from "./testing/transport_fixture.ts";
 
 transportContract("memory", () => new MemoryTransportFixture());
@@ -57,6 +58,21 @@ Deno.test("MemoryTransport: a partition may have a direction", async () => {
   const [first] = seen;
   assert.deepEqual([first?.from, first?.to], [a.address, b.address]);
   assert.ok((first?.bytes ?? 0) > 20);
+});
+
+Deno.test("MemoryTransport: a probe that is lost holds up nothing, and the next has a new connection", async () => {
+  const { fixture, a, b, received } = await setup();
+  const isLost = smallOnly();
+  fixture.hub.network = { fate: (message) => isLost(message) ? [] : [1] };
+  const options = { deadlineMs: 50, isProbe: true } as const;
+  const large = a.ask(b.address, "echo", "x".repeat(2_000), options);
+  a.tell(b.address, "log", "work");
+  await faultFrom(fixture, large, "timeout");
+  const small = a.ask(b.address, "echo", 1, options);
+  fixture.clock.advance(1);
+  await Promise.resolve();
+  fixture.clock.advance(100);
+  assert.deepEqual([received, await small], [["work"], 1]);
 });
 
 Deno.test("MemoryTransport: a duplicated reply settles its ask once and is counted (transport.T2)", async () => {

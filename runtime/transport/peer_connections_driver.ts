@@ -41,6 +41,7 @@ export interface ExchangeOptions {
 
 /** One per transport. */
 export class PeerConnections {
+  /** By {@link keyOf}. */
   readonly #peers = new Map<string, PeerConnection>();
   readonly #routes = new Set<PeerConnection>();
   readonly #pool = new BufferPool();
@@ -51,8 +52,8 @@ export class PeerConnections {
   constructor(private readonly wiring: ExchangeOptions) {}
 
   /** The connection to `address`, if there is one. */
-  peer(address: string): PeerConnection | undefined {
-    return this.#peers.get(address);
+  peer(address: string, { isProbe = false } = {}): PeerConnection | undefined {
+    return this.#peers.get(keyOf(address, isProbe));
   }
 
   /** Number of connections to peers. */
@@ -61,10 +62,10 @@ export class PeerConnections {
   }
 
   /** Opens a connection to `address`; undefined when there is no room and no idle one to close (transport.E3). */
-  open(address: string): PeerConnection | undefined {
+  open(address: string, { isProbe = false } = {}): PeerConnection | undefined {
     if (this.#peers.size >= TRANSPORT_LINKS_MAX && !this.#makeRoom()) return undefined;
     const lane: PeerConnection = this.#lane(address, this.wiring.connect(address, () => lane));
-    this.#peers.set(address, lane);
+    this.#peers.set(keyOf(address, isProbe), lane);
     return lane;
   }
 
@@ -108,7 +109,9 @@ export class PeerConnections {
   remove(lane: PeerConnection): void {
     if (lane.closed) return;
     lane.closed = true;
-    if (lane.address !== null) this.#peers.delete(lane.address);
+    if (lane.address !== null) {
+      this.#peers.delete(keyOf(lane.address, this.#peers.get(lane.address) !== lane));
+    }
     this.#routes.delete(lane);
     lane.outbox.dropOlderThan(Infinity);
     lane.link.close();
@@ -168,4 +171,9 @@ export class PeerConnections {
       ? undefined
       : this.wiring.clock.after(TRANSPORT_SWEEP_MS, () => this.#sweep());
   }
+}
+
+/** A peer may have a second connection, for probes. No address has a space. */
+function keyOf(address: string, isProbe: boolean): string {
+  return isProbe ? `${address} probes` : address;
 }

@@ -32,6 +32,16 @@ export interface Sender {
 /** Handles the messages of a channel. */
 export type Handler = (body: unknown, from: Sender) => unknown | Promise<unknown>;
 
+export interface AskOptions {
+  readonly deadlineMs: number;
+  readonly traceparent?: string;
+  /**
+   * It tests the link. Probes have a connection of their own, so they neither wait behind other messages nor hold them
+   * up. One that fails closes that connection.
+   */
+  readonly isProbe?: true;
+}
+
 /** A node's transport. */
 export interface Transport {
   /** The bound `host:port`, as peers reach it. */
@@ -64,7 +74,7 @@ export interface Transport {
     to: string,
     channel: string,
     body: unknown,
-    options: { readonly deadlineMs: number; readonly traceparent?: string },
+    options: AskOptions,
   ): Promise<unknown>;
 
   /** Drops a peer: closes its connection, drops its queue and fails its pending asks. */

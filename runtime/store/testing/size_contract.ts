@@ -4,12 +4,13 @@
  */
 import assert from "node:assert/strict";
 import { actorId } from "../../ids.ts";
-import { PAGE_BYTES_MAX } from "../../limits.ts";
+import { LARGE_PROBE_BYTES, PAGE_BYTES_MAX } from "../../limits.ts";
 import { bytesOfDraft } from "../batch.ts";
 import { LARGE_LABEL } from "../../snapshot.ts";
 import type { Check } from "../contract.ts";
+import { linkCheckOf } from "../link_check.ts";
 import type { FindQuery } from "../port.ts";
-import { append, findAll, idsOf, insert, move, own } from "./fixtures.ts";
+import { append, findAll, idsOf, insert, move, own, SHARDS } from "./fixtures.ts";
 
 /** Three bytes for each character. */
 const LARGE = "漢".repeat(80_000);
@@ -18,6 +19,16 @@ const OLDEST: FindQuery = { kind: "job", labels: ["all"], order: "oldest", limit
 
 /** Registers the tests. */
 export function sizeContract(check: Check): void {
+  check("echo() returns a large text, and a link check changes nothing", async (store) => {
+    const text = "x".repeat(LARGE_PROBE_BYTES);
+    assert.equal(await store.echo?.(text) ?? text, text);
+    const write = linkCheckOf(SHARDS);
+    await own(store);
+    const [outcome] = await store.apply([write]);
+    assert.notEqual(outcome?.kind, "applied");
+    assert.deepEqual(await store.journal({ ...write, after: 0, limit: 1 }), []);
+  });
+
   check("find() cuts pages by their bytes, and load() returns all (store.S7)", async (store) => {
     const ids = Array.from({ length: 30 }, (_, at) => actorId(`large-${at}`));
     for (const id of ids) await store.apply([insert(id, { labels: ["all"], body: LARGE })]);
