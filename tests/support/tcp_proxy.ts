@@ -19,6 +19,8 @@ export class TcpProxy implements AsyncDisposable {
   delayMs = 0;
   /** How many bytes have passed, in both directions. */
   bytes = 0;
+  /** In how many pieces: about one for each message, while there are few. */
+  pieces = 0;
   readonly #listener: Deno.Listener<Deno.Conn, Deno.NetAddr>;
   readonly #open = new Set<Deno.Conn>();
   readonly #accepting: Promise<void>;
@@ -105,6 +107,7 @@ export class TcpProxy implements AsyncDisposable {
         await this.#passable;
         await line.dead;
         this.bytes += count;
+        this.pieces++;
         const [bytes, due] = [buffer.slice(0, count), delayMs() > 0 && pause(delayMs())];
         written = Promise.all([written, due]).then(() => writeAll(to, bytes)).catch(() =>
           close(from)
