@@ -8,7 +8,7 @@ import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Participation } from "../../runtime/roster/participation_driver.ts";
 import { type AnswerFate, LostAnswers } from "./lost_answers.ts";
-import type { SlowRequest, WorkerInfo, WorkerKey } from "./protocol.ts";
+import type { SlowRequest, WorkerInfo } from "./protocol.ts";
 
 /** One per node. */
 export class LinkReports {
@@ -33,7 +33,7 @@ export class LinkReports {
   }
 
   /** A worker has shown whether it has got an attempt that this node handed out. */
-  answerEnded(key: WorkerKey, fate: AnswerFate): void {
+  answerEnded(key: WorkerInfo["key"], fate: AnswerFate): void {
     if (key.namespaces !== null || !this.#lostAnswers.isNews(fate)) return;
     for (const node of this.nodes.since("0.10.0").all()) this.#fates.tell(node, fate);
   }

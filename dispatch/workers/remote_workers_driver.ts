@@ -61,7 +61,7 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 export interface RemoteWorkersOptions extends
   Omit<
     LeasesOptions,
-    "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls" | "inquire"
+    "registry" | "neighbours" | "onLoss" | "links" | "mayWork" | "unheard" | "endPolls" | "inquire"
   >,
   Pick<AttemptsOptions, "histories"> {
   readonly log: ProbationsOptions["log"];

@@ -135,6 +135,16 @@ Deno.test("a node that passes only small messages on all its links is out, and s
   });
 });
 
+Deno.test("a node whose renewals fail too tells whether only small messages pass (roster.C5)", async () => {
+  for (const isNarrow of [true, false]) {
+    const { last, pass, why } = await setup();
+    let echoes = 0;
+    last.storeFaults = ({ op }) => isNarrow && op === "echo" && echoes++ % 2 === 0 ? {} : LOST;
+    await pass(15_000);
+    assert.match(why(), isNarrow ? /only small messages pass/ : /can't reach the store/);
+  }
+});
+
 Deno.test("commits that fail for all exclude nobody, also if only one node has any (roster.L4)", async () => {
   for (const ops of [["apply"], ["apply", "echo"]] as const) {
     const { nodes, last, failAtStore, pass, state } = await setup();

@@ -1,5 +1,5 @@
 /**
- * SizeChecks: whether the link to a peer carries large messages.
+ * SizeChecks: whether a link carries large messages.
  *
  * Intuition: with a wrong MTU, small packets pass and large ones vanish. The first large message then blocks its
  * connection, but pings pass again on each new one. So a check sends a small message, and after its answer a large one.

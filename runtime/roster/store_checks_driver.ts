@@ -7,9 +7,10 @@
  * Invariants: roster.C1. A node whose calls succeed makes no check, unless a peer asks. roster.C2. A check begins only
  * after the store has answered a renewal, so an outage fails one check at most. roster.C3. A link that broke counts as
  * broken until its checks have passed for a probation. roster.C4. Commits that wait behind a large job break no link.
+ * roster.C5. While renewals fail too, a small and a large echo only tell why: on Redis, a new connection's first scripts are large.
  * @module
  */
-import { reportIfBug } from "../caught_bug.ts";
+import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
@@ -20,6 +21,7 @@ import { wrapStore } from "../store/wrapped_driver.ts";
 import { RESEND_MS } from "./packet_loss.ts";
 import { nextProbationMs } from "./probation.ts";
 import type { StoreFault } from "./session_notes.ts";
+import { SizeChecks } from "./size_checks.ts";
 
 /** Checks in a row that must fail. */
 const FAILURES_MIN = 2;
@@ -38,6 +40,8 @@ export interface StoreChecksOptions {
 /** One per node. Times are monotonic, ms. */
 export class StoreChecks {
   readonly #options: StoreChecksOptions;
+  /** Of the time since the last renewal (roster.C5); undefined: there was none yet. */
+  #outage: { readonly sizes: SizeChecks; nextMs: number } | undefined;
   #isDue = false;
   #checking: Promise<void> | undefined;
   #failures = 0;
@@ -92,6 +96,7 @@ export class StoreChecks {
 
   /** What its checks have found, from the first that fails until the link is trusted again. */
   get fault(): StoreFault | undefined {
+    if (this.#outage?.sizes.isInDoubt(this.#options.clock.monotonicMs())) return "small-only";
     return this.#failures > 0 || this.isBroken ? this.#fault : undefined;
   }
 
@@ -120,13 +125,30 @@ export class StoreChecks {
 
   /** The store has answered a renewal (roster.C2). Resolves when the check that this begins has ended. */
   renewed(): Promise<void> | undefined {
-    const isTooSoon = this.#options.clock.monotonicMs() - this.#checkedMs < SESSION_RENEW_MS / 2;
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#outage = { sizes: new SizeChecks(), nextMs: nowMs + 2 * SESSION_RENEW_MS };
+    const isTooSoon = nowMs - this.#checkedMs < SESSION_RENEW_MS / 2;
     if (isTooSoon || !this.#isDue && !this.isInDoubt) return this.#checking; // (roster.C1)
     return this.#checking ??= this.#check().finally(() => this.#checking = undefined);
   }
 
   #callFailed(error: unknown): void {
-    if (isUnanswered(error)) this.#failedMs = this.#options.clock.monotonicMs();
+    if (!isUnanswered(error)) return;
+    this.#failedMs = this.#options.clock.monotonicMs();
+    if (this.#outage && this.#failedMs >= this.#outage.nextMs) void this.#explain(this.#outage);
+  }
+
+  /** (roster.C5) */
+  async #explain(outage: { readonly sizes: SizeChecks; nextMs: number }): Promise<void> {
+    const { clock, store } = this.#options;
+    const echo = (bytes: number) => store.echo?.("x".repeat(bytes), { isAside: true });
+    const askedMs = clock.monotonicMs();
+    outage.nextMs = Infinity;
+    if (await echo(1)?.then(() => true, fallBackTo(false))) {
+      outage.sizes.smallPassed(askedMs, clock.monotonicMs());
+      outage.sizes.largeEnded(!await fails(echo(LARGE_PROBE_BYTES)), clock.monotonicMs());
+    }
+    outage.nextMs = clock.monotonicMs() + VOUCHES_MS;
   }
 
   async #check(): Promise<void> {

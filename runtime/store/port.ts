@@ -311,8 +311,11 @@ export interface Store {
    * resolves when all that was read since is durable. Undefined: there is nothing to wait for.
    */
   readonly beginReads?: (() => (() => Promise<void>) | undefined) | undefined;
-  /** Sends a text to the server, which sends it back: a test of the link. Absent if the store is a file. */
-  echo?(text: string): Promise<string>;
+  /**
+   * Sends a text to the server, which sends it back: a test of the link. `isAside`: not on the connection for renewals,
+   * which may be blocked. Absent if the store is a file.
+   */
+  echo?(text: string, options?: { readonly isAside: boolean }): Promise<string>;
   /** Submissions from SQL. Absent unless applications can write to the store's database. */
   readonly inbox?: Inbox | undefined;
   /** Begins a backup; null while another is under way. Absent unless the store is a file. */

@@ -40,7 +40,8 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     release: (claimant, shards, reservation) =>
       around("release", () => inner.release(claimant, shards, reservation)),
     fences: () => around("fences", () => inner.fences()),
-    ...(inner.echo && { echo: (text) => around("echo", () => inner.echo!(text)) }),
+    ...(inner.echo &&
+      { echo: (text, options) => around("echo", () => inner.echo!(text, options)) }),
     pipelineDepth: inner.pipelineDepth,
     backup: inner.backup,
     inbox: inner.inbox,

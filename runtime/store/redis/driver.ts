@@ -67,7 +67,7 @@ import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
 import { ConfirmedReads } from "./link/confirmed_reads.ts";
-import { clientFor, connectAll } from "./link/connection.ts";
+import { askAside, clientFor, connectAll, type RedisClient } from "./link/connection.ts";
 import { liftedLimitsWarning } from "./link/time_limits.ts";
 import type { CredentialFiles } from "../kind.ts";
 import { credentialOptions } from "./link/credentials.ts";
@@ -380,10 +380,12 @@ export class RedisStore implements Store {
   }
 
   /** As a script, because a user that may run the store's needn't have the right to `ECHO`. */
-  echo(text: string): Promise<string> {
-    return this.#calls.command("echo", (redis) => redis.eval("return ARGV[1]", 0, text)) as Promise<
-      string
-    >;
+  async echo(text: string, { isAside = false } = {}): Promise<string> {
+    const ask = (redis: RedisClient) => redis.eval("return ARGV[1]", 0, text);
+    return await this.#calls.command(
+      "echo",
+      (redis) => isAside ? askAside(redis, ask) : ask(redis),
+    ) as string;
   }
 
   sessions(): Promise<readonly Session[]> {

@@ -167,3 +167,26 @@ export async function connectAll(clients: readonly RedisClient[]): Promise<void>
   const connected = Promise.all(clients.map((client) => client.connect()));
   await deadline(connected, REDIS_OPEN_MS, { clock: systemClock });
 }
+
+/** Asks on a connection of its own, which sends nothing large to begin with. A Redis Cluster is asked on the usual ones. */
+export async function askAside<Answer>(
+  redis: RedisClient,
+  ask: (redis: RedisClient) => Promise<Answer>,
+): Promise<Answer> {
+  if (!(redis instanceof Redis)) return await ask(redis);
+  const never = () => null;
+  const own = redis.duplicate({
+    lazyConnect: true,
+    enableReadyCheck: false,
+    retryStrategy: never,
+    sentinelRetryStrategy: never,
+  });
+  // The call rejects with it.
+  own.on("error", () => {});
+  try {
+    await deadline(own.connect(), REDIS_CALL_MS, { clock: systemClock });
+    return await ask(own);
+  } finally {
+    own.disconnect();
+  }
+}
