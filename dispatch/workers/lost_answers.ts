@@ -45,7 +45,7 @@ export class LostAnswers {
     if (this.#losses.size === 0) return false;
     const own = this.#losses.get(workerId);
     return own?.via !== undefined && !own.isConfirmed ||
-      this.#losses.values().some((losses) => losses.via === via);
+      [...this.#losses.values()].some((losses) => losses.via === via);
   }
 
   note({ workerId, poll, via, hasArrived }: AnswerFate, nowMs: number): void {
@@ -69,7 +69,7 @@ export class LostAnswers {
 
   /** How many answers of that node were lost on the way to workers that get large ones from others. */
   countOf(node: InstanceId): number {
-    return this.#losses.values().filter(({ via, isConfirmed }) => via === node && isConfirmed)
+    return [...this.#losses.values()].filter(({ via, isConfirmed }) => via === node && isConfirmed)
       .reduce((sum, { count }) => sum + count, 0);
   }
 }
