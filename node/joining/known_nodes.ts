@@ -5,7 +5,7 @@
 import type { ObservedMember } from "../../actors/alert/monitor/node_monitor.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { MemberView } from "../../runtime/membership/swim_events.ts";
-import { explain, titleOf } from "../../runtime/roster/explanation.ts";
+import { causeOf, explain, titleOf } from "../../runtime/roster/explanation.ts";
 import type { Participation } from "../../runtime/roster/participation_driver.ts";
 import type { ListedNode } from "../../runtime/roster/session_notes.ts";
 import type { NodeView } from "../../services/jobs/service.ts";
@@ -54,6 +54,8 @@ export function watchedNodes(
     if (excluded.reason === "joining") return { name, boot, state: "suspect" };
     const isStray = listed.notes?.admittedMs === undefined || excluded.reason === "replaced";
     const subject = isStray ? titleOf(listed) : name;
-    return { name, boot, state, excluded: { subject, message: excluded.message } };
+    const exclusion = participation.view.exclusionOf(boot);
+    const hasCause = exclusion !== undefined && causeOf(listed, exclusion) !== undefined;
+    return { name, boot, state, excluded: { subject, message: excluded.message, hasCause } };
   });
 }

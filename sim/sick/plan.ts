@@ -40,7 +40,7 @@ export interface SickPlan {
 }
 
 /** From this long after the fault's beginning, and for so long, the two runs are compared, ms. */
-const SETTLE_MS = 10_000;
+export const SETTLE_MS = 10_000;
 export const WINDOW_MS = 25_000;
 /** A link that half works may take so long to find, ms. */
 const HALF_SETTLE_MS = 30_000;

@@ -29,13 +29,20 @@ export interface ObservedMember {
   readonly boot: string;
   readonly state: "alive" | "suspect" | "dead" | "left" | "draining";
   /** It runs, but takes no part. A stray process may have a member's name, so its subject is another. */
-  readonly excluded?: { readonly subject: string; readonly message: string };
+  readonly excluded?: {
+    readonly subject: string;
+    readonly message: string;
+    /** The message gives the exact cause. If that is found only later, it is told then. */
+    readonly hasCause?: boolean;
+  };
 }
 
 /** What one node knows of the others. */
 export class NodeMonitor {
   /** By process start, at the last look. */
   #known: ReadonlyMap<string, ObservedMember> = new Map();
+  /** The excluded processes whose cause has been told. */
+  readonly #explained = new Set<string>();
   /** When each process with a lapsed session counts as lost, ms; Infinity: there is nothing more to tell. */
   #lostAtMs = new Map<string, number>();
 
@@ -50,6 +57,9 @@ export class NodeMonitor {
     const known = this.#known = new Map(
       members.map((one) => [one.boot, one.state === "suspect" && before.get(one.boot) || one]),
     );
+    for (const boot of this.#explained) {
+      if (known.get(boot)?.excluded === undefined) this.#explained.delete(boot);
+    }
     const events: AlertEvent[] = [];
     for (const was of members.length === 0 ? [] : before.values()) {
       const { excluded, state } = known.get(was.boot) ?? {};
@@ -69,9 +79,13 @@ export class NodeMonitor {
       const was = before.get(one.boot);
       const wasUp = was !== undefined && was.state !== "dead" && was.excluded === undefined;
       if (one.excluded !== undefined) {
-        if (one.excluded.subject === was?.excluded?.subject) continue;
-        const id = `node/${one.boot}/excluded/${Math.floor(nowMs / EXCLUDED_TOGETHER_MS)}`;
-        events.push({ ...eventOf(one, "firing", nowMs), id, ...one.excluded });
+        const { subject, message, hasCause } = one.excluded;
+        const isNew = subject !== was?.excluded?.subject;
+        if (!isNew && (!hasCause || this.#explained.has(one.boot))) continue;
+        if (hasCause) this.#explained.add(one.boot);
+        const what = isNew ? "excluded" : "explained";
+        const id = `node/${one.boot}/${what}/${Math.floor(nowMs / EXCLUDED_TOGETHER_MS)}`;
+        events.push({ ...eventOf(one, "firing", nowMs), id, subject, message });
       } else if (one.state === "dead" && wasUp) {
         const session = lapsed.find(({ boot }) => boot === one.boot);
         events.push(session ? this.#lost(session, nowMs) : eventOf(one, "firing", nowMs));

@@ -57,3 +57,13 @@ Deno.test("a lapsed session doesn't alert if its node answers, or has left in or
   assert.deepEqual(lost("", "alive", "alive"), ["", "", ""]);
   assert.deepEqual(lost("left", "", ""), ["", "", ""]);
 });
+
+Deno.test("the cause of an exclusion is told once, also if it is found later", () => {
+  const monitor = new NodeMonitor();
+  const told = [false, false, true, false, true].flatMap((hasCause, at) => {
+    const excluded = { subject: "b", message: `look ${at}`, hasCause };
+    return monitor.check([{ name: "b", boot: "b1", state: "left", excluded }], at);
+  });
+  assert.deepEqual(told.map(({ message }) => message), ["look 0", "look 2"]);
+  assert.notEqual(told[0]?.id, told[1]?.id);
+});
