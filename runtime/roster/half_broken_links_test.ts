@@ -114,7 +114,7 @@ const STORE_FAULTS: [string, StoreOp[], RegExp][] = [
   ["reads of the sessions fail too", ["apply", "echo", "sessions"], /only small messages/],
 ];
 for (const [what, ops, advice] of STORE_FAULTS) {
-  Deno.test(`a node whose renewals pass while its ${what} is out (roster.L4, roster.C3)`, async () => {
+  Deno.test(`a node whose renewals pass while its ${what} is out (roster.L4, roster.SC3)`, async () => {
     const scene = await setup();
     scene.failAtStore([scene.last], ops);
     await assertOut(scene, { advice, cure: () => scene.last.storeFaults = () => ({}) });
@@ -135,7 +135,7 @@ Deno.test("a node that passes only small messages on all its links is out, and s
   });
 });
 
-Deno.test("a node whose renewals fail too tells whether only small messages pass (roster.C5)", async () => {
+Deno.test("a node whose renewals fail too tells whether only small messages pass (roster.SC5)", async () => {
   for (const isNarrow of [true, false]) {
     const { last, pass, why } = await setup();
     let echoes = 0;
@@ -157,7 +157,7 @@ Deno.test("commits that fail for all exclude nobody, also if only one node has a
   }
 });
 
-Deno.test("commits that wait behind a node's large jobs don't exclude it (roster.C4)", async () => {
+Deno.test("commits that wait behind a node's large jobs don't exclude it (roster.SC4)", async () => {
   const { cluster, last, pass, state } = await setup();
   last.storeFaults = ({ op }) => op === "apply" ? LOST : {};
   for (let at = 0; at < 20; at++) {
@@ -168,7 +168,7 @@ Deno.test("commits that wait behind a node's large jobs don't exclude it (roster
   assert.deepEqual([await state(), cluster.nodes.length], [[ALL, [0, 0, 0]], 3]);
 });
 
-Deno.test("an idle cluster makes no check of the store, and no probe (roster.C1, roster.X4)", async () => {
+Deno.test("an idle cluster makes no check of the store, and no probe (roster.SC1, roster.X4)", async () => {
   const { last, pass } = await setup();
   const calls = new Map<StoreOp, number>();
   last.storeFaults = ({ op }) => (calls.set(op, (calls.get(op) ?? 0) + 1), {});

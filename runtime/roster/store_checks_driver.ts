@@ -4,10 +4,10 @@
  * Intuition: a renewal is small, and may have a connection of its own. So when a real call fails, the node sends the
  * store a large message that comes back, and then a commit that changes nothing.
  *
- * Invariants: roster.C1. A node whose calls succeed makes no check, unless a peer asks. roster.C2. A check begins only
- * after the store has answered a renewal, so an outage fails one check at most. roster.C3. A link that broke counts as
- * broken until its checks have passed for a probation. roster.C4. Commits that wait behind a large job break no link.
- * roster.C5. While renewals fail too, a small and a large echo only tell why: on Redis, a new connection's first scripts are large.
+ * Invariants: roster.SC1. A node whose calls succeed makes no check, unless a peer asks. roster.SC2. A check begins only
+ * after the store has answered a renewal, so an outage fails one check at most. roster.SC3. A link that broke counts as
+ * broken until its checks have passed for a probation. roster.SC4. Commits that wait behind a large job break no link.
+ * roster.SC5. While renewals fail too, a small and a large echo only tell why: on Redis, a new connection's first scripts are large.
  * @module
  */
 import { fallBackTo, reportIfBug } from "../caught_bug.ts";
@@ -40,7 +40,7 @@ export interface StoreChecksOptions {
 /** One per node. Times are monotonic, ms. */
 export class StoreChecks {
   readonly #options: StoreChecksOptions;
-  /** Of the time since the last renewal (roster.C5); undefined: there was none yet. */
+  /** Of the time since the last renewal (roster.SC5); undefined: there was none yet. */
   #outage: { readonly sizes: SizeChecks; nextMs: number } | undefined;
   #isDue = false;
   #checking: Promise<void> | undefined;
@@ -105,7 +105,7 @@ export class StoreChecks {
     return this.#failures > 0 && this.isBroken;
   }
 
-  /** (roster.C3) */
+  /** (roster.SC3) */
   get isBroken(): boolean {
     return this.#failures >= FAILURES_MIN ||
       this.#options.clock.monotonicMs() < this.#brokenUntilMs;
@@ -123,12 +123,12 @@ export class StoreChecks {
     return nowMs - this.#passedMs <= VOUCHES_MS && nowMs - this.#failedMs > RECENT_MS;
   }
 
-  /** The store has answered a renewal (roster.C2). Resolves when the check that this begins has ended. */
+  /** The store has answered a renewal (roster.SC2). Resolves when the check that this begins has ended. */
   renewed(): Promise<void> | undefined {
     const nowMs = this.#options.clock.monotonicMs();
     this.#outage = { sizes: new SizeChecks(), nextMs: nowMs + 2 * SESSION_RENEW_MS };
     const isTooSoon = nowMs - this.#checkedMs < SESSION_RENEW_MS / 2;
-    if (isTooSoon || !this.#isDue && !this.isInDoubt) return this.#checking; // (roster.C1)
+    if (isTooSoon || !this.#isDue && !this.isInDoubt) return this.#checking; // (roster.SC1)
     return this.#checking ??= this.#check().finally(() => this.#checking = undefined);
   }
 
@@ -138,7 +138,7 @@ export class StoreChecks {
     if (this.#outage && this.#failedMs >= this.#outage.nextMs) void this.#explain(this.#outage);
   }
 
-  /** (roster.C5) */
+  /** (roster.SC5) */
   async #explain(outage: { readonly sizes: SizeChecks; nextMs: number }): Promise<void> {
     const { clock, store } = this.#options;
     const echo = (bytes: number) => store.echo?.("x".repeat(bytes), { isAside: true });
@@ -164,7 +164,7 @@ export class StoreChecks {
       return;
     }
     this.#failedMs = nowMs;
-    if (fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.C4)
+    if (fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.SC4)
     const wasBroken = this.isBroken;
     this.#failures++;
     this.#fault = fault;
