@@ -61,7 +61,7 @@ export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 export interface RemoteWorkersOptions extends
   Omit<
     LeasesOptions,
-    "registry" | "neighbours" | "onLoss" | "mayWork" | "unheard" | "endPolls" | "inquire"
+    "registry" | "neighbours" | "onLoss" | "links" | "mayWork" | "unheard" | "endPolls" | "inquire"
   >,
   Pick<AttemptsOptions, "histories"> {
   readonly log: ProbationsOptions["log"];
@@ -136,6 +136,7 @@ export class RemoteWorkers implements Runner {
       ...options,
       registry,
       neighbours: new Neighbours({ clock, nodes, hasNeighbour }),
+      links: this.links,
       onLoss: () => trials.lost(),
       mayWork: () => system.mayWork,
       unheard: () => this.standby.unheard(),

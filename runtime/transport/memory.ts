@@ -29,6 +29,8 @@ export interface MessageInFlight {
   readonly bytes: number;
   /** It goes back on a connection that its receiver has opened. */
   readonly isReply?: true;
+  /** The same for all messages of one connection, in both directions. */
+  readonly connection: object;
 }
 
 /** Decides when messages arrive, or that they are lost. */
@@ -123,8 +125,10 @@ export class MemoryTransport extends ExchangeTransport {
 
   /** Sends again what waits for `address`, which can be reached now. */
   resume(address: string): void {
-    const lane = this.exchange.connections.peer(address);
-    if (lane !== undefined) this.exchange.connections.drain(lane);
+    for (const isProbe of [false, true]) {
+      const lane = this.exchange.connections.peer(address, { isProbe });
+      if (lane !== undefined) this.exchange.connections.drain(lane);
+    }
   }
 
   /** Receives bytes from an unknown sender. */
@@ -137,7 +141,7 @@ export class MemoryTransport extends ExchangeTransport {
     const send = (bytes: Uint8Array, length: number): SendResult => {
       if (this.hub.at(address) === undefined) return "held";
       const copy = bytes.slice(0, length);
-      this.hub.carry({ from: this.address, to: address, bytes: length }, () => {
+      this.hub.carry({ from: this.address, to: address, bytes: length, connection: lane() }, () => {
         const target = this.hub.at(address);
         target?.arrived(copy, this, lane());
       });
@@ -160,7 +164,8 @@ export class MemoryTransport extends ExchangeTransport {
     const send = (bytes: Uint8Array, length: number): SendResult => {
       if (this.hub.at(to.address) !== to) return "gone";
       const copy = bytes.slice(0, length);
-      this.hub.carry({ from: this.address, to: to.address, bytes: length, isReply: true }, () => {
+      const message = { from: this.address, to: to.address, bytes: length, connection: back };
+      this.hub.carry({ ...message, isReply: true }, () => {
         if (this.hub.at(to.address) === to) to.exchange.received(back, copy, copy.length, "");
       });
       return "sent";

@@ -21,9 +21,15 @@ const BURST = { jobs: LONG ? 8 : 4, everyTicks: 15 };
 /** Longer than a fault, and less than a wrong clock is ahead. */
 const FAR_MS = 30 * 60_000;
 const RETRY_MS = 1_000;
+/** At the usual pace, a request without an answer is sent again after this long, and may then reach another node. */
+const REQUEST_MS = 5_000;
+/** A large payload takes several packets. Its size varies, so that its last packet's does. */
+const PADDING_BYTES = { min: 4_000, spread: 1_000 };
 
 const SORTS = {
   plain: { ms: 0 },
+  /** Its payload and its result are padded. */
+  large: { ms: 0 },
   limited: { ms: 300 },
   rated: { ms: 0 },
   delayed: { ms: 0, delay: 2_000 },
@@ -74,7 +80,10 @@ export async function startApplication(
     logger: { warn, error: warn },
   };
   // Long jobs have workers of their own, so that they can't keep the others waiting.
-  const short = { concurrency: 2, queues: [...STEADY_KINDS, ...SCHEDULES, "worker-far"] };
+  const short = {
+    concurrency: 2,
+    queues: [...STEADY_KINDS, ...SCHEDULES, "worker-large", "worker-far"],
+  };
   const long = { concurrency: 10, queues: ["worker-long", "worker-cancelled"] };
   await using workers = new AsyncDisposableStack();
   for (const options of [short, short, short, long, long]) {
@@ -86,6 +95,13 @@ export async function startApplication(
     await put(`/schedule/${kind}`, { every: SCHEDULE_MS, overlap: LONG ? "allow" : "skip", job });
   }
   return workers.move();
+}
+
+export interface LoadOptions {
+  /** Its part of the usual load. */
+  readonly pace: number;
+  /** Jobs come ever more rarely, so that even busy cores catch up with them. */
+  readonly easesOff: boolean;
 }
 
 /** Submits jobs from now on, whether or not earlier requests were answered. */
@@ -100,8 +116,12 @@ export class Load implements AsyncDisposable {
   #over = false;
   #ticks = 0;
 
-  /** `tag`: that of all its jobs. `pace`: its part of the usual load. */
-  constructor(private readonly site: Site, readonly tag: string, private readonly pace = 1) {
+  /** `tag`: that of all its jobs. */
+  constructor(
+    private readonly site: Site,
+    readonly tag: string,
+    private readonly options: LoadOptions = { pace: 1, easesOff: !LONG },
+  ) {
     this.#add("worker", "long", 6);
     for (const place of PLACES) this.#add(place, "far", 6);
     this.#tick();
@@ -121,8 +141,8 @@ export class Load implements AsyncDisposable {
 
   #tick(): void {
     const tick = this.#ticks++;
-    // The short form eases off, so that even busy cores catch up with it.
-    const nextMs = Math.max(TICK_MS / this.pace, LONG ? 0 : (Date.now() - this.beganMs) / 5);
+    const { pace, easesOff } = this.options;
+    const nextMs = Math.max(TICK_MS / pace, easesOff ? (Date.now() - this.beganMs) / 5 : 0);
     this.#timer = setTimeout(() => this.#tick(), nextMs);
     for (const place of PLACES) {
       for (const sort of STEADY_SORTS) {
@@ -131,6 +151,8 @@ export class Load implements AsyncDisposable {
       }
     }
     this.#add("worker", "once");
+    // They are few, because a link that drops them is harder to notice if it seems to work in between.
+    if (!LONG || tick % 2 === 0) this.#add(tick % 4 < 2 ? "worker" : "folder", "large");
     this.#add(tick % 2 === 0 ? "worker" : "folder", "cancelled");
     if (LONG && tick % 4 === 3) this.#add("worker", "long");
   }
@@ -150,7 +172,7 @@ export class Load implements AsyncDisposable {
       name: place,
       queue: kind,
       tags: [this.tag],
-      payload: { kind, ms },
+      payload: { kind, ms, ...sort === "large" && { padding: newPadding() } },
       ...options,
     };
     if (!await this.#send("/job", { json }) || !isCancelled(job)) return;
@@ -159,9 +181,18 @@ export class Load implements AsyncDisposable {
   }
 
   /** Repeats a request until it is acknowledged. After a lost answer, that is a 409. */
-  async #send(path: string, request: { method?: string; json?: unknown }): Promise<boolean> {
+  async #send(
+    path: string,
+    { method = "POST", json }: { method?: string; json?: unknown },
+  ): Promise<boolean> {
+    const content = json === undefined
+      ? {}
+      : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) };
     for (; !this.#over; await pause(RETRY_MS)) {
-      const answer = await this.site.client.send(path, request).catch(() => undefined);
+      const signal = AbortSignal.timeout(Math.round(REQUEST_MS / this.options.pace));
+      const answer = await this.site.client.request(path, { method, signal, ...content }).catch(
+        () => undefined,
+      );
       if (answer === undefined || answer.status >= 500) continue;
       if (answer.status < 300 || answer.status === 409) return true;
       this.refusals.push(`${path}: ${JSON.stringify(answer.body)}`);
@@ -174,6 +205,12 @@ export class Load implements AsyncDisposable {
 /** Tells whether the load cancels this job. */
 export function isCancelled({ sort }: Submitted): boolean {
   return sort === "cancelled" || sort === "far";
+}
+
+/** Random, so that no compression makes it small. */
+function newPadding(): string {
+  const length = PADDING_BYTES.min + Math.floor(Math.random() * PADDING_BYTES.spread);
+  return crypto.getRandomValues(new Uint8Array(length)).toBase64();
 }
 
 function kindsOf(sorts: readonly string[]): string[] {

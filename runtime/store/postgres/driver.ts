@@ -294,6 +294,12 @@ export class PostgresStore implements Store {
     await this.#database.call(CALLS.leave, [node, boot]);
   }
 
+  /** Not on the connection for commits, where it would wait behind large ones. */
+  echo(text: string): Promise<string> {
+    const statement = { op: "echo", text: "select $1::text", values: [text], writes: false };
+    return this.#database.select("searches", statement);
+  }
+
   sessions(): Promise<readonly Session[]> {
     return this.#ownership.sessions();
   }
@@ -302,6 +308,8 @@ export class PostgresStore implements Store {
     { node, boot }: Claimant,
     shards: readonly ShardId[],
   ): Promise<readonly AcquireOutcome[]> {
+    // The last owner may have vanished in the middle of a commit, which has locked these fences.
+    this.#database.stalls?.lookSoon();
     const rows = await this.#database.call<FenceRow[]>(CALLS.acquire, [node, boot, `{${shards}}`]);
     const fences = new Map(rows.map(fenceOf).map((fence) => [fence.shard, fence]));
     return shards.map((shard) => {
