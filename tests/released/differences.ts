@@ -73,17 +73,23 @@ export const DIFFERENCES: readonly Difference[] = [
     )
   ),
   {
-    releases: ["0.9.0"],
+    releases: ["0.8.0", "0.9.0"],
     test: "test_the_log_says_so_once",
     failure: /assert 0 == 1/,
     reason: "wrong: .delay in a tenant's task wrote a warning into the log of every such job",
   },
   {
-    releases: ["0.9.0"],
+    releases: ["0.8.0", "0.9.0"],
     test: "the log tells when a handler's default key goes before the inherited one",
     failure: /did not match the regular expression \/jobs of mail with the concurrencyKey/,
     reason:
       "wrong: the key that a handler declares got a warning in the log of every job that used it",
+  },
+  {
+    releases: ["0.8.0"],
+    test: "test_with_a_fallback_any_header_postpones_and_counts[Thu, 01 Jan 1970",
+    failure: /0, 0, 30, tzinfo=\S+ != datetime\.datetime\(2030, 1, 1, 0, 0, 1,/,
+    reason: "wrong: a Retry-After in the past called the service again at once, despite a fallback",
   },
   {
     releases: ["0.8.0"],
