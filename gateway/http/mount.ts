@@ -152,8 +152,16 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
 function withControlRequests(route: Route, audit: Audit | undefined): Route {
   const { remoteControl, access, handle } = route;
   if (remoteControl === undefined || typeof access !== "object") return route;
+  const exemptionOf: typeof remoteControl = async (request, caller) => {
+    try {
+      return await remoteControl(request, caller);
+    } catch {
+      // A job that can't be read is no remote control. The route may still delete it, or report the fault.
+      return undefined;
+    }
+  };
   const handleAfterAsking: Route["handle"] = async (request, caller) =>
-    await admitControl(request.raw, caller, await remoteControl(request, caller)) ??
+    await admitControl(request.raw, caller, await exemptionOf(request, caller)) ??
       await handle(request, caller);
   return {
     ...route,
