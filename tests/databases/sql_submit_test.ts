@@ -326,11 +326,14 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 
   async "items beyond a quota are failed jobs too"(scene) {
-    await scene.app.run(
-      `select orrery.submit('nobody', to_json(repeat('x', 100000)), queue => 'lists',
-        options => '{"collect": {"wait": "1h"}}') from generate_series(1, 30)`,
-    );
-    await untilInboxIsEmpty(scene);
+    // Items that arrive together are refused together, so the first one goes ahead.
+    for (const count of [1, 29]) {
+      await scene.app.run(
+        `select orrery.submit('nobody', to_json(repeat('x', 100000)), queue => 'lists',
+          options => '{"collect": {"wait": "1h"}}') from generate_series(1, ${count})`,
+      );
+      await untilInboxIsEmpty(scene);
+    }
     const failed = await failedJobs(scene, "lists");
     assert.ok(failed.length > 0 && failed.length < 30, `${failed.length}`);
     assert.match(failed[0]?.error?.message ?? "", /storage quota/);

@@ -337,7 +337,9 @@ async function readsInPlace({ page, url, client }: Visit): Promise<void> {
     await page.waitForURL(/#\/jobs\//);
     const placed = await (await fetch(page.url().replace("#/jobs", "job"))).json();
     assert.equal(placed.keepPlace, keepPlace);
+    if (keepPlace) await send(client, `DELETE /job/${placed.id}`, undefined);
   }
+  await send(client, "DELETE /job/placed", undefined);
 }
 
 /** A drag that begins on a job pans; a click opens it. */
