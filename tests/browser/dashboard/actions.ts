@@ -222,7 +222,9 @@ async function triages({ page, url }: Visit): Promise<void> {
 async function doesNoMore({ page, url, client }: Visit): Promise<void> {
   const failing = { name: "fail", queue: "few", retry: { attempts: 1 } };
   await send(client, "POST /job", { ...failing, id: "counted" });
-  await send(client, "POST /job", { ...failing, id: "fails-later", delay: "1h", expires: "2h" });
+  // A duration would be copied.
+  const expires = new Date(Date.now() + 10_800_000).toISOString();
+  await send(client, "POST /job", { ...failing, id: "fails-later", delay: "1h", expires });
   await client.reach("counted", "failed");
   await page.goto(`${url}/#/failures?queue=few`);
   await page.getByRole("button", { name: "Dismiss…" }).click();
@@ -242,7 +244,7 @@ async function doesNoMore({ page, url, client }: Visit): Promise<void> {
   assert.match(await page.getByText(/^Cancelled \d/).textContent() ?? "", /^Cancelled [1-9]/);
   assert.equal((await client.request<{ state: string }>("/job/spared")).body.state, "scheduled");
   await page.goto(`${url}/#/new/job?from=fails-later`);
-  await page.getByText("Deadlines and expiry are not copied").waitFor();
+  await page.getByText("A deadline or the expiry is not copied").waitFor();
   await send(client, "PUT /alerts/rules/one", {
     on: ["node.lost"],
     channels: ["ops"],
