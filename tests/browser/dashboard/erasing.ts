@@ -62,4 +62,7 @@ export async function cancelsDependents({ page, complaints, url, client }: Visit
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.waitForURL(/#\/jobs$/);
   assert.equal((await client.job("ship-17")).state, "cancelled");
+  // The page of the deleted job may read it once more, when it hears of its cancellation.
+  const others = complaints.splice(0).filter((text) => !/ 404 .*\/job\/charge-17\b/.test(text));
+  assert.deepEqual(others, []);
 }
