@@ -9,8 +9,9 @@ import { tempFolder } from "../deploy/shipped.ts";
 import { Authority } from "../support/authority.ts";
 import { eventually } from "../support/eventually.ts";
 import { withExecutor } from "../support/executor_harness.ts";
+import { IS_LINUX } from "../../tools/programs.ts";
 
-const ignore = Deno.build.os !== "linux";
+const ignore = !IS_LINUX;
 const [ESTABLISHED, KEEPALIVE_TIMER] = ["01", "02"];
 
 /** Waits until a connection to `port` has, at that end, a probe that is due within the usual time. */

@@ -124,7 +124,8 @@ export function lost(then: Shape, now: Shape, place = "", given = false): string
     else lines.push(...lost(part, there, under(name), isGiven(name)));
   }
   for (const [name, part] of Object.entries(after)) {
-    if (name in before || !isGiven(name) || name === "=") continue;
+    // Nobody has to give the elements of a list that is newly allowed. If it is required, the words above say so.
+    if (name in before || !isGiven(name) || name === "=" || name === "[]") continue;
     if (!wordsOf(part).some((word) => word === NOTHING || word === ANYTHING)) {
       lines.push(`${under(name)}: is new, and must be given`);
     }
