@@ -14,14 +14,13 @@ import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
 import { Fault } from "../fault.ts";
 import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
-import { bytesOf, bytesOfDraft } from "../store/batch.ts";
 import { linkCheckOf } from "../store/link_check.ts";
 import type { Store } from "../store/port.ts";
 import { wrapStore } from "../store/wrapped_driver.ts";
-import { RESEND_MS } from "./packet_loss.ts";
 import { nextProbationMs } from "./probation.ts";
 import type { StoreFault } from "./session_notes.ts";
 import { SizeChecks } from "./size_checks.ts";
+import { SizedCalls } from "./sized_calls_driver.ts";
 
 /** Checks in a row that must fail. */
 const FAILURES_MIN = 2;
@@ -52,7 +51,7 @@ export class StoreChecks {
   #passedMs = -Infinity;
   #failedMs = -Infinity;
   #largeJobMs = -Infinity;
-  #workedMs = -Infinity;
+  #calls: SizedCalls | undefined;
 
   constructor(options: StoreChecksOptions) {
     this.#options = options;
@@ -67,31 +66,21 @@ export class StoreChecks {
       answer.catch(failed);
       return answer;
     });
-    const sized = <Answer>(answer: Promise<Answer>, sizesOf: (answer?: Answer) => number[]) => {
-      const askedMs = this.#workedMs = clock.monotonicMs();
-      const ended = (answer?: Answer) => {
-        if (clock.monotonicMs() - askedMs < RESEND_MS / 2) return;
-        const sizes = sizesOf(answer);
-        if (sizes.some((size) => size > LARGE_ACTOR_CHARS)) this.#largeJobMs = clock.monotonicMs();
-        carried(sizes.reduce((sum, size) => sum + size, 0));
-      };
-      answer.then(ended, (error) => (ended(), failed(error)));
-      return answer;
+    const late = (sizes: readonly number[]) => {
+      if (sizes.some((size) => size > LARGE_ACTOR_CHARS)) this.#largeJobMs = clock.monotonicMs();
+      carried(sizes.reduce((sum, size) => sum + size, 0));
     };
+    const calls = this.#calls = new SizedCalls({ clock, late, failed });
     return {
       ...watched,
-      apply: (batch) => sized(store.apply(batch), () => batch.map(bytesOf)),
-      load: (ids, options) =>
-        sized(
-          store.load(ids, options),
-          (all = []) => all.map((one) => one ? bytesOfDraft(one) : 0),
-        ),
+      apply: (batch) => calls.watch(store.apply(batch), batch),
+      load: (ids, options) => calls.watch(store.load(ids, options)),
     };
   }
 
   /** It has committed or loaded something within the last second. */
   get isWorking(): boolean {
-    return this.#options.clock.monotonicMs() - this.#workedMs < 1_000;
+    return this.#options.clock.monotonicMs() - (this.#calls?.askedMs ?? -Infinity) < 1_000;
   }
 
   /** What its checks have found, from the first that fails until the link is trusted again. */
