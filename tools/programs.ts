@@ -97,8 +97,8 @@ export const CLUSTER_PROGRAMS: readonly Program[] = [
   { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
 ];
 
-/** Those of `deno task test:drills`. */
-export const DRILL_PROGRAMS: readonly Program[] = [
+/** Those that every drill's cluster needs. */
+export const SITE_PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "all drills" },
   { name: "pg_ctlcluster", package: "postgresql", tests: "all drills" },
   { name: "haproxy", package: "haproxy", tests: "all drills" },
@@ -108,6 +108,19 @@ export const DRILL_PROGRAMS: readonly Program[] = [
   { name: "mongod", tests: "all drills" },
   { name: "vde_switch", package: "vde-switch", tests: "all drills" },
   { name: "wirefilter", package: "vde-wirefilter", tests: "all drills" },
+];
+
+/** Those of `deno task test:drills`. */
+export const DRILL_PROGRAMS: readonly Program[] = [
+  ...SITE_PROGRAMS,
+  { name: "pgbouncer", package: "pgbouncer", tests: "the keepalives of PgBouncer" },
+  { name: "node", package: "nodejs", tests: "the Node client at a silent host" },
+  {
+    name: "python3",
+    package: "python3-pip python3-venv",
+    tests: "the Python client at a silent host",
+  },
+  { name: "go", tests: "the Go client at a silent host" },
 ];
 
 /** Those of `deno task test:databases`. */

@@ -6,12 +6,10 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { DRILL_PROGRAMS, isInstalled } from "../../tools/programs.ts";
 import { FINAL_STATES } from "../support/client.ts";
 import { pause } from "../support/eventually.ts";
 import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { LONG } from "../support/test_length.ts";
-import { hasTestNetwork } from "../support/test_network.ts";
 import { type Fault, type FaultName, FAULTS } from "./faults.ts";
 import {
   broken,
@@ -29,7 +27,7 @@ import {
 } from "./judge.ts";
 import { isCancelled, Load, SCHEDULES, startApplication } from "./load.ts";
 import { SessionWatch } from "./session_watch.ts";
-import { type Alert, NEWCOMER, Site } from "./site.ts";
+import { type Alert, canHaveSite, NEWCOMER, Site } from "./site.ts";
 import type { StoreName } from "./store.ts";
 
 const WARM_UP_MS = LONG ? 5_000 : 2_000;
@@ -61,8 +59,7 @@ export async function drillTest(
   );
   assert.ok(names.every((name) => all.includes(name)), `ORRERY_TESTS_FAULTS takes some of ${all}`);
   const release = Deno.env.get("ORRERY_TESTS_RELEASE") as Release | undefined;
-  const ignore = !DRILL_PROGRAMS.every(({ name }) => isInstalled(name)) ||
-    !await hasTestNetwork({ sideBySide: true });
+  const ignore = !await canHaveSite();
   Deno.test(`one bad member doesn't stop a cluster on ${store}`, { ignore }, async () => {
     await using site = await Site.start(store, release && await folderOfRelease(release));
     const ofWorkers: string[] = [];

@@ -6,6 +6,8 @@ import { isInstalled } from "../../tools/programs.ts";
 import { Authority } from "../support/authority.ts";
 import { eventually, pause } from "../support/eventually.ts";
 import { ip } from "../support/ip_command.ts";
+import { PgBouncerProcess } from "../support/pgbouncer_process.ts";
+import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
 import { hasTestNetwork, type TestMachine, TestNetwork } from "../support/test_network.ts";
 
 const ignore = !isInstalled("nft") || !await hasTestNetwork({ sideBySide: true });
@@ -88,5 +90,43 @@ Deno.test(
     await eventually(() => signal.aborted || undefined, { what: "the end of the lost connection" });
     over.resolve();
     assert.equal(await new Response(patient.stdout).text(), "answered\n");
+  },
+);
+
+Deno.test(
+  "with the manual's settings, PgBouncer closes the connection of a vanished node",
+  { ignore: ignore || !HAS_POSTGRES },
+  async () => {
+    const manual = Deno.readTextFileSync(`${import.meta.dirname}/../../docs/reference/stores.md`);
+    const settings = manual.match(/(?<=`)tcp_\w+ = \d+(?=`)/g) ?? [];
+    await using network = await TestNetwork.create({ sideBySide: true });
+    const machine = await network.add();
+    await using server = await PostgresProcess.start();
+    const hostname = network.gateway;
+    await using advised = await PgBouncerProcess.start(server, { hostname, settings });
+    await using usual = await PgBouncerProcess.start(server, { hostname });
+    const code = `
+      import { Link } from "${import.meta.resolve("../../runtime/store/postgres/link/link.ts")}";
+      import { Server } from "${
+      import.meta.resolve("../../runtime/store/postgres/link/server.ts")
+    }";
+      for (const url of Deno.args) {
+        await new Link(new Server(url, {}, () => {})).run({ op: "test", text: "select", writes: false });
+      }
+      console.log("connected");
+      await new Response(Deno.stdin.readable).text();`;
+    await using node = runOn(machine, [Deno.execPath(), "eval", code, usual.url, advised.url]);
+    assert.equal((await node.stdout.values().next()).done, false);
+    const isOpen = async ({ port }: PgBouncerProcess) => {
+      const args = ["-Htn", "state", "established", `sport = :${port} and dst ${machine.address}`];
+      return (await new Deno.Command("ss", { args }).output()).stdout.length > 0;
+    };
+    await network.run(0, "ip address flush dev eth0");
+    assert.ok(await isOpen(advised));
+    await eventually(async () => !await isOpen(advised) || undefined, {
+      what: `the end of the lost connection, with ${settings}`,
+      everyMs: 1_000,
+    });
+    assert.ok(await isOpen(usual));
   },
 );

@@ -53,8 +53,10 @@ export class SessionWatch implements AsyncDisposable {
 
   figures(): string[] {
     if (this.client === undefined) return [];
-    const most = Math.max(...[...this.#counts.values()].flat());
-    return [`up to ${most} connections of a node`];
+    const each = [...this.#counts].map(([address, counts]) =>
+      `${this.#nameOf(address) ?? address} ${counts[0]} before and up to ${Math.max(...counts)}`
+    );
+    return [`connections: ${each.sort().join(", ")}`];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

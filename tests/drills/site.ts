@@ -5,13 +5,14 @@
  * @module
  */
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
+import { isInstalled, SITE_PROGRAMS } from "../../tools/programs.ts";
 import type { Entry } from "../handlers/drill.ts";
 import { Client } from "../support/client.ts";
 import { type ClusterView, SHARDS } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import type { NodeProcess } from "../support/node_process.ts";
 import { NODE_NAMES } from "../support/test_length.ts";
-import { type TestMachine, TestNetwork } from "../support/test_network.ts";
+import { hasTestNetwork, type TestMachine, TestNetwork } from "../support/test_network.ts";
 import { Workspace } from "../support/workspace.ts";
 import { startBalancer } from "./balancer.ts";
 import { startStore, type Store, type StoreName } from "./store.ts";
@@ -50,6 +51,12 @@ interface Parts {
   readonly alerts: Alert[];
   /** See `LaunchOptions`. */
   source: string | undefined;
+}
+
+/** Tells whether this computer has the programs and the network that a site needs. */
+export async function canHaveSite(): Promise<boolean> {
+  return SITE_PROGRAMS.every(({ name }) => isInstalled(name)) &&
+    await hasTestNetwork({ sideBySide: true });
 }
 
 export class Site implements AsyncDisposable {

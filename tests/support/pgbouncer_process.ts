@@ -11,15 +11,26 @@ import {
   serverFolder,
 } from "./postgres_process.ts";
 
+export interface PgBouncerOptions {
+  /** The address of this computer on which it listens. */
+  readonly hostname?: string;
+  /** Further lines of pgbouncer.ini. */
+  readonly settings?: readonly string[];
+}
+
 export class PgBouncerProcess implements AsyncDisposable {
   private constructor(
+    private readonly hostname: string,
     readonly port: number,
     private readonly dir: string,
     private readonly child: Deno.ChildProcess,
   ) {}
 
   /** Its few connections to the server take turns, so consecutive statements of a client run on different ones. */
-  static async start(server: Pick<PostgresProcess, "port">): Promise<PgBouncerProcess> {
+  static async start(
+    server: Pick<PostgresProcess, "port">,
+    { hostname = "127.0.0.1", settings = [] }: PgBouncerOptions = {},
+  ): Promise<PgBouncerProcess> {
     const [port, dir] = [freePort(), await serverFolder("orrery-pgbouncer-")];
     await Deno.writeTextFile(`${dir}/users`, `"app" "${APP_PASSWORD}"\n`);
     await Deno.writeTextFile(
@@ -27,7 +38,7 @@ export class PgBouncerProcess implements AsyncDisposable {
       `[databases]
 app = host=127.0.0.1 port=${server.port}
 [pgbouncer]
-listen_addr = 127.0.0.1
+listen_addr = ${hostname}
 listen_port = ${port}
 unix_socket_dir =
 auth_type = scram-sha-256
@@ -37,6 +48,7 @@ default_pool_size = 6
 min_pool_size = 3
 server_round_robin = 1
 server_login_retry = 0.2
+${settings.join("\n")}
 `,
     );
     const child = new Deno.Command("pgbouncer", {
@@ -49,18 +61,18 @@ server_login_retry = 0.2
     }).spawn();
     await eventually(
       () =>
-        Deno.connect({ hostname: "127.0.0.1", port }).then(
+        Deno.connect({ hostname, port }).then(
           (open) => [open.close()],
           () => undefined,
         ),
       { what: () => `PgBouncer on port ${port}` },
     );
-    return new PgBouncerProcess(port, dir, child);
+    return new PgBouncerProcess(hostname, port, dir, child);
   }
 
   /** The value for `--store`. */
   get url(): string {
-    return `postgres://app:${APP_PASSWORD}@127.0.0.1:${this.port}/app`;
+    return `postgres://app:${APP_PASSWORD}@${this.hostname}:${this.port}/app`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -122,6 +122,11 @@ export class TestNetwork implements AsyncDisposable {
     }
   }
 
+  /** Drops all that one machine sends to another. What it receives on its open connections still arrives. */
+  async mute({ from, to }: { readonly from: number; readonly to: number }): Promise<void> {
+    await this.#filter(to, `ip saddr ${this.#addressOf(from + 1)} drop`);
+  }
+
   /**
    * Drops all that a machine sends on a connection, from the first packet on that has only the last five bytes of a
    * message, or fewer. Without a `port`, it watches all connections between the two. Returns a function that tells
