@@ -8,6 +8,7 @@
 export interface NodeSettings {
   readonly jobs: {
     readonly dropRemovedRetry: boolean;
+    readonly finishStartedFirst: boolean;
     readonly progressResetsPostponements: boolean;
   };
   /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */

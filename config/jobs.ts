@@ -12,6 +12,13 @@ export const jobs = z.strictObject({
       "next failure. With false, they keep the rules that are stored with them.",
     relation: "Use the same value on all nodes.",
   }),
+  finishStartedFirst: field(z.boolean().default(false), {
+    description:
+      "Workflows and flows that have begun go before work that came after them, for their first " +
+      "50 starts. With false, each resumed job, child and undo goes to the back of its queue; see " +
+      "docs/reference/queues.md.",
+    relation: "Use the same value on all nodes.",
+  }),
   freshIdempotencyKeys: field(z.boolean().default(false), {
     description:
       "When a job's id is used again, give the new job different idempotency keys than the " +

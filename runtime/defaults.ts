@@ -40,6 +40,7 @@ const TABLES = {
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
     jobs: {
       dropRemovedRetry: true,
+      finishStartedFirst: true,
       freshIdempotencyKeys: true,
       strictSignalKeys: true,
     },

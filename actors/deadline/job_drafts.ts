@@ -7,6 +7,7 @@ import type { Draft } from "../../runtime/snapshot.ts";
 import { draftOfState, newJob } from "../job/codec.ts";
 import { hasSla } from "../job/deadlines/sla.ts";
 import type { JobSpec } from "../job/spec.ts";
+import type { Place } from "../job/state.ts";
 import { draftOfDeadline } from "./behaviour.ts";
 
 /** How many actors {@link draftsOfJob} makes of such a job. */
@@ -17,15 +18,17 @@ export function draftCountOf(job: Pick<JobSpec, "sla" | "expiry">): 1 | 2 {
 /** The deadline first, if the job has any (deadline.DL2), then the job. */
 export function draftsOfJob(
   spec: JobSpec,
-  { id, nowMs, waiting = null }: {
+  { id, nowMs, waiting = null, place }: {
     readonly id: ActorId;
     readonly nowMs: number;
     /** Another job has its key. */
     readonly waiting?: "key" | null;
+    readonly place?: Place | undefined;
   },
 ): readonly Omit<Draft, "shard">[] {
   const deadline = draftOfDeadline(spec, { id, nowMs });
-  const state = newJob(spec, nowMs);
+  const fresh = newJob(spec, nowMs);
+  const state = place === undefined ? fresh : { ...fresh, place };
   const job = draftOfState(waiting === null ? state : { ...state, waiting }, id);
   return deadline === undefined ? [job] : [deadline, job];
 }

@@ -136,6 +136,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(late && { late }),
     ...(flow.hasLarge && { hasLarge: true }),
     ...(lastJoin !== undefined && { lastJoin }),
+    ...(flow.placeMs !== undefined && { placeMs: flow.placeMs }),
     ...(flow.isMade && { isMade: true }),
     ...(flow.tracks && { tracks: flow.tracks }),
     ...(flow.lastLine && { lastLine: flow.lastLine }),

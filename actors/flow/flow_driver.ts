@@ -121,7 +121,7 @@ export class FlowDriver {
       case "make":
         return this.options.upfront.make(snapshot);
       case "release":
-        return this.options.upfront.release(snapshot.id, effect.jobs);
+        return this.options.upfront.release(snapshot.id, effect.jobs, effect.place);
       case "notify-schedule":
         return this.options.notifySchedule(effect.scheduleId, snapshot.id);
       case "check-late":
@@ -192,7 +192,7 @@ export class FlowDriver {
       kind: "looked",
       run,
       ...(resumes && { resumes }),
-      ends: [{ node: only.node, end }],
+      ends: [{ node: only.node, end, ...(job.place && { placeMs: job.place.atMs }) }],
       gathered,
     };
   }
@@ -263,10 +263,10 @@ class JobsReader {
       const page = jobs.slice(at, at += this.#pace.count);
       const seen = await this.#read(page.map(([, id]) => id));
       page.forEach(([node], place) => {
-        const { end, absent } = seen[place]!;
+        const { end, absent, placeMs } = seen[place]!;
         if (absent !== undefined) {
           ends.push({ node, end: "gone", ...(absent === "taken" && { taken: true }) });
-        } else if (end) ends.push({ node, end });
+        } else if (end) ends.push({ node, end, ...(placeMs !== undefined && { placeMs }) });
       });
     }
     return ends;
@@ -333,6 +333,7 @@ interface JobRemains {
   readonly absent?: "gone" | "taken";
   readonly result: string | null;
   readonly error: ParentOutcome["error"];
+  readonly placeMs?: number | undefined;
 }
 
 const NOTHING = { result: null, error: null } as const;
@@ -350,7 +351,12 @@ function leftBy(
 
 function remainsOf(job: JobState): JobRemains {
   const end = JOB_ENDS[job.state] ?? null;
-  return { end, error: job.error, result: end === "c" ? job.result : null };
+  return {
+    end,
+    error: job.error,
+    result: end === "c" ? job.result : null,
+    placeMs: job.place?.atMs,
+  };
 }
 
 /** A purged job leaves its row for a moment. */

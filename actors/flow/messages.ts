@@ -3,6 +3,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
+import type { Place } from "../job/state.ts";
 import type { FlowStateName, JobEnd, NodeEnd, RetryTime } from "./state.ts";
 
 /** The messages that a flow actor handles. */
@@ -56,6 +57,8 @@ export interface JobReport {
   readonly version: number;
   /** `detail`: its result or error, as JSON text. `keptToMs`: when it is deleted, or 0. Absent: it has not ended. */
   readonly end?: { readonly status: JobEnd; readonly detail: string; readonly keptToMs: number };
+  /** With an end: as in `FlowState`. */
+  readonly placeMs?: number;
 }
 
 export interface NodeReport extends JobReport {
@@ -90,6 +93,8 @@ export interface JobEnding {
   readonly end: JobEnd | "gone";
   /** The node's id was used by another job before its own could be created. */
   readonly taken?: true;
+  /** As in `FlowState`. */
+  readonly placeMs?: number;
 }
 
 /** A node with its parents' outcomes. */
@@ -123,7 +128,11 @@ export type FlowEffect =
   /** Create the jobs of an upfront flow, and reply with `made`. */
   | { readonly kind: "make" }
   /** Let these run, and reply with `released`. */
-  | { readonly kind: "release"; readonly jobs: readonly Release[] }
+  | {
+    readonly kind: "release";
+    readonly jobs: readonly Release[];
+    readonly place: Place | undefined;
+  }
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
   /** Log that this job was created after a deadline that would have counted from the fire. */

@@ -62,6 +62,8 @@ export interface FlowState {
   readonly late?: true;
   /** One of its jobs was given large results of its parents. */
   readonly hasLarge?: true;
+  /** The time in the place of the job that has ended last, for its later jobs; absent: that had none. */
+  readonly placeMs?: number | undefined;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
   /** It is an upfront flow, and all its jobs exist. */

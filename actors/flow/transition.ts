@@ -23,6 +23,7 @@ import type { AtomicWrites, ReducerContext, Step } from "../../runtime/actor/beh
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { draftCountOf, draftsOfJob } from "../deadline/job_drafts.ts";
+import { placeInFlow } from "../job/kept_place.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
@@ -101,9 +102,10 @@ export class FlowTransition {
   }
 
   /** Takes the known end of an open job (flow.F3), and skips what it forbids to run. */
-  settle({ node, end, taken }: JobEnding): void {
+  settle({ node, end, taken, placeMs }: JobEnding): void {
     if (!this.#isOpen(node)) return;
     if (taken) this.#state = { ...this.#state, taken: [...this.#state.taken ?? [], node] };
+    if (placeMs !== this.#state.placeMs) this.#state = { ...this.#state, placeMs };
     const { state } = this.#state;
     this.#nodes.set(node, end !== "gone" ? end : state === "cancelling" ? "x" : "f");
     this.#nodes.skipBelow([node]);
@@ -142,7 +144,7 @@ export class FlowTransition {
 
   /** Begins another run of all jobs that did not complete. */
   rerun(by: string | undefined): void {
-    const { taken: _, by: __, retryTimes: _times, ...before } = this.#state;
+    const { taken: _, by: __, retryTimes: _times, placeMs: _place, ...before } = this.#state;
     this.#state = {
       ...before,
       state: "running",
@@ -163,7 +165,7 @@ export class FlowTransition {
     });
     if (failed.length === 0) return;
     const { reopened } = aftermathOf(this.before, failed.map(({ node }) => node));
-    const { taken = [], by: _, retryTimes, ...before } = this.#state;
+    const { taken = [], by: _, placeMs: _place, retryTimes, ...before } = this.#state;
     const times = new Map([
       ...Object.entries(retryTimes ?? {}).filter(([node]) => "vr".includes(before.nodes[+node]!)),
       ...failed.flatMap(({ node, terms: { retry = {} } }) =>
@@ -390,7 +392,11 @@ export class FlowTransition {
     const { completedMs, failedMs } = spec.retention;
     const retention = { completedMs: kept(completedMs), failedMs: kept(failedMs) };
     const nowMs = Math.max(this.context.nowMs, this.#state.createdAtMs);
-    return draftsOfJob({ ...spec, retention, flowId: this.#id }, { id, nowMs });
+    const { placeMs = spec.runAtMs, spec: { nodes, callback } } = this.#state;
+    const place = this.settings.jobs.finishStartedFirst
+      ? placeInFlow(placeMs, nodes.length + (callback === null ? 0 : 1))
+      : undefined;
+    return draftsOfJob({ ...spec, retention, flowId: this.#id }, { id, nowMs, place });
   }
 
   /** A first job of a scheduled flow, with deadlines that count from the fire; undefined for any other job. */

@@ -14,6 +14,7 @@ import { settleList } from "./collect/additions.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
+import { lendPlace, movePlace, wakeInPlace } from "./started_first.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
@@ -33,6 +34,8 @@ const STAGES: readonly Stage[] = [
   keepRerunOrder,
   // This follows `keepRerunOrder`, which can mark the job as one to be parked.
   parkOrRelease,
+  // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
+  movePlace,
   // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.
   logSignalWarning,
   warnOfResumedStream,
@@ -55,11 +58,14 @@ const STAGES: readonly Stage[] = [
   logKeyWarning,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,
-  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these three come last.
+  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
   joinOrLeaveKey,
   // A new job needs its key from `passOnKey` to take a place.
   holdBesideItems,
   holdNewJobs,
+  // This follows all stages that make a job's draft anew.
+  lendPlace,
+  wakeInPlace,
 ];
 
 /** Everything that `message` does to the job `stored`. */

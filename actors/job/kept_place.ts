@@ -1,16 +1,23 @@
 /**
- * KeptPlace: a delayed job that, once due, waits in its lane as if it had been due since its creation.
+ * KeptPlace: a due job that waits in its lane as if it had been due earlier. A delayed job with `keepPlace` has the place
+ * of its creation, and a job of work that has begun has the place of that work (started_first.ts).
  *
- * Intuition: a lane is ordered by wake time, so such a job gets its creation as its wake time when it becomes pending.
+ * Intuition: a lane is ordered by wake time, so such a job gets its place as its wake time when it becomes pending.
  * Behind a long backlog, nothing would look at it to make it pending, so its deadline actor tells it that it is due
  * (actors/deadline). Its priority, its key and all limits apply as to any other job.
  * @module
  */
 import type { JobSpec } from "./spec.ts";
-import type { JobState } from "./state.ts";
+import type { JobState, Place } from "./state.ts";
+import { isInStepBackoff } from "./waits/step_backoff.ts";
 
-/** The label of a job whose wake time is its creation, and so says nothing of how long it has been due. */
+/** The label of a job whose wake time is its place, and so says nothing of how long it has been due. */
 export const LABEL_KEPT_PLACE = "place=kept";
+
+/** The starts in its place that a workflow or flow has, together with all its children. */
+export const KEPT_STARTS_MAX = 50;
+/** The longest sleep, or wait for a signal, through which a workflow keeps its place, ms. */
+const KEPT_WAIT_MS_MAX = 60_000;
 
 /** Tells whether the job keeps its place for the time that it waits for, also if it is run early. A retry or a postponement has none. */
 export function keepsPlace({ spec, runAtMs, createdAtMs, startedAtMs }: JobState): boolean {
@@ -18,12 +25,27 @@ export function keepsPlace({ spec, runAtMs, createdAtMs, startedAtMs }: JobState
   return runAtMs === spec.runAtMs || runAtMs < spec.runAtMs && startedAtMs === null;
 }
 
+/** Tells whether a suspended job still has the place of its work if it is woken at `atMs` (place.KP2). */
+export function resumesInPlace(job: JobState, atMs: number): boolean {
+  if (!job.place?.starts || !job.waits?.suspended || isInStepBackoff(job)) return false;
+  return atMs - (job.attempts.at(-1)?.finishedAtMs ?? -Infinity) <= KEPT_WAIT_MS_MAX;
+}
+
 /** `spec` for a retry that gives the job a new time. */
 export function withoutKeptPlace({ keepsPlace: _, ...spec }: JobSpec): JobSpec {
   return spec;
 }
 
-/** Tells whether the job waits in that place now. */
-export function isInKeptPlace(job: JobState): boolean {
-  return job.state === "pending" && keepsPlace(job);
+/** The wake time of a job that waits in a kept place now; null for any other. */
+export function keptPlaceOf(job: JobState): number | null {
+  if (job.state !== "pending") return null;
+  if (keepsPlace(job)) return job.createdAtMs;
+  const { place, runAtMs } = job;
+  return place !== undefined && place.starts > 0 && place.atMs < runAtMs ? place.atMs : null;
+}
+
+/** The place of each job of a flow that has so many; undefined: they are too many to keep one (place.KP1). */
+export function placeInFlow(atMs: number, jobs: number): Place | undefined {
+  const starts = Math.floor(KEPT_STARTS_MAX / jobs);
+  return starts === 0 ? undefined : { atMs, starts };
 }

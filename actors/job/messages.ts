@@ -11,7 +11,7 @@ import type { EmitReport } from "./attempt/chunks.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
-import type { AssignedWorker, JobNews, JobState, JobStateName } from "./state.ts";
+import type { AssignedWorker, JobNews, JobState, JobStateName, Place } from "./state.ts";
 import type { ChildEnd, JobWaits, RepairedItems, UndoneHistory, Vacancy } from "./waits/state.ts";
 
 /** An instance that runs attempts. */
@@ -144,6 +144,8 @@ type JobOrder =
     readonly ends: readonly ChildEnd[];
     /** The time of each end that comes from the outbox. */
     readonly endedAtMs?: readonly number[];
+    /** The place that each of those children has left. */
+    readonly places?: readonly (Place | undefined)[];
   }
   /** The payloads of a fan-out's items from number `created` on; `endsPage`: up to the last one of their page. */
   | {
@@ -269,6 +271,7 @@ type JobOrder =
     readonly kind: "release";
     readonly flow: string;
     readonly isEarly?: true | undefined;
+    readonly place?: Place | undefined;
     readonly tellsKey?: true;
   }
   /** A parent in that upfront flow runs again. `delayMs` is the job's `delay` there. */

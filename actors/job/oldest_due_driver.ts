@@ -3,20 +3,15 @@
  *
  * The front of the due index answers this while few jobs wait. Behind a long backlog, the lanes of the other queues are
  * read one by one. Lanes with keys are too many for that, and a job that waits for its unique key is in no lane: these
- * are found among the jobs that were submitted first. A job that was created after its due time, as in a backfill or
- * an import, has waited since its creation.
+ * are found among the jobs that were submitted first. Kept places say nothing of a job's wait, and may hide the jobs
+ * behind them (kept_due_driver.ts).
  * @module
  */
-import {
-  FIND_LIMIT_MAX,
-  LANE_READS_MAX,
-  LANES_PAGE_MAX,
-  LOAD_IDS_MAX,
-} from "../../runtime/limits.ts";
+import { LANE_READS_MAX, LANES_PAGE_MAX, LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import type { DueEntry, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { decodeJob, JOB_KIND, label, parseTally, queueOfLane } from "./codec.ts";
-import { LABEL_KEPT_PLACE } from "./kept_place.ts";
+import { hasKeptPlace, type KeptDue, waitingSince } from "./kept_due_driver.ts";
 import type { JobStateName } from "./state.ts";
 
 /** Entries that are read of the front of the due index. */
@@ -24,11 +19,11 @@ export const FRONT_MAX = 256;
 /** The jobs of a queue that are compared, of those that were submitted first. */
 const FIRST_JOBS_MAX = 8;
 
-/** A job that was created more than this after its due time is no punctual one, ms. */
-const BELATED_MS = 1_000;
-
 /** The reads that this takes. */
-export type DueReader = Pick<Store, "dueBetween" | "dueInLane" | "lanes" | "find" | "load">;
+export type DueReader = Pick<
+  Store,
+  "dueBetween" | "dueInLane" | "lanes" | "find" | "load" | "labelCounts"
+>;
 
 export interface OldestDueQuery {
   /** Only jobs that were due before this time, ms. */
@@ -37,17 +32,25 @@ export interface OldestDueQuery {
   readonly tallies: ReadonlyMap<string, number>;
   /** Selects the queues that are worth reads of their own. */
   readonly isWanted: (queue: string) => boolean;
+  readonly kept: KeptDue;
 }
 
-/** The due time of each queue's oldest waiting job, ms. Queues without one are left out. */
+export interface OldestDue {
+  /** The due time of each queue's oldest waiting job, ms. Queues without one are left out. */
+  readonly oldest: ReadonlyMap<string, number>;
+  /** In these queues, kept places may hide older jobs that are still stored as scheduled or retrying. */
+  readonly hidden: ReadonlySet<string>;
+}
+
 export async function oldestDue(
   store: DueReader,
-  { untilMs, tallies, isWanted }: OldestDueQuery,
-): Promise<Map<string, number>> {
+  { untilMs, tallies, isWanted, kept }: OldestDueQuery,
+): Promise<OldestDue> {
   const oldest = new Map<string, number>();
   const note = (queue: string | null, dueMs: number): void => {
     if (queue !== null && dueMs < (oldest.get(queue) ?? untilMs)) oldest.set(queue, dueMs);
   };
+  const withKept = new Set<string>();
   /** The earliest entry of each queue. */
   const firsts = new Map<string, DueEntry>();
   const noteEntry = (entry: DueEntry): void => {
@@ -62,21 +65,13 @@ export async function oldestDue(
       anyOf: states.map(label.state),
       order: "oldest",
     } as const;
-    const { snapshots, cursor } = await store.find({ ...query, limit: FIRST_JOBS_MAX });
+    const { snapshots } = await store.find({ ...query, limit: FIRST_JOBS_MAX });
     for (const snapshot of snapshots) note(queue, dueTimeOf(snapshot));
-    if (cursor === null || !snapshots.some(hasKeptPlace)) return;
-    // Jobs in their kept places may have only just become due, and hide the backlog behind them.
-    const more = await store.find({ ...query, limit: FIND_LIMIT_MAX, indexOnly: true });
-    for (const snapshot of more.snapshots) {
-      const { wakeAtMs } = snapshot.index;
-      if (wakeAtMs !== null && !hasKeptPlace(snapshot)) {
-        note(queue, waitingSince(snapshot, wakeAtMs));
-      }
-    }
+    if (snapshots.some(hasKeptPlace)) withKept.add(queue);
   };
   const pending = queuesWith(tallies, ["pending"]).filter(isWanted);
   const planned = queuesWith(tallies, ["scheduled", "retrying"]).filter(isWanted);
-  if (pending.length + planned.length === 0) return oldest;
+  if (pending.length + planned.length === 0) return { oldest, hidden: new Set() };
 
   const span = { fromMs: 0, untilMs, limit: FRONT_MAX };
   const front = await store.dueBetween(span);
@@ -101,15 +96,30 @@ export async function oldestDue(
   const belated: string[] = [];
   const jobs = await loadIndexes(store, [...firsts.values()]);
   [...firsts].forEach(([queue, { wakeAtMs }], at) => {
-    // One in its kept place is among the pending jobs that were submitted first.
-    const sinceMs = hasKeptPlace(jobs[at]) ? Infinity : waitingSince(jobs[at], wakeAtMs);
+    if (hasKeptPlace(jobs[at])) return void withKept.add(queue);
+    const sinceMs = waitingSince(jobs[at], wakeAtMs);
     note(queue, sinceMs);
     // Jobs that have waited longer may stand behind it.
     if (sinceMs > wakeAtMs && planned.includes(queue)) belated.push(queue);
   });
   await inGroups(belated, (queue) => noteFirstJobs(queue, ["scheduled", "retrying"]));
   await inGroups(pending, (queue) => noteFirstJobs(queue, ["pending"]));
-  return oldest;
+
+  const hidden = new Set(front.completeToMs < untilMs ? withKept : []);
+  const entries = front.entries.filter(({ lane }) => withKept.has(queueOfLane(lane) ?? ""));
+  (await loadIndexes(store, entries)).forEach((job, at) => {
+    if (job === undefined || hasKeptPlace(job)) return;
+    const { lane, wakeAtMs } = entries[at]!;
+    const sinceMs = waitingSince(job, wakeAtMs);
+    note(queueOfLane(lane), sinceMs);
+    if (sinceMs === wakeAtMs) hidden.delete(queueOfLane(lane)!);
+  });
+  await inGroups([...withKept].filter(isWanted), async (queue) => {
+    note(queue, await kept.oldestKept(queue));
+    if (!hidden.has(queue)) return;
+    note(queue, await kept.oldestBehind(queue, oldest.get(queue) ?? untilMs));
+  });
+  return { oldest, hidden };
 }
 
 async function loadIndexes(
@@ -122,14 +132,6 @@ async function loadIndexes(
     jobs.push(...await store.load(ids, { indexOnly: true }));
   }
   return jobs;
-}
-
-function hasKeptPlace(job: Snapshot | undefined): boolean {
-  return job?.index.labels.includes(LABEL_KEPT_PLACE) === true;
-}
-
-function waitingSince(job: Snapshot | undefined, dueMs: number): number {
-  return job === undefined || job.createdAtMs - dueMs <= BELATED_MS ? dueMs : job.createdAtMs;
 }
 
 function queuesWith(

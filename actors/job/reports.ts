@@ -7,7 +7,7 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
-import { keepsPlace } from "./kept_place.ts";
+import { keepsPlace, resumesInPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
@@ -89,6 +89,8 @@ export function deadline(
   const nowMs = Math.max(context.nowMs, atMs + 1);
   if (isExpired(job, nowMs)) return expire(job, nowMs);
   const isDue = job.state === "scheduled" && job.runAtMs < nowMs && !waitsForOthers(job);
-  if (isDue && keepsPlace(job)) return transitionTo(job, { state: "pending" }, { nowMs });
+  if (isDue && (keepsPlace(job) || resumesInPlace(job, job.runAtMs))) {
+    return transitionTo(job, { state: "pending" }, { nowMs });
+  }
   return withBreaches(job, nowMs) === job ? unchanged(job) : transitionTo(job, {}, { nowMs });
 }

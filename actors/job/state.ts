@@ -75,6 +75,14 @@ export interface UpfrontState {
   readonly delayMs?: number;
 }
 
+/** Where the work that a job belongs to stands in its queues (started_first.ts). */
+export interface Place {
+  /** The job waits as if it had been due since then, ms. */
+  readonly atMs: number;
+  /** How often the job, and those that it lends some to, may still start from there. */
+  readonly starts: number;
+}
+
 /** A job: its immutable spec and all that changes. */
 export interface JobState {
   readonly spec: JobSpec;
@@ -115,6 +123,8 @@ export interface JobState {
     readonly watchedToMs?: number;
   };
   readonly upfront?: UpfrontState;
+  /** Absent: it waits by its own due time. */
+  readonly place?: Place;
   /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
   readonly afterParentsMs?: number | undefined;
   /** The jobs that wait so for this one's next end. */

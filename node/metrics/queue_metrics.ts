@@ -26,7 +26,7 @@ import { sharedReading } from "./shared_reading.ts";
 export interface QueueMetricsOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly store: DueReader & Pick<Store, "tallies" | "labelCounts">;
+  readonly store: DueReader & Pick<Store, "tallies">;
   readonly registry: JobSeriesRegistry;
   /** Alerts leave out paused queues, so a cooldown, which jobs can renew for ever, must not count. */
   readonly isPaused: (queue: string) => boolean;

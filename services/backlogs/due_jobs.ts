@@ -3,6 +3,7 @@
  * @module
  */
 import { parseTally } from "../../actors/job/codec.ts";
+import { KeptDue } from "../../actors/job/kept_due_driver.ts";
 import { type DueReader, inGroups, oldestDue } from "../../actors/job/oldest_due_driver.ts";
 import type { JobStateName } from "../../actors/job/state.ts";
 import { deadline } from "../../runtime/async.ts";
@@ -41,13 +42,20 @@ interface DueJobsDeps {
   readonly isOrdered: (queue: string) => boolean;
 }
 
-const NONE: Overdue = { agesMs: [], oldestMs: Infinity, isPartial: false };
+const NONE: Overdue = {
+  agesMs: [],
+  oldestMs: Infinity,
+  oldestIndexedMs: Infinity,
+  isPartial: false,
+};
 
 export class DueJobs {
   readonly #overdue: OverdueCounter;
+  readonly #kept: KeptDue;
 
   constructor(private readonly deps: DueJobsDeps) {
     this.#overdue = new OverdueCounter(deps.store, deps.clock);
+    this.#kept = new KeptDue(deps.store);
   }
 
   /** For every queue that has jobs. Rejects with the faults of the store. */
@@ -55,12 +63,18 @@ export class DueJobs {
     const { store, isOrdered, clock } = this.deps;
     const { tallies, nowMs, isWanted, patienceMs = Infinity } = query;
     const untilMs = clock.monotonicMs() + patienceMs;
-    const oldest = await oldestDue(store, { untilMs: nowMs, tallies, isWanted });
+    const { oldest, hidden } = await oldestDue(store, {
+      untilMs: nowMs,
+      tallies,
+      isWanted,
+      kept: this.#kept,
+    });
     const due = new Map<string, Due>();
     await inGroups([...statesByQueue(tallies)], async ([queue, states]) => {
       const indexedMs = oldest.get(queue) ?? nowMs;
       // Jobs that wait for their turn aren't in the due index, so such a queue may only seem to keep up.
-      const isCounted = isWanted(queue) && (nowMs - indexedMs >= BEHIND_MS || isOrdered(queue));
+      const mayBeOlder = isOrdered(queue) || hidden.has(queue);
+      const isCounted = isWanted(queue) && (nowMs - indexedMs >= BEHIND_MS || mayBeOlder);
       const overdue = await Promise.all(
         (isCounted ? ["scheduled", "retrying"] as const : []).map((state) =>
           this.#overdueIn(queue, { state, stored: states[state] ?? 0, untilMs })
@@ -70,7 +84,11 @@ export class DueJobs {
       due.set(queue, {
         states,
         count: (states.pending ?? 0) + agesMs.length,
-        oldestMs: Math.min(indexedMs, ...overdue.map((one) => one.oldestMs)),
+        oldestMs: Math.min(
+          indexedMs,
+          ...overdue.map((one) => one.oldestMs),
+          ...hidden.has(queue) ? overdue.map((one) => one.oldestIndexedMs) : [],
+        ),
         agesMs,
         isPartial: overdue.some((one) => one.isPartial),
       });

@@ -27,6 +27,8 @@ export interface Overdue {
   readonly agesMs: readonly number[];
   /** When the oldest of those that wait for their turn was due; Infinity: there is none. */
   readonly oldestMs: number;
+  /** The same for the others, which are in the due index. */
+  readonly oldestIndexedMs: number;
   /** There may be more. */
   readonly isPartial: boolean;
 }
@@ -80,6 +82,7 @@ export class OverdueCounter {
     const nowMs = this.clock.wallMs();
     const agesMs: number[] = [];
     let oldestMs = Infinity;
+    let oldestIndexedMs = Infinity;
     let isPartial = false;
     let query: FindQuery = {
       kind: JOB_KIND,
@@ -90,8 +93,10 @@ export class OverdueCounter {
     };
     do {
       const { snapshots, cursor } = await this.store.find(query);
-      for (const { index: { wakeAtMs } } of snapshots) {
-        if (wakeAtMs !== null && wakeAtMs <= nowMs) agesMs.push(nowMs - wakeAtMs);
+      for (const { index: { wakeAtMs }, createdAtMs } of snapshots) {
+        if (wakeAtMs === null || wakeAtMs > nowMs) continue;
+        agesMs.push(nowMs - wakeAtMs);
+        oldestIndexedMs = Math.min(oldestIndexedMs, Math.max(wakeAtMs, createdAtMs));
       }
       const held = snapshots.filter(({ index }) =>
         withHeld && index.wakeAtMs === null && hasKey(index.lane)
@@ -103,10 +108,10 @@ export class OverdueCounter {
         agesMs.push(nowMs - dueMs);
         oldestMs = Math.min(oldestMs, dueMs);
       }
-      if (cursor === null) return { agesMs, oldestMs, isPartial };
+      if (cursor === null) return { agesMs, oldestMs, oldestIndexedMs, isPartial };
       query = { ...query, cursor };
     } while (this.clock.monotonicMs() < untilMs);
-    return { agesMs, oldestMs, isPartial: true };
+    return { agesMs, oldestMs, oldestIndexedMs, isPartial: true };
   }
 
   /** When those of these jobs that wait for their turn are due. */

@@ -22,7 +22,7 @@ import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import { isOpen } from "../../actors/job/collect/list.ts";
 import { declaresRequireKey } from "../../actors/job/default_options.ts";
-import { isInKeptPlace } from "../../actors/job/kept_place.ts";
+import { keepsPlace } from "../../actors/job/kept_place.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { relayTaskOf } from "../../actors/job/submitting/relay.ts";
@@ -377,7 +377,10 @@ const TABLE = {
     title: "keepPlace",
     job: ({ keepsPlace }) => keepsPlace === true,
     // Older nodes would count its delay as the age of its queue's backlog.
-    passing: { job: isInKeptPlace, advice: "let these jobs start" },
+    passing: {
+      job: (job) => job.state === "pending" && keepsPlace(job),
+      advice: "let these jobs start",
+    },
   },
   "purged-receipts": { since: "0.10.0", title: "deleting the receipts of a purged list" },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },

@@ -178,7 +178,11 @@ export class SimProcess {
       permitGatesMax: options.permitGatesMax,
       settings: {
         ...PLAIN_SETTINGS,
-        jobs: { progressResetsPostponements: true, dropRemovedRetry: true },
+        jobs: {
+          progressResetsPostponements: true,
+          dropRemovedRetry: true,
+          finishStartedFirst: true,
+        },
         guessesProgress: true,
         schedules: { flowDeadlinesFromFire: true },
         workers: {

@@ -89,6 +89,26 @@ Deno.test("jobs in their kept places don't hide the age of the backlog behind th
   assert.equal(Math.round(only(queues).oldestAgeMs! / 1_000), 320);
 });
 
+const HIDDEN: Record<string, Json> = {
+  "a pending job": {},
+  "a delayed job": { delay: "1ms" },
+  "a job with a key": { concurrencyKey: "a" },
+  "a job in a later kept place": { delay: "1ms", keepPlace: true },
+};
+
+for (const [name, job] of Object.entries(HIDDEN)) {
+  Deno.test(`many kept places don't hide the age of ${name}`, async () => {
+    const { ask, pass, submit } = await nodeWith({ paused: true });
+    for (let lists = 0; lists < 4; lists++) await submit({ ...KEPT, delay: "40s" }, 400);
+    await submit(job);
+    for (const [ms, ageS] of [[25_000, 25], [30_000, 55], [5_000, 60]] as const) {
+      await pass(ms);
+      const { queues } = await ask<{ queues: Backlog[] }>("GET /backlogs");
+      assert.equal(Math.round(only(queues).oldestAgeMs! / 1_000), ageS);
+    }
+  });
+}
+
 Deno.test("a job that is run early keeps its place", async () => {
   const { ask, submit, next } = await nodeWith();
   await submit({ ...KEPT, id: "kept", delay: "1h" });

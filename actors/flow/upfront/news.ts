@@ -69,7 +69,7 @@ export function itemsOfNews({ report, to }: FlowNews): OutboxItem<NodeReport>[] 
 }
 
 export function reportOf(
-  { state, finishedAtMs, result, error, spec: { retention } }: JobState,
+  { state, finishedAtMs, result, error, place, spec: { retention } }: JobState,
   { id: jobId, version }: { readonly id: ActorId; readonly version: number },
 ): JobReport {
   if (finishedAtMs === null) return { jobId, version };
@@ -79,7 +79,12 @@ export function reportOf(
     ? result
     : JSON.stringify(error && { name: error.name, message: error.message });
   const keptToMs = keptMs === 0 ? PURGED_MS : finishedAtMs + keptMs;
-  return { jobId, version, end: { status, detail, keptToMs } };
+  return {
+    jobId,
+    version,
+    end: { status, detail, keptToMs },
+    ...(place && { placeMs: place.atMs }),
+  };
 }
 
 /** A job that is deleted before its end counts as cancelled. */

@@ -14,6 +14,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { placeInFlow } from "../../job/kept_place.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { encodeFlowBody } from "../codec.ts";
 import { Graph } from "../graph.ts";
@@ -97,10 +98,12 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
   const nodes = new Statuses(flow.nodes, graph);
   const tracks = { ...flow.tracks };
   const outcomes = new NewOutcomes(flow, reports.length);
-  for (const { node, jobId, version, waits, end } of reports) {
+  let { placeMs } = flow;
+  for (const { node, jobId, version, waits, end, ...report } of reports) {
     const last = tracks[node] && decodeTrack(tracks[node]);
     if (spec.jobIds![node] !== jobId || last && version <= last.version) continue; // (upfront.F3)
     if (flow.taken?.includes(node)) continue; // It is for an earlier flow with this id.
+    placeMs = report.placeMs;
     let line = NO_LINE;
     if (end && end.detail !== "null" && keepsOutcome(flow, node)) { // (upfront.E1)
       // A purge repeats the end. In a single change, the job can't have run again.
@@ -112,7 +115,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
     tracks[node] = encodeTrack({ version, line, keptToMs: keepsFlow ? end?.keptToMs : undefined });
   }
   const { totals, carries } = outcomes;
-  const step = advance({ ...flow, nodes: nodes.text, tracks, ...totals }, { nowMs });
+  const step = advance({ ...flow, nodes: nodes.text, tracks, placeMs, ...totals }, { nowMs });
   return carries === undefined ? step : { ...step, carries };
 }
 
@@ -145,7 +148,13 @@ function advance(
   } else if (!isCancelling) {
     const jobs = releasesOf(flow, { repeats });
     for (const { node } of jobs) nodes.set(node, NODE.releasing);
-    if (jobs.length > 0) effects.push({ kind: "release", jobs });
+    if (jobs.length > 0) {
+      effects.push({
+        kind: "release",
+        jobs,
+        place: placeInFlow(flow.placeMs ?? nowMs, flow.nodes.length),
+      });
+    }
   } else if (repeats) {
     const jobIds = flow.spec.jobIds!.filter((_, node) => !isSettled(nodes.at(node)));
     effects.push({ kind: "cancel", jobIds, ...(flow.by !== undefined && { by: flow.by }) });

@@ -14,6 +14,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { decodeJob, draftOfState, JOB_KIND, newJob, PURGED_EXPIRE_AT_MS } from "../../job/codec.ts";
 import type { JobMessage, JobReply } from "../../job/messages.ts";
+import type { Place } from "../../job/state.ts";
 import { parked } from "../../job/upfront.ts";
 import { joinKeys } from "../../order/join_driver.ts";
 import type { OutboxRoute } from "../../outbox/outbox.ts";
@@ -52,8 +53,8 @@ export class UpfrontDriver {
     this.#make(snapshot).catch(reportIfBug).finally(() => this.#making.delete(snapshot.id));
   }
 
-  release(flow: ActorId, jobs: readonly Release[]): void {
-    this.#release(flow, jobs).catch(reportIfBug);
+  release(flow: ActorId, jobs: readonly Release[], place: Place | undefined): void {
+    this.#release(flow, jobs, place).catch(reportIfBug);
   }
 
   async #make(snapshot: Snapshot): Promise<void> {
@@ -114,13 +115,17 @@ export class UpfrontDriver {
     throw new Fault("flow.make", "unavailable", { message: `${jobId} is still being deleted` });
   }
 
-  async #release(flowId: ActorId, jobs: readonly Release[]): Promise<void> {
+  async #release(
+    flowId: ActorId,
+    jobs: readonly Release[],
+    place: Place | undefined,
+  ): Promise<void> {
     const flow = flowIdOf(flowId);
     for (let at = 0; at < jobs.length; at += JOBS_AT_ONCE) {
       const some = jobs.slice(at, at + JOBS_AT_ONCE);
       const answers = await Promise.all(
         some.map(({ jobId, isEarly }) =>
-          this.#ask(jobId, { kind: "release", flow, isEarly, tellsKey: true })
+          this.#ask(jobId, { kind: "release", flow, isEarly, place, tellsKey: true })
         ),
       );
       const released = answers.flatMap((answer) => answer?.snapshot ?? []);

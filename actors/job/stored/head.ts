@@ -18,6 +18,7 @@ import type {
   AttemptRecord,
   JobState,
   JobStateName,
+  Place,
   RunningAttempt,
   ServiceLevel,
   UpfrontState,
@@ -58,7 +59,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
- * S its stream (stream/state.ts) · V version of its last event.
+ * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts].
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -117,6 +118,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
   if (job.eventVersion !== undefined) notes.V = job.eventVersion;
+  if (job.place !== undefined) notes.K = [job.place.atMs - birthMs, job.place.starts];
   if (firstStartedAtMs !== undefined) {
     notes.g = firstStartedAtMs === null ? null : firstStartedAtMs - birthMs;
   }
@@ -209,6 +211,9 @@ export function decodeHead(
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
   if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
   if (annotations.raw("V") !== undefined) job.eventVersion = annotations.number("V", 0);
+  if (annotations.raw("K") !== undefined) {
+    job.place = decodePlace(annotations.list("K"), createdAtMs);
+  }
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   if (annotations.raw("u") !== undefined) {
@@ -220,6 +225,13 @@ export function decodeHead(
 function decodeTail([lines, storedChars]: readonly unknown[]): JobState["tail"] {
   if (typeof lines === "number" && typeof storedChars === "number") return { lines, storedChars };
   throw corrupt(WHAT, 'field "T" is not the tail of a list');
+}
+
+function decodePlace([afterMs, starts]: readonly unknown[], birthMs: number): Place {
+  if (typeof afterMs === "number" && typeof starts === "number") {
+    return { atMs: birthMs + afterMs, starts };
+  }
+  throw corrupt(WHAT, 'annotation "K" is not a place');
 }
 
 function decodeUpfront(value: unknown): UpfrontState {

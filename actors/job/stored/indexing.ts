@@ -17,7 +17,7 @@ import {
 import { laterTagsOf } from "../collect/later_tags.ts";
 import { isOpen } from "../collect/list.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
-import { isInKeptPlace, LABEL_KEPT_PLACE } from "../kept_place.ts";
+import { keptPlaceOf, LABEL_KEPT_PLACE } from "../kept_place.ts";
 import { controlKindOfQueue, isCommandName, isRemoteControl } from "../../queue/own_traffic.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
@@ -47,6 +47,9 @@ export const HELD_LABELS = "#held=";
 /** The same for jobs that wait for a retry. */
 export const RETRYING_LABELS = "#retrying=";
 
+/** The unit of the time in {@link label.keptDue}, ms. Jobs that share a label cost the store less. */
+export const KEPT_DUE_TICK_MS = 100;
+
 /** The labels of jobs; values may be any text. */
 export const label = {
   state: (state: JobStateName): string => `state=${state}`,
@@ -60,6 +63,8 @@ export const label = {
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   /** Counts the attempts of remote workers for which a node holds permits. */
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
+  /** Followed by the time at which a job in a kept place became due, so that the labels of a queue sort by it. */
+  keptDue: (queue: string) => `#kept=${queue} ` as const,
   failure: (id: string) => `${groupLabelsOf(id)}${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
@@ -357,7 +362,7 @@ function wakeAtMs(job: JobState): number | null {
   if (job.runAtMs === NEVER_MS) return null;
   const waits = job.state === "pending" || job.state === "scheduled" || job.state === "retrying";
   if (!waits || waitsForOthers(job)) return null;
-  return isInKeptPlace(job) ? job.createdAtMs : job.runAtMs;
+  return keptPlaceOf(job) ?? job.runAtMs;
 }
 
 function expireAtMs(job: JobState): number | null {
@@ -384,7 +389,10 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));
   if (largeInputChars(spec) + largeChars(job.result) > 0) labels.push(LARGE_LABEL);
   if (job.tail !== undefined) labels.push(LABEL_TAIL);
-  if (isInKeptPlace(job)) labels.push(LABEL_KEPT_PLACE);
+  if (keptPlaceOf(job) !== null) {
+    const tick = Math.ceil(Math.max(job.runAtMs, job.createdAtMs) / KEPT_DUE_TICK_MS);
+    labels.push(LABEL_KEPT_PLACE, label.keptDue(spec.queue) + String(tick).padStart(13, "0"));
+  }
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
   const failure = failureOf(job);
   if (failure !== null) {

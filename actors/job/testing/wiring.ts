@@ -22,7 +22,7 @@ export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
 
 /** The settings of a node without a `cluster.json`. */
 export const PLAIN_SETTINGS: NodeSettings = {
-  jobs: { dropRemovedRetry: false, progressResetsPostponements: false },
+  jobs: { dropRemovedRetry: false, finishStartedFirst: false, progressResetsPostponements: false },
   guessesProgress: false,
   inherit: { ordered: true, retry: false },
   schedules: { flowDeadlinesFromFire: false },

@@ -19,7 +19,7 @@ import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
-import { type JobState, LOG_STREAM } from "../state.ts";
+import { type JobState, LOG_STREAM, type Place } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
@@ -35,7 +35,11 @@ export interface ChildRetry {
 
 /** The content of an entry. */
 export interface ChildNews {
-  readonly ended?: { readonly parent: ActorId; readonly end: ChildEnd } | undefined;
+  readonly ended?: {
+    readonly parent: ActorId;
+    readonly end: ChildEnd;
+    readonly place?: Place | undefined;
+  } | undefined;
   /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
@@ -87,7 +91,9 @@ export function withChildNews(
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
-    else if (parent !== undefined) news = { ...news, ended: { parent, end: endOf(id, job) } }; // (waits.W10)
+    else if (parent !== undefined) {
+      news = { ...news, ended: { parent, end: endOf(id, job), place: job.place } }; // (waits.W10)
+    }
   } else if (job.run !== before.run && waits?.fromStep === undefined) {
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(before.waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)

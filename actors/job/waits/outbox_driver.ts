@@ -16,7 +16,7 @@ import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { JOB_KIND } from "../codec.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import { ownJob } from "../ownership.ts";
-import type { JobState } from "../state.ts";
+import type { JobState, Place } from "../state.ts";
 import {
   attachedChildrenOf,
   BY_PARENT,
@@ -37,7 +37,12 @@ import { readUndo } from "./undo_driver.ts";
 
 /** What one job is told. */
 type Item =
-  | { readonly kind: "ended"; readonly end: ChildEnd; readonly atMs: number }
+  | {
+    readonly kind: "ended";
+    readonly end: ChildEnd;
+    readonly atMs: number;
+    readonly place: Place | undefined;
+  }
   | { readonly kind: "fill" | "cancel" | "check" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -76,8 +81,11 @@ export class ChildNewsDriver {
     }
     const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
     const endedAtMs = items.flatMap((item) => item.kind === "ended" ? item.atMs : []);
+    const places = items.flatMap((item) => item.kind === "ended" ? [item.place] : []);
     const mustFill = items.some(({ kind }) => kind === "fill");
-    if (ends.length > 0 || mustFill) await this.#tellParent(id, ends, { mustFill, endedAtMs });
+    if (ends.length > 0 || mustFill) {
+      await this.#tellParent(id, ends, { mustFill, endedAtMs, places });
+    }
   }
 
   async #drop(id: ActorId, streams: readonly string[]): Promise<void> {
@@ -134,17 +142,21 @@ export class ChildNewsDriver {
   async #tellParent(
     id: ActorId,
     ends: readonly ChildEnd[],
-    { mustFill = false, endedAtMs = [] as readonly number[] } = {},
+    {
+      mustFill = false,
+      endedAtMs = [] as readonly number[],
+      places = [] as readonly (Place | undefined)[],
+    } = {},
   ): Promise<void> {
     const ask = async (message: JobMessage) => {
       const reply = await this.#send(id, message);
       return reply?.kind === "done" ? reply.children : undefined;
     };
-    let next = await ask({ kind: "children-ended", ends, endedAtMs });
+    let next = await ask({ kind: "children-ended", ends, endedAtMs, places });
     await Promise.all(
       (next?.toRetry ?? []).map((child) => this.#retry(actorId(child), { parent: id })),
     );
-    while (next?.again) next = await ask({ kind: "children-ended", ends, endedAtMs });
+    while (next?.again) next = await ask({ kind: "children-ended", ends, endedAtMs, places });
     if (next?.undoes) await this.#undoNext(id);
     while (next?.vacancy) {
       const items = await this.#nextItems(id, next.vacancy);
@@ -234,7 +246,12 @@ function itemsOf(
   }
   // A check reads results of any size.
   for (const to of check) items.push({ to, item: { kind: "check" }, isLarge: true });
-  if (ended) items.push({ to: ended.parent, item: { kind: "ended", end: ended.end, atMs } });
+  if (ended) {
+    items.push({
+      to: ended.parent,
+      item: { kind: "ended", end: ended.end, atMs, place: ended.place },
+    });
+  }
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });

@@ -1,0 +1,128 @@
+/**
+ * StartedFirst: with `jobs.finishStartedFirst`, the jobs of a workflow or flow keep the place of its first job.
+ *
+ * Intuition: a place is a time and a number of starts. A parent lends each child a share of its starts, and the child
+ * returns the rest with its end, together with its time. So no counter is shared, and the jobs of a tree of any shape
+ * can't use more starts than its root had. Each start moves the time forward in the lane by a millisecond: of work that
+ * came together, that which has got furthest goes first. design/started-first.md has the reasons.
+ *
+ * Invariants: place.KP1. The jobs of a workflow or flow start in its place at most `KEPT_STARTS_MAX` times together.
+ * place.KP2. After a delay, a retry, a postponement or a wait longer than `KEPT_WAIT_MS_MAX`, the work has the place of
+ * the moment at which it became due again. place.KP3. A job that has continued as new has no place.
+ * Not here: how a place becomes a wake time (kept_place.ts).
+ * @module
+ */
+import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { draftOfDeadline } from "../deadline/behaviour.ts";
+import { isBlockedBy } from "./blockers.ts";
+import { decodeJob, encodeJob, JOB_KIND } from "./codec.ts";
+import { keepsPlace, KEPT_STARTS_MAX, resumesInPlace } from "./kept_place.ts";
+import type { JobMessage } from "./messages.ts";
+import { SPEC_DEFAULTS } from "./spec.ts";
+import type { JobState, Place } from "./state.ts";
+import { type JobChange, type JobStep, withInserts, withState } from "./step.ts";
+import { isChildId, itemIndexOf } from "./submitting/child_ids.ts";
+import type { JobTerms } from "./terms.ts";
+
+/** Gives the job the place that follows from its change. A node without the setting takes it away. */
+export function movePlace(step: JobStep, change: JobChange, { settings }: JobTerms): JobStep {
+  const job = step.state;
+  const place = settings.jobs.finishStartedFirst ? placeAfter(job, change) : undefined;
+  if (place === job.place) return step;
+  const { place: _, ...rest } = job;
+  return withState(step, place === undefined ? rest : { ...rest, place });
+}
+
+function placeAfter(job: JobState, change: JobChange): Place | undefined {
+  const { before, message, context: { nowMs } } = change;
+  const isRunAgain = before.finishedAtMs !== null && job.finishedAtMs === null;
+  if (isRunAgain || job.purged || job.waits?.continuedAtMs !== undefined) return undefined; // (place.KP3)
+  if (message.kind === "release" && message.place && isBlockedBy(before, "parents")) {
+    return { ...message.place, ...(job.place && { starts: job.place.starts }) }; // (place.KP1)
+  }
+  let { place } = job;
+  if (place === undefined) return firstPlaceOf(job, change);
+  if (message.kind === "children-ended" && message.ends.length > 0) {
+    return afterChildren(place, message, { before, job, nowMs });
+  }
+  const dueMs = Math.min(before.runAtMs, nowMs);
+  if (isPaused(before) && !isPaused(job) && !resumesInPlace(before, dueMs)) {
+    place = { ...place, atMs: Math.max(place.atMs, dueMs) }; // (place.KP2)
+  }
+  if (before.running !== null || job.running === null) return place;
+  const atMs = place.starts > 0 ? place.atMs : before.runAtMs;
+  return { atMs: atMs - 1, starts: Math.max(0, place.starts - 1) };
+}
+
+/** A job that nothing has called becomes a workflow with its first wait or undo. Its start has been its first. */
+function firstPlaceOf(job: JobState, { before, context }: JobChange): Place | undefined {
+  if (job.waits === undefined || before.running === null) return undefined;
+  if (isChildId(context.id) || job.spec.flowId !== undefined || job.upfront) return undefined;
+  const atMs = keepsPlace(before) ? job.createdAtMs : before.runAtMs;
+  return { atMs: atMs - 1, starts: KEPT_STARTS_MAX - 1 };
+}
+
+/** The parent goes on from the place of the child that has ended last, or from now if that had none. */
+function afterChildren(
+  place: Place,
+  { ends, places = [] }: Extract<JobMessage, { kind: "children-ended" }>,
+  { before, job, nowMs }: { before: JobState; job: JobState; nowMs: number },
+): Place {
+  let { atMs, starts } = place;
+  ends.forEach(({ jobId }, at) => {
+    // News may come twice.
+    if (!awaits(before, jobId) || awaits(job, jobId)) return;
+    atMs = places[at]?.atMs ?? nowMs;
+    starts += places[at]?.starts ?? 0;
+  });
+  return { atMs, starts };
+}
+
+function awaits({ waits }: JobState, id: string): boolean {
+  if (waits?.undos?.some(({ jobId, state }) => jobId === id && state === "running")) return true;
+  return waits !== undefined &&
+    waits.open.some(({ child, fanOut }) =>
+      fanOut === undefined ? child === id : fanOut.active.includes(itemIndexOf(id, child!) ?? -1)
+    );
+}
+
+function isPaused({ state }: JobState): boolean {
+  return state === "scheduled" || state === "retrying";
+}
+
+/** Lends the children and undos that this commit creates an equal share of the job's starts (place.KP1). */
+export function lendPlace(step: JobStep): JobStep {
+  const { state: job, carries } = step;
+  const { place, waits } = job;
+  if (!place?.starts || waits === undefined || carries?.inserts === undefined) return step;
+  const isChild = ({ kind, id }: Omit<Draft, "shard">) => kind === JOB_KIND && awaits(job, id);
+  const children = carries.inserts.filter(isChild);
+  const toCome = waits.open.reduce(
+    (sum, { fanOut }) => sum + (fanOut ? fanOut.total - fanOut.created : 0),
+    0,
+  );
+  // One share stays with the job.
+  const starts = Math.floor(place.starts / (children.length + toCome + 1));
+  if (starts === 0 || children.length === 0) return step;
+  const lent = { atMs: place.atMs, starts };
+  const inserts = carries.inserts.map((draft) =>
+    children.includes(draft)
+      ? { ...draft, ...encodeJob({ ...decodeJob(draft as Snapshot), place: lent }) }
+      : draft
+  );
+  const left = { ...place, starts: place.starts - starts * children.length };
+  return withState({ ...step, carries: { ...carries, inserts } }, { ...job, place: left });
+}
+
+/** Adds the deadline that brings a job back to its place after a short sleep. */
+export function wakeInPlace(step: JobStep, { before, context }: JobChange): JobStep {
+  const job = step.state;
+  if (before.running === null || !resumesInPlace(job, job.runAtMs)) return step;
+  // Without it, the job is still woken when its own time gets near the front of its lane.
+  if ((step.carries?.inserts?.length ?? 0) >= ATOMIC_INSERTS_MAX) return step;
+  const { payload } = job.spec;
+  const time = { sla: SPEC_DEFAULTS.sla, payload, runAtMs: job.runAtMs, keepsPlace: true } as const;
+  const deadline = draftOfDeadline(time, context);
+  return deadline === undefined ? step : withInserts(step, [deadline]);
+}
