@@ -84,7 +84,7 @@ const TELL_MS_MAX = 600;
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { config } = options;
   const calendars = readCalendars(config);
-  const front = new StartupResponder(config.node.id);
+  const front = new StartupResponder(config.node.id, systemClock);
   const served = listen(front, options);
   const undo: (() => unknown)[] = [() => served.stop()];
   /** The result of a step; if it fails, everything that was opened before it is closed. */

@@ -89,7 +89,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     historyRoute(services.history),
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
-    ...operationRoutes(services),
+    ...operationRoutes(services, clock),
     limitsRoute(valueBytesMax, () => parts.versions.allows("large-values")),
     ...workerRoutes({
       workers: services.workers,
@@ -157,7 +157,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
     streamRoute({ clock, streams }),
-    ...queueRoutes(pausesOf(services, parts.clock), parts.configuredQueue),
+    ...queueRoutes(pausesOf(services, clock), parts.configuredQueue),
   ];
 }
 

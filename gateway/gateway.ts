@@ -62,10 +62,11 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const memory = { budget: options.memory, deadlines: bodyDeadlines };
   const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
   const app: Hono = options.api === false
-    ? mount(healthRoutes(services.node), { ...common, hint: NO_API })
+    ? mount(healthRoutes(services.node, clock), { ...common, hint: NO_API })
     : mount(apiRoutes(services, { ...options, ...parts }), { ...common, hint: SEE_DOCS });
   const { hosts, names } = options;
-  const policy = createRequestPolicy({ hosts, names, requestsMax: limits.requestsMax, lifecycle });
+  const { requestsMax } = limits;
+  const policy = createRequestPolicy({ hosts, names, requestsMax, lifecycle, clock });
   return {
     fetch: guarded(app, { policy, lifecycle, unexpected }),
     refuseWork: () => lifecycle.stop(),

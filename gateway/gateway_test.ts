@@ -47,6 +47,22 @@ Deno.test("Gateway refuses what a browser sends for another site", async () => {
   }
 });
 
+Deno.test("Gateway refuses a write that arrives after its Arrive-By (http.AB1)", async () => {
+  const { ask, jobs, clock } = setup();
+  const nodeMs = Number((await ask("GET /readyz")).headers.get("node-time"));
+  assert.equal(nodeMs, clock.wallMs());
+  const by = (time: unknown) => ({ headers: { "arrive-by": String(time) } });
+  const body = { name: "mail" };
+  for (const request of ["POST /job", "PUT /queue/q", "DELETE /schedule/s"]) {
+    const { status, json } = await ask(request, { body, ...by(nodeMs - 1) });
+    assert.deepEqual([status, json.type], [503, "urn:orrery:problem:late-request"], request);
+  }
+  assert.equal((await ask("POST /job", { body, ...by("soon") })).status, 400);
+  assert.equal(jobs.records.size, 0);
+  assert.equal((await ask("GET /jobs", by(nodeMs - 1))).status, 200);
+  assert.equal((await ask("POST /job", { body, ...by(nodeMs) })).status, 202);
+});
+
 Deno.test("Gateway serves only the host names that it was given", async () => {
   const { gateway } = setup({ hosts: ["127.0.0.1", "[::1]"] });
   const status = async (url: string) => (await gateway.fetch(new Request(url))).status;

@@ -12,9 +12,11 @@
  * open internet belongs behind a proxy.
  * @module
  */
+import type { Clock } from "../runtime/clock.ts";
 import type { KeyPair } from "../runtime/files/credentials_driver.ts";
 import { ReopeningServer } from "../runtime/http/reopening_server_driver.ts";
 import type { Gateway } from "./gateway.ts";
+import { nodeTimeHeader } from "./http/arrive_by.ts";
 import type { Connection } from "./http/connection.ts";
 import { Problem, problemResponse } from "./http/problem.ts";
 import { responseOf } from "./http/reply.ts";
@@ -134,12 +136,14 @@ function listen(
 /** Stands where the gateway will be. */
 export class StartupResponder implements Pick<Gateway, "fetch" | "stop"> {
   readonly #node: string;
+  readonly #clock: Clock;
   #reason = "store: not open yet";
   #gateway: Pick<Gateway, "fetch" | "stop"> | null = null;
 
   /** `node`: the node's name, for `/healthz`. */
-  constructor(node: string) {
+  constructor(node: string, clock: Clock) {
     this.#node = node;
+    this.#clock = clock;
   }
 
   /** What is waited for now, as `/readyz` tells it. */
@@ -167,6 +171,7 @@ export class StartupResponder implements Pick<Gateway, "fetch" | "stop"> {
     if (path === "/healthz") return responseOf({ status: "alive", node: this.#node });
     const members = path === "/readyz" ? { ready: false, reasons: [this.#reason] } : {};
     const detail = `the node is starting (${this.#reason}); nothing was accepted`;
-    return problemResponse(new Problem("not-ready", detail, { members }), path);
+    const headers = nodeTimeHeader(this.#clock);
+    return problemResponse(new Problem("not-ready", detail, { members, headers }), path);
   }
 }

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { VirtualClock } from "../runtime/testing/virtual_clock.ts";
 import { StartupResponder } from "./serve.ts";
 
 const AT = "http://127.0.0.1:8080";
 
 Deno.test("StartupResponder is alive, not ready, and accepts nothing while the store is away (gateway.F1)", async () => {
-  const responder = new StartupResponder("a");
+  const responder = new StartupResponder("a", new VirtualClock());
   const health = await responder.fetch(new Request(`${AT}/healthz`));
   assert.deepEqual([health.status, await health.json()], [200, { status: "alive", node: "a" }]);
   const readiness = await responder.fetch(new Request(`${AT}/readyz`));
@@ -23,7 +24,7 @@ Deno.test("StartupResponder is alive, not ready, and accepts nothing while the s
 });
 
 Deno.test("StartupResponder hands everything to the gateway once it is there", async () => {
-  const front = new StartupResponder("a");
+  const front = new StartupResponder("a", new VirtualClock());
   let stopped = 0;
   front.handOver({
     fetch: (request) => new Response(new URL(request.url).pathname),

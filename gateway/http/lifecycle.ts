@@ -10,6 +10,8 @@
  * http.C2. `whenIdle` resolves as soon as nothing is under way, and not before.
  * @module
  */
+import type { Clock } from "../../runtime/clock.ts";
+import { latenessProblem } from "./arrive_by.ts";
 import { Problem } from "./problem.ts";
 import { crossSiteProblem } from "./request_headers.ts";
 
@@ -65,11 +67,12 @@ export const STOPPING = new Problem("draining", "the node is stopping and accept
 
 /** Makes the policy. `hosts` are the host names that are served, undefined for any; `names` those of our own pages. */
 export function createRequestPolicy(
-  { hosts, names, requestsMax, lifecycle }: {
+  { hosts, names, requestsMax, lifecycle, clock }: {
     hosts: readonly string[] | undefined;
     names: readonly string[] | undefined;
     requestsMax: number;
     lifecycle: Lifecycle;
+    clock: Clock;
   },
 ): RequestPolicy {
   const served = new Set(hosts);
@@ -100,6 +103,6 @@ export function createRequestPolicy(
     if (lifecycle.stopping.aborted && !WHILE_STOPPING.has(new URL(request.url).pathname)) {
       return STOPPING;
     }
-    return crossSiteProblem(request.headers, names);
+    return crossSiteProblem(request.headers, names) ?? latenessProblem(request.headers, clock);
   };
 }

@@ -41,6 +41,7 @@ export const PROBLEM_KINDS = {
   "no-issuer-keys": [503, "Tokens cannot be checked now"],
   "draining": [503, "The node is stopping"],
   "not-ready": [503, "The node is not ready"],
+  "late-request": [503, "The request arrived too late"],
   "unknown-outcome": [504, "The outcome is unknown"],
 } as const satisfies Record<string, readonly [number, string]>;
 

@@ -9,12 +9,14 @@
 import { z } from "../../deps.ts";
 import type { HandlersStatus } from "../../dispatch/executor.ts";
 import type { ReplayWarning } from "../../services/jobs/replay_warnings.ts";
+import { nodeTimeHeader } from "../http/arrive_by.ts";
 import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
 import type { GatewayServices } from "../options.ts";
 import { clusterResponseSchema, handlersResponseSchema } from "../schemas/responses.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import type { Readiness } from "../../runtime/system/actor_system.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 
@@ -32,7 +34,7 @@ const readinessSchema = z.strictObject({ ready: z.boolean(), reasons: z.array(z.
 const drainSchema = z.strictObject({ id: z.string(), state: z.string() }).meta({ id: "Drain" });
 
 /** `/healthz`, `/readyz`, `/metrics`: all that a node without an API answers. */
-export function healthRoutes(node: NodeService): Route[] {
+export function healthRoutes(node: NodeService, clock: Clock): Route[] {
   const headers = node.fingerprint === undefined ? {} : { [FINGERPRINT_HEADER]: node.fingerprint };
   return [
     route({
@@ -56,7 +58,7 @@ export function healthRoutes(node: NodeService): Route[] {
         200: { description: "The node is ready", schema: readinessSchema },
         503: { description: "The node is not ready; `reasons` says why" },
       },
-      handle: () => readiness(node),
+      handle: () => readiness(node, clock),
     }),
     ...metricsRoute(node),
   ];
@@ -86,9 +88,9 @@ function metricsRoute({ metrics }: NodeService): Route[] {
 }
 
 /** {@link healthRoutes}, `/handlers`, `/handlers/reload`, `/cluster`, `/cluster/node/{id}/drain`. */
-export function operationRoutes(services: Services): Route[] {
+export function operationRoutes(services: Services, clock: Clock): Route[] {
   const { node } = services;
-  return [...healthRoutes(node), ...handlerRoutes(services), ...clusterRoutes(node)];
+  return [...healthRoutes(node, clock), ...handlerRoutes(services), ...clusterRoutes(node)];
 }
 
 function handlerRoutes({ node, replayWarnings }: Services): Route[] {
@@ -162,10 +164,11 @@ function clusterRoutes(node: NodeService): Route[] {
 }
 
 /** Not ready is a problem document too: whoever reads only the status needs no more. */
-function readiness(node: NodeService): Readiness | Problem {
+function readiness(node: NodeService, clock: Clock): Reply<200, Readiness> | Problem {
   const { ready, reasons } = node.readiness();
-  if (ready) return { ready, reasons };
-  return new Problem("not-ready", reasons.join("; "), { members: { ready, reasons } });
+  const headers = nodeTimeHeader(clock);
+  if (ready) return new Reply(200, { ready, reasons }, headers);
+  return new Problem("not-ready", reasons.join("; "), { members: { ready, reasons }, headers });
 }
 
 function handlers({ node }: NodeService, status: HandlersStatus) {

@@ -3,11 +3,11 @@ package orrery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -26,6 +26,7 @@ var (
 
 	// A comma that no scheme follows may be part of a path or a password.
 	nextAddress = regexp.MustCompile(`(?i),\s*https?://`)
+	commaInHost = regexp.MustCompile(`^\w+://[^/@]*,[^@]*$`)
 )
 
 // addresses chooses which of a client's several nodes gets its requests. It begins with the first.
@@ -34,13 +35,15 @@ var (
 // request, but asks the node's /readyz beside it, and compares: it leaves a node that is silent or not
 // ready only for one that is ready. What all nodes share, such as a full store or a slow link of the
 // client, then moves nothing.
+//
+// A write is given up only after its Arrive-By, so that it does nothing if the network delivers it
+// after its repetition.
 type addresses struct {
 	http    *http.Client
 	targets []*target
 
-	mu        sync.Mutex // also for the fields of the targets
-	current   *target
-	hasChosen bool // the first check has ended
+	mu      sync.Mutex // also for the fields of the targets
+	current *target
 }
 
 type target struct {
@@ -49,6 +52,8 @@ type target struct {
 	open     map[*nodeVisit]struct{}
 	checking chan struct{} // closed when the check that is under way has ended
 	checked  time.Time
+	wasAsked bool   // it has answered a check, or one has ended, since a failure has led to it
+	aheadMs  *int64 // how far its clock is ahead of ours, at least; nil if it hasn't told
 }
 
 // nodeVisit is a request under way, and then the body of its response.
@@ -60,6 +65,8 @@ type nodeVisit struct {
 	ctx       context.Context
 	giveUp    context.CancelCauseFunc
 	timer     *time.Timer
+	arriveBy  string    // the header, or ""
+	deadline  time.Time // the same by our clock
 }
 
 // addressError says which of several addresses has failed.
@@ -71,18 +78,13 @@ type addressError struct {
 func (e *addressError) Unwrap() error { return e.error }
 
 // parseURLs reads the addresses of a client. There is at least one.
-func parseURLs(options ClientOptions) ([]*url.URL, error) {
-	texts, isList := options.URLs.([]string)
-	switch {
-	case !isList && options.URLs != nil:
-		return nil, fmt.Errorf("orrery: URLs must be a []string, but is a %T", options.URLs)
-	case len(texts) > 0 && options.URL != "":
-		return nil, errors.New("orrery: the client has both URL and URLs; put all addresses into URLs")
-	case len(texts) == 0:
-		texts = splitAddresses(options.URL)
-	}
+func parseURLs(list string) ([]*url.URL, error) {
+	texts := splitAddresses(list)
 	urls := make([]*url.URL, len(texts))
 	for i, text := range texts {
+		if commaInHost.MatchString(text) {
+			return nil, errors.New("orrery: the URL has a comma that no http:// or https:// follows")
+		}
 		var err error
 		if urls[i], err = parseURL(text); err != nil {
 			return nil, err
@@ -108,18 +110,19 @@ func newAddresses(urls []*url.URL, client *http.Client) *addresses {
 	return a
 }
 
-// open sends a request to the node in use, and watches it until its body is closed. The first requests
-// wait for a check, so that none is lost at a node that was silent before.
-func (a *addresses) open(ctx context.Context, isStream bool, send func(context.Context, *url.URL) (*http.Response, error)) (*http.Response, error) {
+// open sends a request to the node in use, and watches it until its body is closed. A node's first
+// requests wait for a check, so that none is lost at a node that was silent before.
+func (a *addresses) open(ctx context.Context, req request, send func(context.Context, *url.URL, request) (*http.Response, error)) (*http.Response, error) {
 	a.mu.Lock()
-	hasChosen := a.hasChosen
+	wasAsked := a.current.wasAsked
 	a.mu.Unlock()
-	if !hasChosen {
+	if !wasAsked {
 		a.check(ctx)
 	}
-	v := a.begin(ctx, isStream)
+	v := a.begin(ctx, req)
+	req.arriveBy = v.arriveBy
 	sentAt := time.Now()
-	res, err := send(v.ctx, v.target.url)
+	res, err := send(v.ctx, v.target.url, req)
 	if err != nil {
 		// A caller's own short deadline says nothing about the node.
 		err = v.fail(err, ctx.Err() == nil || time.Since(sentAt) > responseTimeout-silentAfter)
@@ -133,10 +136,14 @@ func (a *addresses) open(ctx context.Context, isStream bool, send func(context.C
 	return res, nil
 }
 
-func (a *addresses) begin(ctx context.Context, isStream bool) *nodeVisit {
+func (a *addresses) begin(ctx context.Context, req request) *nodeVisit {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	v := &nodeVisit{addresses: a, target: a.current, isStream: isStream}
+	v := &nodeVisit{addresses: a, target: a.current, isStream: req.isStream}
+	if aheadMs := v.target.aheadMs; aheadMs != nil && req.method != http.MethodGet && !req.isStream {
+		v.deadline = time.Now().Add(silentAfter)
+		v.arriveBy = strconv.FormatInt(v.deadline.UnixMilli()+*aheadMs, 10)
+	}
 	v.ctx, v.giveUp = context.WithCancelCause(ctx)
 	v.target.open[v] = struct{}{}
 	v.timer = time.AfterFunc(checkAfter, func() {
@@ -183,7 +190,7 @@ func (a *addresses) beginCheck(t *target) <-chan struct{} {
 				a.leave(t, ready, why)
 			}
 			close(t.checking)
-			t.checking, t.checked, a.hasChosen = nil, time.Now(), true
+			t.checking, t.checked, t.wasAsked = nil, time.Now(), true
 		}()
 	}
 	return t.checking
@@ -248,12 +255,23 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 		}
 		_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, smallAnswerMax)) // so that the connection is kept
 		res.Body.Close()
+		a.noteClock(t, res.Header.Get("Node-Time"))
 		if res.StatusCode >= http.StatusInternalServerError {
 			return errNodeNotReady
 		}
 		return nil // Any other refusal is that of a proxy which doesn't pass the route on.
 	}
 	return errNodeSilent
+}
+
+func (a *addresses) noteClock(t *target, nodeTime string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	t.wasAsked, t.aheadMs = true, nil
+	if nodeMs, err := strconv.ParseInt(nodeTime, 10, 64); err == nil {
+		aheadMs := nodeMs - time.Now().UnixMilli()
+		t.aheadMs = &aheadMs
+	}
 }
 
 // leave needs a.mu. A node that still answers keeps the requests that aren't streams.
@@ -264,7 +282,7 @@ func (a *addresses) leave(t, ready *target, why error) {
 	for v := range t.open {
 		if v.isStream || why == errNodeSilent {
 			delete(t.open, v)
-			v.giveUp(why)
+			time.AfterFunc(time.Until(v.deadline), func() { v.giveUp(why) })
 		}
 	}
 }
@@ -300,6 +318,7 @@ func (v *nodeVisit) fail(err error, isNodeFault bool) error {
 	if v.end() && a.current == v.target {
 		if isNodeFault {
 			a.current = a.targets[(v.target.at+1)%len(a.targets)]
+			a.current.wasAsked = false
 		} else {
 			// Callers with short deadlines would otherwise never find out that the node is silent.
 			a.beginCheckIfDue(v.target)

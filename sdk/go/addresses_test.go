@@ -6,25 +6,22 @@ import (
 )
 
 func TestClientReadsItsAddresses(t *testing.T) {
-	for _, c := range []struct {
-		options ClientOptions
-		want    string
-	}{
-		{ClientOptions{URL: "http://a/x,y"}, "[http://a/x,y] <nil>"},
-		{ClientOptions{URL: "http://a , https://b/"}, "[http://a https://b] <nil>"},
-		{ClientOptions{URLs: []string{"http://a", "http://b"}}, "[http://a http://b] <nil>"},
-		{ClientOptions{URLs: []string{"http://a", "b"}}, "[] orrery: the URL must be like http://host:port or https://host"},
-		{ClientOptions{URLs: "http://a"}, "[] orrery: URLs must be a []string, but is a string"},
-		{ClientOptions{URL: "http://a", URLs: []string{"http://b"}}, "[] orrery: the client has both URL and URLs; put all addresses into URLs"},
+	for list, want := range map[string]string{
+		"http://a/x,y":          "[http://a/x,y] <nil>",
+		"http://u:p,q@a":        "[http://u:p,q@a] <nil>",
+		"http://a , https://b/": "[http://a https://b] <nil>",
+		"a,http://b":            "[] orrery: the URL must be like http://host:port or https://host",
+		"http://a,b":            "[] orrery: the URL has a comma that no http:// or https:// follows",
 	} {
-		urls, err := parseURLs(c.options)
-		equal(t, fmt.Sprint(urls, err), c.want)
-		equal(t, c.options == ClientOptions{}, false)
+		equal(t, fmt.Sprint(parseURLs(list)), want)
 	}
 }
 
+// Programs may compare the options, use them as keys, and list their fields without names.
+var _ = map[ClientOptions]bool{{"http://a,http://b", "", 0, nil}: true}
+
 func TestWorkerTakesTheAddressesOfItsClient(t *testing.T) {
-	client := must(NewClient(ClientOptions{URLs: []string{"http://a", "http://b"}}))
+	client := must(NewClient(ClientOptions{URL: "http://a,http://b"}))
 	conn := must(newConnection(client, nil, object{}))
 	equal(t, len(conn.clients), 2)
 	equal(t, conn.clients[1].url.Host, "b")

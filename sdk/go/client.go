@@ -29,13 +29,9 @@ const (
 
 // ClientOptions say where and how a [Client] sends its requests.
 type ClientOptions struct {
-	URL      string // of any node, or of a load balancer: http://127.0.0.1:8080
+	URL      string // of a node or load balancer (http://127.0.0.1:8080), or of several nodes with commas between them
 	Key      string // the API key, if the nodes ask for one
 	Attempts int    // of one call, including the first; default: 6
-
-	// URLs is a []string with the addresses of several nodes, in place of URL. The first is used, and
-	// another when it fails. URL may have them too, with commas between them.
-	URLs any // not a slice, so that programs can go on comparing ClientOptions
 
 	// HTTPClient is for your own TLS settings or tracing. For a worker, it must allow several
 	// connections, and a Timeout of at least 30 s. If its Transport is not an *http.Transport, it may
@@ -68,7 +64,7 @@ type Client struct {
 
 // NewClient checks the options. It opens no connection.
 func NewClient(options ClientOptions) (*Client, error) {
-	urls, err := parseURLs(options)
+	urls, err := parseURLs(options.URL)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +142,7 @@ type request struct {
 	batchToken     string
 	lastEventID    string
 	slowRequest    string      // the header Slow-Request, or ""
+	arriveBy       string      // the header Arrive-By, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
 	harmfulLate    bool        // it could make a second job if a silent node handled it long after its repetition
@@ -305,9 +302,7 @@ func (c *Client) open(ctx context.Context, req request) (*http.Response, error) 
 	if c.addresses == nil {
 		return c.openAt(ctx, c.url, req)
 	}
-	return c.addresses.open(ctx, req.isStream, func(ctx context.Context, address *url.URL) (*http.Response, error) {
-		return c.openAt(ctx, address, req)
-	})
+	return c.addresses.open(ctx, req, c.openAt)
 }
 
 func (c *Client) openAt(ctx context.Context, address *url.URL, req request) (*http.Response, error) {
@@ -333,6 +328,9 @@ func (c *Client) openAt(ctx context.Context, address *url.URL, req request) (*ht
 	}
 	if req.slowRequest != "" {
 		out.Header.Set("Slow-Request", req.slowRequest)
+	}
+	if req.arriveBy != "" {
+		out.Header.Set("Arrive-By", req.arriveBy)
 	}
 	if req.lastEventID != "" {
 		out.Header.Set("Last-Event-ID", req.lastEventID)

@@ -51,7 +51,7 @@ type WorkerOptions struct {
 	// them. Give the nodes the same.
 	Defaults string
 
-	// URLs are those of several nodes, in place of the client's URL or URLs. A random one is used, and the next when it fails.
+	// URLs are those of several nodes, in place of the client's URL. A random one is used, and the next when it fails.
 	URLs []string
 
 	// Middleware runs around every handler, for example to start a span. It must call next.

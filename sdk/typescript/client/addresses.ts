@@ -6,7 +6,8 @@
  * is ready. What all nodes share, such as a full store or a slow link of the client, then moves nothing.
  *
  * Invariants: client.N1. With one address, nothing is checked or given up. client.N2. A request is given up only if its
- * node doesn't answer a check that another node answers, or if it is a stream at a node that is left.
+ * node doesn't answer a check that another node answers, or if it is a stream at a node that is left. client.N3. A write
+ * is given up only after its `Arrive-By`, so that it does nothing if the network delivers it after its repetition.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
@@ -29,6 +30,8 @@ interface OpenRequest {
   readonly giveUp: (reason: Error) => void;
   /** It only reads, and can go on at another node. */
   readonly isStream: boolean;
+  /** It was sent with an `Arrive-By` at this time, as `Date.now()`. */
+  readonly sentMs?: number | undefined;
 }
 
 interface Target {
@@ -37,6 +40,10 @@ interface Target {
   checking?: Promise<void> | undefined;
   /** As `Date.now()`. */
   checkedMs?: number;
+  /** It has answered a check, or one has ended, since a failure has led to it. */
+  wasAsked?: boolean;
+  /** How far its clock is ahead of ours, at least, ms; undefined: it hasn't told. */
+  aheadMs?: number | undefined;
 }
 
 /** The addresses in `url`. A text may have several, with commas between them, as in an environment variable. */
@@ -50,7 +57,6 @@ export class Addresses {
   readonly #targets: readonly Target[];
   readonly #askReady: (url: string) => Exchange;
   #current: Target;
-  #hasChosen = false;
 
   /** `askReady` sends `GET /readyz`. */
   constructor(urls: readonly string[], askReady: (url: string) => Exchange) {
@@ -69,9 +75,15 @@ export class Addresses {
     return this.#current.url;
   }
 
-  /** The first check, until it has ended. Calls wait for it, so that none is lost at a node that was silent before. */
+  /** A node's first check, until it has ended. Calls wait for it, so that none is lost at a node that was silent before. */
   choosing(): Promise<void> | undefined {
-    return this.#hasChosen ? undefined : this.check();
+    return this.#current.wasAsked ? undefined : this.check();
+  }
+
+  /** The `Arrive-By` of a write that is sent now to the node in use (client.N3). */
+  arriveBy(): string | undefined {
+    const { aheadMs } = this.#current;
+    return aheadMs === undefined ? undefined : String(Date.now() + aheadMs + SILENT_MS);
   }
 
   /** Leaves the node in use if it isn't ready and another is. */
@@ -80,7 +92,7 @@ export class Addresses {
     return target.checking ??= this.#compare(target).finally(() => {
       target.checking = undefined;
       target.checkedMs = Date.now();
-      this.#hasChosen = true;
+      target.wasAsked = true;
     });
   }
 
@@ -99,7 +111,10 @@ export class Addresses {
       end: (how) => {
         clearInterval(timer);
         if (!open.delete(request) || target !== this.#current) return;
-        if (how === "failed") this.#current = this.#others(target)[0]!;
+        if (how === "failed") {
+          this.#current = this.#others(target)[0]!;
+          this.#current.wasAsked = false;
+        }
         // Callers with short time limits would otherwise never find out that the node is silent.
         if (how === "abandoned") checkIfDue();
       },
@@ -121,10 +136,14 @@ export class Addresses {
         answer.then(resolve, () => resolve());
       });
     // Any other refusal is that of a proxy which doesn't pass the route on.
-    const askOnce = async ({ url }: Target) => {
-      const exchange = this.#askReady(url);
+    const askOnce = async (one: Target) => {
+      const exchange = this.#askReady(one.url);
       cleanUps?.push(() => exchange.abort(new Error("the check has ended")));
-      return (await exchange.response).status < 500;
+      const { status, headers } = await exchange.response;
+      const nodeMs = Number(headers.get("node-time"));
+      one.aheadMs = nodeMs > 0 ? nodeMs - Date.now() : undefined;
+      one.wasAsked = true;
+      return status < 500;
     };
     // The first try may meet an idle connection that was closed.
     const ask = (one: Target) =>
@@ -141,8 +160,10 @@ export class Addresses {
       const why = `the node ${isReady === false ? "isn't ready" : "is silent"}, so it was left`;
       for (const request of target.open) {
         if (isReady === false && !request.isStream) continue; // (client.N2)
-        target.open.delete(request);
-        request.giveUp(new Error(why));
+        const giveUp = () => target.open.delete(request) && request.giveUp(new Error(why));
+        const leftMs = (request.sentMs ?? 0) + SILENT_MS - Date.now();
+        if (leftMs > 0) setTimeout(giveUp, Math.min(leftMs, SILENT_MS)); // (client.N3)
+        else giveUp();
       }
     } finally {
       for (const cleanUp of cleanUps) cleanUp();

@@ -39,6 +39,9 @@ Deno.test("a client refuses an empty list, and a list with a wrong address", asy
   await assert.rejects(createClient({ url: [] }).workers(), /the url is an empty list/);
   const client = createClient({ url: ["http://127.0.0.1:1", "127.0.0.1:2"] });
   await assert.rejects(client.workers(), { name: "UnsendableError" });
+  for (const url of ["http://127.0.0.1:1,127.0.0.1:2", "http://127.0.0.1:1,"]) {
+    await assert.rejects(createClient({ url }).workers(), /a comma that no http/);
+  }
 });
 
 Deno.test("calls that could take effect twice fail with their node's address, and the next call moves", async () => {
@@ -53,7 +56,7 @@ Deno.test("calls that could take effect twice fail with their node's address, an
     const { asked, client } = setup(broken);
     await assert.rejects(call(client), { name: "UnreachableError", url: "http://a" });
     await client.workers();
-    assert.deepEqual(asked.filter((one) => one.startsWith("b")), ["b/workers"]);
+    assert.deepEqual(asked.filter((one) => one.startsWith("b")), ["b/readyz", "b/workers"]);
   }
 });
 

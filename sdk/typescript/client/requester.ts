@@ -307,8 +307,13 @@ export class Requester {
     const { method = "GET", path, text: body } = request;
     const transport = this.#checked().get(this.url)!;
     const url = addressOf(this.url, path);
-    const exchange = transport({ url, method, headers: this.#headersOf(request), body, onText });
-    const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream: onText !== undefined });
+    const isStream = onText !== undefined;
+    const headers = this.#headersOf(request);
+    const arriveBy = method === "GET" || isStream ? undefined : this.#addresses.arriveBy();
+    if (arriveBy) headers["arrive-by"] = arriveBy;
+    const exchange = transport({ url, method, headers, body, onText });
+    const sentMs = arriveBy ? Date.now() : undefined;
+    const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream, sentMs });
     const timer = setTimeout(
       () =>
         exchange.abort(new DOMException(`no response within ${ANSWER_MS_MAX} ms`, "TimeoutError")),
@@ -406,6 +411,9 @@ export function addressOf(url: string, path: string): string {
 
 /** A page's script may name the API relative to its own address. */
 function checkAddress(url: string): void {
+  if (/^\w+:\/\/[^/@]*,[^@]*$/.test(url)) {
+    throw new UnsendableError("the url has a comma that no http:// or https:// follows");
+  }
   const base = globalThis.location?.href;
   const isHttp = URL.canParse(url, base) && /^https?:$/.test(new URL(url, base).protocol);
   if (!isHttp) throw new UnsendableError("the url does not begin with http:// or https://");

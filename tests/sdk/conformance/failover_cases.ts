@@ -46,6 +46,13 @@ async function begin(scene: Scene) {
   return { first, second, client };
 }
 
+/** Hands a request that a balancer has swallowed to a node. */
+function deliver(scene: Scene, { method, path, body, headers }: Seen): Promise<Response> {
+  const { host: _host, connection: _connection, ...others } = headers;
+  assert.equal(others.authorization, `Bearer ${KEYS.user}`);
+  return fetch(scene.nodes[0] + path, { method, body, headers: others as Record<string, string> });
+}
+
 /**
  * Makes the address silent from its next call on. The returned function hands the calls that it has swallowed to a
  * node, as a frozen node would find them when it wakes, and resolves when they are answered.
@@ -56,15 +63,12 @@ function silence(scene: Scene, balancer: Balancer): () => Promise<void> {
   return async () => {
     const swallowed = callsAt(balancer).slice(from);
     assert.ok(swallowed.length > 0);
-    for (const { method, path, body, headers } of swallowed) {
-      const { host: _host, connection: _connection, ...others } = headers;
-      assert.equal(others.authorization, `Bearer ${KEYS.user}`);
+    for (const late of swallowed) {
       await until(async () => {
-        const init = { method, body, headers: others as Record<string, string> };
-        const response = await fetch(scene.nodes[0] + path, init);
+        const response = await deliver(scene, late);
         await response.text();
         return response.status < 500;
-      }, () => `an answer to the late ${method} ${path}`);
+      }, () => `an answer to the late ${late.method} ${late.path}`);
     }
   };
 }
@@ -101,6 +105,39 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     await wake();
     assert.deepEqual(await payloads(scene), names);
     assert.ok(first.seen.filter(isCheck).every(({ headers }) => !headers.authorization));
+  },
+
+  "a submission that the network delivers after its job was deleted makes no second one": async (
+    scene,
+  ) => {
+    const [first, second] = [await scene.balancer(), await scene.balancer()];
+    const client = scene.client({ urls: [first.url, second.url] });
+    await client.call({ call: "get", id: "none" });
+    first.holds = () => callsAt(first).some(({ method }) => method === "POST") ? NEVER : undefined;
+    const id = await ok(client, submission(scene, "once"));
+    const job = createClient({ url: scene.nodes, key: KEYS.user }).job(id);
+    await job.cancel();
+    await job.purge();
+    // A node that the machine has kept from answering a check was left before this call.
+    for (const late of callsAt(first).filter(({ method }) => method === "POST")) {
+      assert.match(await (await deliver(scene, late)).text(), /problem:late-request/);
+    }
+    assert.deepEqual(await payloads(scene), []);
+  },
+
+  "a call isn't lost when a node's clock has jumped ahead since its check": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    // The first node was checked, but hasn't told its time. The next check tells one of long ago.
+    const statuses = [503];
+    first.refusalHeaders = { "node-time": "1" };
+    first.refuses = (request) => {
+      if (!isCheck(request)) return statuses.shift();
+      if (callsAt(first).some(({ headers }) => headers["arrive-by"])) first.refusalHeaders = {};
+      return 204;
+    };
+    await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));
+    assert.ok(callsAt(first).some(({ headers }) => Number(headers["arrive-by"]) < HOUR_MS));
+    assert.deepEqual([await payloads(scene), second.seen], [["unique"], []]);
   },
 
   "a list of jobs leaves a silent node, and exists once": async (scene) => {

@@ -7,6 +7,7 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -36,7 +37,7 @@ func main() {
 	}
 	options := orrery.ClientOptions{URL: s.URL, Key: s.Key}
 	if os.Args[1] == "client" && s.URLs != nil {
-		options.URL, options.URLs = "", s.URLs
+		options.URL = strings.Join(s.URLs, ",")
 	}
 	client, err := orrery.NewClient(options)
 	if err != nil {

@@ -4,6 +4,9 @@ A request that takes long may be at a dead node, or just be slow. So the client 
 request, but asks the node's `/readyz` beside it, and compares: it leaves a node that is silent or
 not ready only for one that is ready. What all nodes share, such as a full store or a slow link of
 the client, then moves nothing.
+
+A write is given up only after its `Arrive-By`, so that it does nothing if the network delivers it
+after its repetition.
 """
 
 from __future__ import annotations
@@ -32,6 +35,8 @@ class Visit:
     """It only reads, and can go on at another node."""
     began: float = field(default_factory=time.monotonic)
     left_because: str | None = None
+    deadline: float = 0
+    """Its `Arrive-By`, by the monotonic clock."""
     _give_up: Callable[[], None] | None = None
 
     def opened(self, give_up: Callable[[], None] | None) -> None:
@@ -41,6 +46,7 @@ class Visit:
             give_up()
 
     def leave(self, why: str) -> None:
+        time.sleep(max(0, self.deadline - time.monotonic()))
         self.left_because = why
         if (give_up := self._give_up) is not None:
             give_up()
@@ -51,8 +57,6 @@ class Addresses:
 
     def __init__(self, urls: Sequence[str], ask_ready: Callable[[int], bool]) -> None:
         """`ask_ready` takes a place of the list, and may raise an `UnreachableError`."""
-        self.has_chosen = False
-        """The first check has ended."""
         self._urls = urls
         self._ask_ready = ask_ready
         self._lock = threading.Lock()
@@ -60,7 +64,13 @@ class Addresses:
         self._open: set[Visit] = set()
         self._checking: dict[int, threading.Event] = {}
         self._checked: dict[int, float] = {}
+        self._asked: set[int] = set()
         self._is_watching = False
+
+    @property
+    def has_chosen(self) -> bool:
+        """The node in use has answered a check, or one has ended, since a failure led to it."""
+        return self._current in self._asked
 
     def check(self) -> None:
         """Leaves the node in use if it isn't ready and another is."""
@@ -85,6 +95,7 @@ class Addresses:
             with self._lock:
                 if visit in self._open and self._current == visit.at:
                     self._current = (visit.at + 1) % len(self._urls)
+                    self._asked.discard(self._current)
             raise
         finally:
             self.forget(visit)
@@ -121,7 +132,8 @@ class Addresses:
             self._compare(at)
         finally:
             with self._lock:
-                self.has_chosen, self._checked[at] = True, time.monotonic()
+                self._asked.add(at)
+                self._checked[at] = time.monotonic()
                 self._checking.pop(at).set()
 
     def _compare(self, at: int) -> None:
@@ -142,8 +154,12 @@ class Addresses:
             left = {one for one in there if is_silent or one.is_stream}
             self._open.difference_update(left)
         state = "is silent" if is_silent else "isn't ready"
-        for visit in left:
-            visit.leave(f"the node {state}, so it was left")
+
+        def leave() -> None:
+            for visit in sorted(left, key=lambda one: one.deadline):
+                visit.leave(f"the node {state}, so it was left")
+
+        _in_thread(leave)
 
     def _first_ready(self, places: list[int]) -> int | None:
         answers = {self._ask(at): at for at in places}
@@ -160,7 +176,9 @@ class Addresses:
         def ask() -> None:
             for _ in range(2):  # The first try may meet an idle connection that was closed.
                 with contextlib.suppress(UnreachableError):
-                    return answer.set_result(self._ask_ready(at))
+                    is_ready = self._ask_ready(at)
+                    self._asked.add(at)
+                    return answer.set_result(is_ready)
             return answer.set_result(None)
 
         _in_thread(ask)

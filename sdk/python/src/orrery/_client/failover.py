@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import ssl
+import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 
 from .._protocol.http import Response, Transport, urls_of
@@ -24,7 +25,9 @@ class Failover:
         self._transports = [Transport(url, key, tls, _CONNECT_SECONDS) for url in urls]
         # Checks need no key, and count towards no rate limit.
         self._checks = [Transport(url, "", tls) for url in urls]
-        ask_ready = functools.partial(_ask_ready, self._checks)
+        self._ahead_ms: list[float | None] = [None] * len(urls)
+        """How far each node's clock is ahead of ours, at least. None: it hasn't told."""
+        ask_ready = functools.partial(_ask_ready, self._checks, self._ahead_ms)
         self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready))
 
     def send(
@@ -38,6 +41,10 @@ class Failover:
         addresses = self._chosen()
         with addresses.visit(is_stream=False) as visit:
             transport = self._transports[visit.at]
+            if method != "GET" and (ahead_ms := self._ahead_ms[visit.at]) is not None:
+                arrive_by = int((time.time() + SILENT_SECONDS) * 1000 + ahead_ms)
+                headers = {**(headers or {}), "arrive-by": str(arrive_by)}
+                visit.deadline = time.monotonic() + SILENT_SECONDS
             response = transport.send(method, path, body, timeout, headers, on_open=visit.opened)
         if _has_server_error(path, response):
             addresses.check()
@@ -100,7 +107,7 @@ class Failover:
             transport.close()
 
     def _chosen(self) -> Addresses:
-        """The first requests wait for a check, so that none is lost at a node that was silent."""
+        """A node's first requests wait for a check, so that none is lost if it is silent."""
         addresses = self._addresses()
         if not addresses.has_chosen:
             addresses.check()
@@ -114,9 +121,12 @@ def transport_to(
     return Transport(urls[0], key, tls) if len(urls) == 1 else Failover(urls, key, tls)
 
 
-def _ask_ready(transports: Sequence[Transport], at: int) -> bool:
+def _ask_ready(transports: Sequence[Transport], ahead_ms: list[float | None], at: int) -> bool:
+    response = transports[at].send("GET", "/readyz", None, 2 * SILENT_SECONDS)
+    node_time = response.headers.get("node-time", "")
+    ahead_ms[at] = int(node_time) - time.time() * 1000 if node_time.isdecimal() else None
     # Any other refusal is that of a proxy which doesn't pass the route on.
-    return transports[at].send("GET", "/readyz", None, 2 * SILENT_SECONDS).status < 500
+    return response.status < 500
 
 
 def _has_server_error(path: str, response: Response) -> bool:

@@ -1,0 +1,36 @@
+/**
+ * ArriveBy: the header by which a client says when it may have gone on at another node.
+ *
+ * Intuition: a system goes on sending a request after its program has closed the connection. When a cut link works
+ * again, the request arrives, and would undo what its client has done since. The deadline is by the node's own clock,
+ * which `/readyz` tells, so the two clocks need not agree.
+ *
+ * Invariant: http.AB1. A write that arrives after its deadline does nothing.
+ * @module
+ */
+import type { Clock } from "../../runtime/clock.ts";
+import { invalid, Problem } from "./problem.ts";
+
+const INVALID = invalid([{
+  path: "Arrive-By",
+  message: "must be whole milliseconds since 1970, by the clock in the Node-Time of /readyz",
+}]);
+
+/** For every answer of `/readyz`: the node's clock, in ms since 1970. */
+export function nodeTimeHeader(clock: Clock): Record<string, string> {
+  return { "node-time": String(Math.floor(clock.wallMs())) };
+}
+
+/** Null if the request has no deadline, or is in time. */
+export function latenessProblem(headers: Headers, clock: Clock): Problem | null {
+  const deadline = headers.get("arrive-by");
+  if (deadline === null) return null;
+  if (!/^\d{1,15}$/.test(deadline)) return INVALID;
+  const lateMs = Math.floor(clock.wallMs()) - Number(deadline);
+  if (lateMs <= 0) return null;
+  return new Problem(
+    "late-request",
+    `the request arrived ${lateMs} ms after its Arrive-By, so its client may have gone on at ` +
+      "another node; nothing was accepted. If that lasts, check the network and the node's load",
+  );
+}
