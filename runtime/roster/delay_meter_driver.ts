@@ -51,7 +51,7 @@ export class DelayMeter {
   get delays(): Omit<Delays, "links" | "workers"> {
     const nowMs = this.#options.clock.monotonicMs();
     return {
-      store: this.storeLoss.withoutLoss(this.#renewals.delay, nowMs),
+      store: this.storeLoss.withoutChance(this.#renewals.delay),
       pauses: this.#pauses.delayAt(nowMs),
       // A new node can't vouch for the store before its start.
       outages: nowMs - this.#firstMs < USUAL.withinMs
@@ -59,6 +59,12 @@ export class DelayMeter {
         : this.#outages.delayAt(nowMs),
       busy: Math.round(this.#busy * 100) / 100,
     };
+  }
+
+  /** The renewals may soon look slow, and only more round trips can tell whether the link is (roster.X5). */
+  get needsStoreProbe(): boolean {
+    return this.#renewals.mayBeUnlucky &&
+      this.storeLoss.hasFewAt(this.#options.clock.monotonicMs());
   }
 
   /** See `Losses.excused`. */

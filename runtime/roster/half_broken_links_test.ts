@@ -5,19 +5,20 @@ import type { FaultPlan } from "../store/faulty_store.ts";
 import type { StoreOp } from "../store/wrapped_driver.ts";
 import { counterDraft } from "../testing/counter.ts";
 import type { MessageInFlight } from "../transport/memory.ts";
-import { resendMs, smallOnly } from "../transport/testing/bad_links.ts";
+import { inOrder, resendMs, smallOnly } from "../transport/testing/bad_links.ts";
 import { explain } from "./explanation.ts";
 
+const LONG = Deno.env.get("ORRERY_TESTS") === "long";
 const ALL = ["a1", "b1", "c1"];
 const LOST: FaultPlan = { replyDelayMs: 2_500, fault: "timeout-before" };
 const MINUTES_10 = 600_000;
 
-async function setup(names = ALL) {
+async function setup(names = ALL, { seed = 1, hasPing = false } = {}) {
   const cluster = new TestCluster();
+  if (hasPing) Object.assign(cluster.truth, { ping: () => Promise.resolve() });
   const nodes = await cluster.settled(...names);
   const pass = (ms: number) => cluster.clock.pass(ms);
   await pass(10_000);
-  let seed = 1;
   const chance = () => (seed = seed * 48_271 % 2_147_483_647) / 2_147_483_647;
   const lateMs = (share: number) => resendMs(share, chance);
   const last = nodes.at(-1)!;
@@ -26,6 +27,7 @@ async function setup(names = ALL) {
     nodes,
     last,
     pass,
+    chance,
     lateMs,
     endsAtLast: ({ from, to }: MessageInFlight) => [from, to].includes(`${last.boot}:1`),
     loseAtStore(some: readonly TestClusterNode[], share: number) {
@@ -169,11 +171,11 @@ Deno.test("commits that wait behind a node's large jobs don't exclude it (roster
 });
 
 Deno.test("an idle cluster makes no check of the store, and no probe (roster.SC1, roster.X4)", async () => {
-  const { last, pass } = await setup();
+  const { last, pass } = await setup(ALL, { hasPing: true });
   const calls = new Map<StoreOp, number>();
   last.storeFaults = ({ op }) => (calls.set(op, (calls.get(op) ?? 0) + 1), {});
   await pass(MINUTES_10);
-  assert.deepEqual([calls.get("echo"), calls.get("apply")], [undefined, undefined]);
+  assert.deepEqual(["echo", "apply", "ping"].filter((op) => calls.has(op as StoreOp)), []);
   assert.equal(calls.get("sessions"), calls.get("renew"));
 });
 
@@ -185,6 +187,26 @@ Deno.test("a node that loses a tenth of its packets to the store is slow, while 
     advice: /round trips to the store were late.*packet loss/,
     cure: () => scene.loseAtStore(scene.nodes, 0),
   });
+});
+
+Deno.test("loss that only pings show makes a node with work slow", async () => {
+  const { cluster, nodes, last, lateMs, pass, state, why } = await setup(ALL, { hasPing: true });
+  last.storeFaults = ({ op }) => op === "ping" ? { replyDelayMs: lateMs(0.1) + lateMs(0.1) } : {};
+  for (let at = 0; at < 60; at++) {
+    for (const node of nodes) void cluster.create(node, `${node.boot}-${at}`);
+    await pass(500);
+  }
+  assert.deepEqual(await state(), [["a1", "b1"], [0, 0, 1]]);
+  assert.match(why(), /round trips to the store were late.*packet loss/);
+});
+
+Deno.test("a node that loses 30 % of its packets to the store is slow within 30 s", async () => {
+  for (let seed = 1; seed <= (LONG ? 40 : 2); seed++) {
+    const { last, loseAtStore, pass } = await setup(ALL, { seed: 7_919 * seed });
+    loseAtStore([last], 0.3);
+    await pass(30_000);
+    assert.ok(last.system.participation.isSlow, `seed ${seed}`);
+  }
 });
 
 Deno.test("a node that loses a tenth of its packets to its peers is slow", async () => {
@@ -206,6 +228,33 @@ for (const [share, names] of [[0.02, ALL], [0.02, ["a1", "b1"]], [0.06, ALL]] as
     assert.deepEqual(await state(), [names, names.map(() => 0)]);
   });
 }
+
+Deno.test("a few unlucky renewals in a row make no node slow (roster.X5)", async () => {
+  const { last, pass, state } = await setup();
+  for (const tookMs of [[158, 158, 158, 158], [210, 1, 158, 210, 1, 210], [110, 620, 130, 210]]) {
+    last.storeFaults = ({ op }) => ({ replyDelayMs: op === "renew" && tookMs.shift() || 1 });
+    await pass(20_000);
+    assert.deepEqual(await state(), [ALL, [0, 0, 0]]);
+  }
+});
+
+Deno.test("nodes that all lose 2 % on busy cores stay (roster.X5)", async () => {
+  for (let seed = 1; seed <= (LONG ? 20 : 3); seed++) {
+    const { cluster, nodes, chance, lateMs, pass, state } = await setup(ALL, {
+      seed: 7_919 * seed,
+    });
+    for (const node of nodes) {
+      const connection = inOrder();
+      node.storeFaults = () => {
+        const busyMs = chance() < 0.15 ? 50 + 120 * chance() : 0;
+        const tookMs = 1 + lateMs(0.02) + lateMs(0.02) + busyMs;
+        return { replyDelayMs: connection(cluster.clock.monotonicMs(), tookMs) };
+      };
+    }
+    await pass(LONG ? MINUTES_10 : 60_000);
+    assert.deepEqual(await state(), [ALL, [0, 0, 0]], `seed ${seed}`);
+  }
+});
 
 Deno.test("round trips that a node's large jobs hold up are no lost packets (roster.X3)", async () => {
   const { cluster, last, pass, state } = await setup();

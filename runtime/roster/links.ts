@@ -189,11 +189,11 @@ export class Links {
     return this.#where((link) => isBroken(link, nowMs));
   }
 
-  delaysAt(nowMs: number): Delays["links"] {
+  get delays(): Delays["links"] {
     return Object.fromEntries(
       Array.from(
         this.#links,
-        ([boot, { pings, loss }]) => [boot, loss.withoutLoss(pings.delay, nowMs)] as const,
+        ([boot, { pings, loss }]) => [boot, loss.withoutChance(pings.delay)] as const,
       )
         .filter(([, { usualMs, worstMs }]) => worstMs >= SLOW_MS || usualMs >= SLOW_MS / 2),
     );

@@ -1,7 +1,8 @@
 /**
  * LossProbes: makes the further round trips that the measure of a link's loss asks for (packet_loss.ts).
  *
- * Invariant: roster.X4. A link has one such probe under way at most. A link to the store that loses nothing has none.
+ * Invariant: roster.X4. A link has one such probe under way at most. An idle node's link to the store has none while it
+ * is sound.
  * @module
  */
 import type { Clock } from "../clock.ts";

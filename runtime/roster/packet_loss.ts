@@ -6,7 +6,7 @@
  * 10 % from 2 %, so a late one asks for more.
  *
  * Invariant: roster.X1. A link that has become slow, or silent, loses nothing: a late round trip counts only when a
- * quick one follows soon.
+ * quick one follows soon. roster.X5. A link isn't slow if a quarter of its latest round trips were quick.
  * @module
  */
 import type { Delay, Loss } from "./session_notes.ts";
@@ -19,8 +19,8 @@ export const LOSS_WITHIN_MS = 15_000;
 const QUICK_MS_MAX = 150;
 /** More late round trips in a row are a delay (roster.X1). */
 const LATE_IN_A_ROW_MAX = 6;
-/** So many losses may account for a link's usual delay, with one more that isn't counted yet. */
-const LOST_IN_USUAL_MIN = 3;
+/** So many round trips within this time tell a slow link from one that was unlucky (roster.X5). */
+const LATEST = { count: 24, withinMs: 3_000 } as const;
 /** Round trips that follow a late one. A link that loses 10 % hardly ever passes so many in time. */
 const FOLLOWING = 30;
 /** Round trips that a comparison with another link needs. */
@@ -36,16 +36,18 @@ export class PacketLoss {
   #trips: { readonly endMs: number; readonly lost: number }[] = [];
   /** The packets that each of the latest round trips has lost, if they were late. */
   #late: number[] = [];
+  #latest: { readonly endMs: number; readonly tookMs: number }[] = [];
   #quickMs = Infinity;
-  #endedMs = -Infinity;
+  #lateUntilMs = -Infinity;
   #sinceLate = Infinity;
 
-  /** Of round trips that overlap, only the first counts: one lost packet holds up all of them. */
+  /** Round trips that overlap a late one don't count: one lost packet holds up all of them. */
   note(askedMs: number, nowMs: number): void {
-    if (askedMs < this.#endedMs) return;
-    this.#endedMs = nowMs;
+    if (askedMs < this.#lateUntilMs) return;
     const tookMs = nowMs - askedMs;
+    this.#latest = [...this.#latestAt(nowMs), { endMs: nowMs, tookMs }];
     const lost = this.#quickMs < QUICK_MS_MAX ? resendsWithin(tookMs - this.#quickMs) : 0;
+    if (lost > 0) this.#lateUntilMs = nowMs;
     if (lost > 0 && this.#late.push(lost) <= LATE_IN_A_ROW_MAX) return;
     const ended = lost > 0 ? [] : [...this.#late, 0];
     this.#sinceLate = ended.length > 1 ? 0 : this.#sinceLate + 1;
@@ -59,12 +61,16 @@ export class PacketLoss {
     return { lost: trips.reduce((sum, { lost }) => sum + lost, 0), of: trips.length };
   }
 
-  /** By chance, most of a few round trips may have lost a packet. That doesn't make their link slow. */
-  withoutLoss(delay: Delay, nowMs: number): Delay {
-    const isChance = delay.usualMs >= RESEND_MS && this.lossAt(nowMs).lost >= LOST_IN_USUAL_MIN;
-    return isChance
-      ? { ...delay, usualMs: Math.min(delay.usualMs, Math.round(this.#quickMs)) }
-      : delay;
+  /** By chance, most of a few round trips may have met a lost packet or a busy processor (roster.X5). */
+  withoutChance({ usualMs, worstMs }: Delay): Delay {
+    const quickest = this.#latest.map(({ tookMs }) => tookMs).sort((one, other) => one - other);
+    const quartileMs = quickest[quickest.length >> 2] ?? Infinity;
+    return { usualMs: Math.min(usualMs, Math.round(quartileMs)), worstMs };
+  }
+
+  /** Tells whether the latest round trips are too few to rule out chance. */
+  hasFewAt(nowMs: number): boolean {
+    return this.#latestAt(nowMs).length < LATEST.count;
   }
 
   /** `excused`: so many late round trips have other causes. `isCompared`: some link in the cluster may be lossy. */
@@ -75,6 +81,10 @@ export class PacketLoss {
     if (this.#quickMs >= QUICK_MS_MAX) return false;
     const { lost, of } = this.lossAt(nowMs);
     return isCompared && of < COMPARED || this.#sinceLate < FOLLOWING && lost > excused;
+  }
+
+  #latestAt(nowMs: number) {
+    return this.#latest.filter(({ endMs }) => nowMs - endMs < LATEST.withinMs);
   }
 
   #recent(nowMs: number) {

@@ -142,7 +142,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.#staysWhenSlow ? {} : this.#links.delaysAt(nowMs),
+        links: this.#staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
         losses: this.#lossesAt(nowMs),
       },
@@ -282,6 +282,7 @@ export class RosterView {
   /** Only members are compared. One that is slow already measures its own links, to learn when they are mended. */
   #measureLosses([own, ...others]: readonly ListedNode[]): void {
     const { clock, store, peers } = this.#options;
+    const { meter } = this;
     const members = [own!, ...others].filter(isMeasured).filter((one) => !one.isStandby);
     if (peers === undefined || this.isStandby || members.length < 2) return;
     const sound = members.filter(({ notes }) => !notes.slow);
@@ -291,10 +292,16 @@ export class RosterView {
       const untilMs = clock.monotonicMs() + SESSION_TTL_MS;
       const needsMore = () =>
         clock.monotonicMs() < untilMs &&
-        loss.needsMore(clock.monotonicMs(), { excused: this.meter.excused + excused, isCompared });
+        (loss === meter.storeLoss && meter.needsStoreProbe ||
+          loss.needsMore(clock.monotonicMs(), { excused: meter.excused + excused, isCompared }));
       this.#lossProbes.measure({ loss, needsMore, probe });
     };
-    measure(this.meter.storeLoss, 0, () => store.sessions().then(() => true, fallBackTo(false)));
+    const probe = () => (store.ping?.() ?? store.sessions()).then(() => true, fallBackTo(false));
+    measure(meter.storeLoss, 0, probe);
+    // Among the calls of a node's work, TCP repairs a lost renewal too soon for it to show.
+    if (store.ping && this.storeChecks.isWorking) {
+      this.#lossProbes.measureOnce({ loss: meter.storeLoss, probe });
+    }
     for (const one of sound) {
       const { loss } = this.#links.measuresOf(one.boot) ?? {};
       if (loss !== undefined) measure(loss, excusedBy(one), () => peers.probe(one, 0));
@@ -406,7 +413,7 @@ export class RosterView {
   #nextToPing(): readonly ListedNode[] {
     if (this.#pingsAll) return this.#others;
     const answeredMs = ({ boot }: ListedNode) => Math.max(0, this.#links.answeredMs(boot));
-    const delays = this.#links.delaysAt(this.#options.clock.monotonicMs());
+    const { delays } = this.#links;
     return this.#others.toSorted((one, other) => answeredMs(one) - answeredMs(other))
       .filter(({ boot }, at) => at < PINGS_MAX || delays[boot] !== undefined);
   }

@@ -2,7 +2,9 @@
  * RoundTrips: how long the latest calls over one link have taken.
  * @module
  */
+import { SESSION_RENEW_MS } from "../limits.ts";
 import type { Delay } from "./session_notes.ts";
+import { SLOW_MS } from "./slowness.ts";
 
 /** Calls are about 750 ms apart, so their median follows a change after 3 s. */
 const KEPT = 7;
@@ -22,7 +24,19 @@ export class RoundTrips {
   }
 
   get delay(): Delay {
-    const longest = this.#tookMs.toSorted((one, other) => other - one);
+    const longest = this.#longest;
     return { usualMs: longest[KEPT >> 1] ?? 0, worstMs: longest[0] ?? 0 };
+  }
+
+  /** One more slow call would make that the usual delay, although some call was quick. Very slow calls are no chance. */
+  get mayBeUnlucky(): boolean {
+    const longest = this.#longest;
+    const nextMs = longest[(KEPT >> 1) - 1] ?? 0;
+    return nextMs >= SLOW_MS && this.delay.usualMs < SESSION_RENEW_MS &&
+      longest.at(-1)! < nextMs / 2;
+  }
+
+  get #longest(): readonly number[] {
+    return this.#tookMs.toSorted((one, other) => other - one);
   }
 }

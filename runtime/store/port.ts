@@ -316,6 +316,11 @@ export interface Store {
    * which may be blocked. Absent if the store is a file.
    */
   echo?(text: string, options?: { readonly isAside: boolean }): Promise<string>;
+  /**
+   * A small round trip on a connection that carries nothing else, where each lost packet shows as a delay. Absent if
+   * renewals share no connection with commits, and so show that themselves.
+   */
+  ping?(): Promise<void>;
   /** Submissions from SQL. Absent unless applications can write to the store's database. */
   readonly inbox?: Inbox | undefined;
   /** Begins a backup; null while another is under way. Absent unless the store is a file. */

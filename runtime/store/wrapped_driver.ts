@@ -42,6 +42,7 @@ export function wrapStore(inner: Store, around: StoreInterceptor): Store {
     fences: () => around("fences", () => inner.fences()),
     ...(inner.echo &&
       { echo: (text, options) => around("echo", () => inner.echo!(text, options)) }),
+    ...(inner.ping && { ping: () => around("ping", () => inner.ping!()) }),
     pipelineDepth: inner.pipelineDepth,
     backup: inner.backup,
     inbox: inner.inbox,

@@ -14,6 +14,7 @@
  * @module
  */
 import type { ServerWatch } from "../server_watch.ts";
+import { PingConnection } from "./link/ping_connection.ts";
 import { Primaries } from "./link/primaries_driver.ts";
 import type { Redis } from "../../deps.ts";
 import { Fault } from "../../fault.ts";
@@ -80,7 +81,14 @@ import { LaneReader } from "./lane_reader.ts";
 import { SentinelWatch } from "./link/sentinel_watch.ts";
 import { checkParameters, checkStore } from "./link/store_check.ts";
 import { StorageGroup } from "./storage_group.ts";
-import { allOf, GroupMapping, type GroupPart, groupPrefixes, inPlace } from "./group_mapping.ts";
+import {
+  allOf,
+  GroupMapping,
+  type GroupPart,
+  groupPrefixes,
+  inPlace,
+  slotOf,
+} from "./group_mapping.ts";
 
 export interface RedisOptions extends StoreParameters {
   /** See address.ts. */
@@ -113,15 +121,17 @@ export class RedisStore implements Store {
   /** The number of connections at the last renewal of a session. */
   #connections: number;
   readonly #primaries: Primaries;
+  readonly #pings: PingConnection;
   #sentinels: SentinelWatch | undefined;
   readonly server: ServerWatch;
   readonly beginReads: Store["beginReads"];
 
-  private constructor(calls: RedisCalls, primaries: Primaries, options: RedisOptions) {
+  private constructor(redis: RedisClient, calls: RedisCalls, options: RedisOptions) {
     const { shards, groups = 1 } = options;
     this.#calls = calls;
-    this.#primaries = primaries;
-    this.server = primaries.watch;
+    this.#primaries = new Primaries(redis);
+    this.server = this.#primaries.watch;
+    this.#pings = new PingConnection(redis, slotOf(groupPrefixes(groups)[0]!.slice(1, -1)));
     this.#connections = calls.connections;
     this.#options = options;
     this.#groups = groupPrefixes(groups).map((prefix) => new StorageGroup(calls, prefix, shards));
@@ -165,7 +175,7 @@ export class RedisStore implements Store {
     try {
       await connectAll(clients);
       await checkStore(redis, { shards, groups, warn });
-      const store = new RedisStore(calls, new Primaries(redis), options);
+      const store = new RedisStore(redis, calls, options);
       await store.#primaries.begin();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
       if (address.kind === "sentinel") store.#sentinels = new SentinelWatch(clients as Redis[]);
@@ -388,6 +398,10 @@ export class RedisStore implements Store {
     ) as string;
   }
 
+  ping(): Promise<void> {
+    return this.#calls.command("ping", () => this.#pings.ping());
+  }
+
   sessions(): Promise<readonly Session[]> {
     return this.#group(0).sessions();
   }
@@ -424,6 +438,7 @@ export class RedisStore implements Store {
 
   close(): Promise<void> {
     this.#sentinels?.close();
+    this.#pings.close();
     this.#calls.close();
     return Promise.resolve();
   }

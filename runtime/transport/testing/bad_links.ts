@@ -25,3 +25,9 @@ export function resendMs(share: number, chance: () => number): number {
   while (chance() < share) ms = 2 * ms + RESEND_MS;
   return ms;
 }
+
+/** A connection answers in order, so a late call holds up those behind it. Returns how long a call takes in all, ms. */
+export function inOrder(): (askedMs: number, tookMs: number) => number {
+  let freeMs = -Infinity;
+  return (askedMs, tookMs) => (freeMs = Math.max(freeMs, askedMs + tookMs)) - askedMs;
+}

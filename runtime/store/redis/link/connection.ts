@@ -168,21 +168,24 @@ export async function connectAll(clients: readonly RedisClient[]): Promise<void>
   await deadline(connected, REDIS_OPEN_MS, { clock: systemClock });
 }
 
+/** A further client of the same server, not yet connected. It never reconnects, and its calls reject with its errors. */
+export function duplicateOf(redis: Redis): Redis {
+  const never = () => null;
+  return redis.duplicate({
+    lazyConnect: true,
+    enableReadyCheck: false,
+    retryStrategy: never,
+    sentinelRetryStrategy: never,
+  }).on("error", () => {});
+}
+
 /** Asks on a connection of its own, which sends nothing large to begin with. A Redis Cluster is asked on the usual ones. */
 export async function askAside<Answer>(
   redis: RedisClient,
   ask: (redis: RedisClient) => Promise<Answer>,
 ): Promise<Answer> {
   if (!(redis instanceof Redis)) return await ask(redis);
-  const never = () => null;
-  const own = redis.duplicate({
-    lazyConnect: true,
-    enableReadyCheck: false,
-    retryStrategy: never,
-    sentinelRetryStrategy: never,
-  });
-  // The call rejects with it.
-  own.on("error", () => {});
+  const own = duplicateOf(redis);
   try {
     await deadline(own.connect(), REDIS_CALL_MS, { clock: systemClock });
     return await ask(own);
