@@ -180,6 +180,7 @@ export const OPTIONS = {
   "rate": text("N/minute", "rate limit: job starts per interval"),
   "key-concurrency": text("N", "maximum running jobs per concurrency key"),
   "for-key": text("KEY", "apply --concurrency, --rate and --burst to this concurrency key only"),
+  "weight": text("N", "the queue's turns for each turn of a queue of weight 1, from 1 to 100"),
   "ordered": text("true|false", "run the jobs of each concurrency key one at a time, in order"),
   "inherit": text("true|false", "give child jobs in this queue their parent's concurrency key"),
   "older-than": text("1h", "only those that came at least so long ago"),

@@ -8,6 +8,7 @@
  *   config.F3. The result is deeply frozen. Only keys are read again later ({@link loadKeys}).
  * @module
  */
+import { refusalOfPriority } from "../actors/queue/weight.ts";
 import { z } from "../deps.ts";
 import { TextError } from "../runtime/files/text.ts";
 import { readCalendarFiles } from "./calendar_files.ts";
@@ -201,7 +202,10 @@ function problemsOf(section: string, issue: z.core.$ZodIssue): Problem[] {
   );
   if (issue.code === "unrecognized_keys") {
     return issue.keys.filter((key) => key !== "__proto__")
-      .map((key) => ({ path: `${path}.${key}`, message: "unknown field" }));
+      .map((key) => ({
+        path: `${path}.${key}`,
+        message: section === "queues" && refusalOfPriority(key) || "unknown field",
+      }));
   }
   if (issue.code === "invalid_key") {
     return issue.issues.map(({ message }) => ({ path, message: `as a name: ${message}` }));

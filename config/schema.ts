@@ -10,6 +10,7 @@ import { eventFilterShape } from "./event_filter.ts";
 import { z } from "../deps.ts";
 import { BUDGET_MIB_DEFAULT } from "../runtime/memory/budget.ts";
 import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../actors/job/value_limit.ts";
+import { WEIGHT_MAX, WEIGHT_RULE } from "../actors/queue/weight.ts";
 import { channels } from "./alerts/channels.ts";
 import { rules } from "./alerts/rules.ts";
 import { connections, sources } from "./brokers.ts";
@@ -247,6 +248,10 @@ const queue = z.strictObject({
     description:
       "Rate limit across all nodes: at most `limit` job starts in any period `per`; null: no " +
       "limit.",
+  }),
+  weight: field(z.int(WEIGHT_RULE).min(1, WEIGHT_RULE).max(WEIGHT_MAX, WEIGHT_RULE).default(1), {
+    description:
+      "While jobs wait for slots, the queue gets this many turns for each turn of a queue of weight 1.",
   }),
   perKey: z.strictObject({
     concurrency: field(concurrency, {

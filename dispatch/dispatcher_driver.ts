@@ -223,6 +223,7 @@ export class Dispatcher implements WakeAdmission {
     const demand: Matching["demand"] = ({ pools, count }, reserve) => ({
       pools,
       count,
+      weightOf: this.#weightOf,
       reserve: (run, pool) => {
         const room = reserve(run, pool);
         if (typeof room === "string") return room;
@@ -233,6 +234,8 @@ export class Dispatcher implements WakeAdmission {
     const { pools, sizeOf, frontOf, take } = due;
     return { pools, sizeOf, frontOf, take, demand };
   }
+
+  readonly #weightOf = (line: string): number => this.#options.slots.weightOf(line);
 
   readonly #limitOf = (lane: string): LimitScope | undefined => {
     const { slots } = this.#options;

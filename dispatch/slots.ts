@@ -30,6 +30,8 @@ export interface QueueSlotLimits {
   readonly laneConcurrency?: ReadonlyMap<string, number | null>;
   /** True: the limit is cluster-wide, so its jobs need permits; absent: no. */
   readonly shared?: boolean;
+  /** Its turns for each turn of a queue of weight 1; absent: 1. */
+  readonly weight?: number | undefined;
 }
 
 const OPEN: QueueSlotLimits = { paused: false, concurrency: null };
@@ -124,6 +126,10 @@ export class Slots {
   /** Sets a queue's limits; attempts already running are not affected. */
   limit(line: string, limits: QueueSlotLimits): void {
     this.#queues.limits.set(line, limits);
+  }
+
+  weightOf(line: string): number {
+    return this.#queues.limits.get(line)?.weight ?? 1;
   }
 
   /** Refuses the lanes of keys for which `isPaused` is true, as if they were at their limit. */

@@ -156,6 +156,7 @@ export function applyQueueSettings(
     keyConcurrency: perKey.concurrency,
     laneConcurrency: new Map(keys.map(([key, own]) => [laneOf(name, key), own.concurrency])),
     shared: hasAnyLimit(shared),
+    weight: settings.weight,
   });
   permits.limit(line, shared);
   system.limitsChanged();
@@ -185,7 +186,8 @@ export function configuredQueues(config: Pick<Config, "queues" | "inherit">): Qu
     const { inherit = config.inherit.concurrencyKey } = limits.perKey;
     const perKey = { ...limits.perKey, inherit };
     const settings = updatedQueue({ name, paused: false, ...limits, perKey });
-    const isSet = hasAnyLimit(settings) || perKey.ordered || limits.perKey.inherit !== undefined;
+    const isSet = hasAnyLimit(settings) || perKey.ordered || limits.perKey.inherit !== undefined ||
+      settings.weight !== undefined;
     return isSet ? { ...settings, followsConfiguration: true } : settings;
   });
 }

@@ -69,14 +69,17 @@ export function decodeQueue({ id, head, body }: Snapshot): QueueState {
     const { name } = withFields(JSON.parse(body), { name: "string" });
     const fields = withFields(JSON.parse(head), { paused: "boolean" });
     const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = fields;
+    const { weight } = fields;
     const limits = { concurrency, rate };
     if (!areLimits(limits) || !areLimits(perKey) || !areKeyLimits(keys)) {
       throw new TypeError("its limits are not valid");
     }
     if (!arePauses(pauses)) throw new TypeError("its pauses are not valid");
+    if (!isWeight(weight)) throw new TypeError("its weight is not valid");
     return {
       name,
       paused,
+      ...(weight && { weight }),
       ...limits,
       perKey,
       ...(keys && { keys }),
@@ -113,7 +116,7 @@ function changed(state: QueueState, message: QueueMessage): QueueState {
 
 /** Tells whether two queues have the same settings, apart from their names. */
 export function sameSettings(left: QueueState, right: QueueState): boolean {
-  return left.paused === right.paused && sameLimits(left, right) &&
+  return left.paused === right.paused && sameLimits(left, right) && left.weight === right.weight &&
     !left.perKey.ordered === !right.perKey.ordered &&
     !left.perKey.inherit === !right.perKey.inherit &&
     sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys) &&
@@ -122,7 +125,12 @@ export function sameSettings(left: QueueState, right: QueueState): boolean {
 
 function encodeHead(state: QueueState): string {
   const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = state;
-  return JSON.stringify({ paused, concurrency, rate, perKey, keys, pauses, followsConfiguration });
+  const head = { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration };
+  return JSON.stringify({ ...head, weight: state.weight });
+}
+
+function isWeight(value: unknown): value is number | undefined {
+  return value === undefined || (Number.isInteger(value) && Number(value) >= 1);
 }
 
 function arePauses(value: unknown): value is readonly NamedPause[] | undefined {

@@ -84,6 +84,7 @@ function fieldsOf(queue: QueueState, keys: readonly string[]): Field[] {
   const { ordered = false, inherit = false } = queue.perKey;
   return [
     ...limitFields("", queue),
+    ["weight", String(queue.weight ?? 1)],
     ...limitFields("perKey.", queue.perKey),
     ["perKey.ordered", String(ordered)],
     ["perKey.inherit", String(inherit)],

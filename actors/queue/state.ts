@@ -20,6 +20,8 @@ export interface QueueState extends QueueLimits {
   readonly name: string;
   /** Its due jobs wait; running ones go on. */
   readonly paused: boolean;
+  /** Its turns for each turn of a queue of weight 1. A state has none for 1; a message without one changes none. */
+  readonly weight?: number;
   readonly perKey: RunLimits & {
     /** The jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
     readonly ordered?: boolean;
@@ -29,7 +31,7 @@ export interface QueueState extends QueueLimits {
   /** Only patterns have any; never empty. */
   readonly pauses?: readonly NamedPause[];
   /**
-   * Its limits, `perKey` and `keys` are those of each node's configuration. Stored ones are then only a copy for nodes
+   * Its limits, `weight`, `perKey` and `keys` are those of each node's configuration. Stored ones are then only a copy for nodes
    * before 0.9.0, which ignore this mark, and drop it when they change the queue.
    */
   readonly followsConfiguration?: true;
@@ -56,11 +58,12 @@ export type QueueUpdate = QueueState & {
 export function updatedQueue(
   { keys, keyChanges = {}, pauses: before = [], pauseChange, only, ...all }: QueueUpdate,
 ): QueueState {
-  const { followsConfiguration: _, ...settings } = all;
+  const { followsConfiguration: _, weight = 1, ...settings } = all;
   const { ordered, inherit, ...perKey } = settings.perKey;
   const pauses = pauseChange ? changedPauses(before, pauseChange) : before;
   const rest = {
     ...settings,
+    ...(weight !== 1 && { weight }),
     perKey: { ...perKey, ...(ordered && { ordered }), ...(inherit && { inherit }) },
     ...(pauses.length > 0 && { pauses }),
     ...(only !== undefined && { followsConfiguration: true as const }),

@@ -44,6 +44,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "queue mail --pause --for 1h",
     "queue mail --rate 10/second --burst 1",
     "queue mail --rate none",
+    "queue paid --weight 4",
     "queue mail --for-key acme --concurrency 2",
     "queue mail --key-concurrency 2 --inherit true",
     "queue accounts --ordered true",
@@ -63,6 +64,7 @@ export const QUEUE_COMMAND: RequestCommand = {
     "concurrency",
     "rate",
     "burst",
+    "weight",
     "key-concurrency",
     "key-rate",
     "key-burst",
@@ -119,12 +121,23 @@ function settingsOf(values: Values): Record<string, unknown> {
       }`,
     );
   }
+  if (key !== undefined && values.weight !== undefined) {
+    throw new Error(
+      "--weight applies to the whole queue: remove --for-key, or give the tenant's jobs another queue",
+    );
+  }
   return {
     ...(paused !== undefined && { paused }),
+    ...(values.weight !== undefined && { weight: weightOf(values.weight) }),
     ...(values.for !== undefined && { for: values.for }),
     ...(key === undefined ? limits : { keys: { [key]: limits } }),
     ...(Object.keys(perKey).length > 0 && { perKey }),
   };
+}
+
+/** What is no number is sent as it is, because the node's refusal says what to do. */
+function weightOf(text: string): number | string {
+  return /^\d+$/.test(text) ? Number(text) : text;
 }
 
 /** The field of `perKey` that an option switches on or off, if it was given. */
@@ -182,7 +195,7 @@ function readRate(option: string, text: string): { limit: number; per: string } 
 /** Nodes before 0.3.0 send no `paused`. */
 function queuesText({ queues, paused = {} }: Answer): string {
   const rows = (queues as QueueAnswer[])
-    .map((one) => [one.name, stateText(one), String(one.inUse.running), limitsText(one)]);
+    .map((one) => [one.name, stateText(one), String(one.inUse.running), ownText(one)]);
   return [
     table(rows, ["NAME", "STATE", "RUNNING", "LIMITS"]),
     ...pausesLines(paused as Answer),
@@ -205,9 +218,9 @@ function stateText({ paused, pausedBy, pausedUntil, cooldownUntil }: QueueAnswer
 
 function queueText(answer: Answer): string {
   const queue = answer as unknown as QueueAnswer;
-  const { name, concurrency, rate, perKey, keys = {}, inUse } = queue;
+  const { name, perKey, keys = {}, inUse } = queue;
   return [
-    `${name}  ${stateText(queue)}  ${limitsText({ concurrency, rate })}`,
+    `${name}  ${stateText(queue)}  ${ownText(queue)}`,
     `each key  ${
       perKey.ordered ? `in order, ${limitsText({ ...perKey, concurrency: 1 })}` : limitsText(perKey)
     }${perKey.inherit ? ", inherited by child jobs" : ""}`,
@@ -231,6 +244,11 @@ function changesText(answer: Answer, isDryRun: boolean): string {
   if (changes.length === 0) return `${heading} no settings.`;
   const rows = changes.map(({ setting, from, to }) => [setting, from, to]);
   return `${heading}:\n${table(rows, ["SETTING", "FROM", "TO"])}`;
+}
+
+/** The settings of the queue as a whole. */
+function ownText(queue: QueueAnswer): string {
+  return `${limitsText(queue)}${queue.weight === undefined ? "" : `, weight ${queue.weight}`}`;
 }
 
 function limitsText({ concurrency, rate }: LimitsAnswer): string {
@@ -257,6 +275,7 @@ interface LimitsAnswer {
 interface QueueAnswer extends LimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
+  readonly weight?: number;
   readonly pausedBy?: string;
   readonly pausedUntil?: string;
   readonly cooldownUntil?: string;

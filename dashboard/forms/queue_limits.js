@@ -135,6 +135,12 @@ export function editLimits(queue, taken = []) {
       queue === null ? nameField("name", { required: true }) : configurationNote(queue),
       limitFields(),
       limitFields("perKey.", " per tenant"),
+      numberField("Weight", "weight", {
+        min: 1,
+        max: 100,
+        hint:
+          "While jobs wait for slots, a queue of weight 4 gets four turns for each turn of a queue of weight 1. Empty means 1.",
+      }),
       checkField("Keep order", "perKey.ordered", {
         hint: "Each tenant's jobs run one at a time, in the order in which they were accepted.",
       }),
@@ -146,9 +152,11 @@ export function editLimits(queue, taken = []) {
     value: queue ?? {},
     confirm: "Set",
     /** @param {api.QueueUpdate & {name?: string}} values */
-    submit({ name = "", concurrency = null, rate = null, perKey }) {
+    submit({ name = "", concurrency = null, rate = null, weight, perKey }) {
       if (taken.includes(name)) throw new Error(`The queue ${name} already exists.`);
-      return put(name, { concurrency, rate, perKey: { ...NONE, ...perKey } });
+      // Nodes before 0.10.0 refuse the field.
+      const changed = weight !== queue?.weight && { weight: weight ?? null };
+      return put(name, { concurrency, rate, ...changed, perKey: { ...NONE, ...perKey } });
     },
   });
 }

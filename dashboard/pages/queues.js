@@ -156,7 +156,7 @@ function stateBadge({ paused, pausedBy, cooldownUntil }) {
  * @param {api.Queue} settings
  */
 function limits(settings) {
-  const { concurrency, rate, perKey, inUse, warnings = [] } = settings;
+  const { concurrency, rate, weight, perKey, inUse, warnings = [] } = settings;
   const each = [
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
@@ -170,6 +170,7 @@ function limits(settings) {
   ];
   return [
     all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit"),
+    weight !== undefined && el("div", {}, `Weight: ${weight}`),
     warnings.map((title) => el("div", { title }, badge("overrides cluster.json", "warning"))),
   ];
 }

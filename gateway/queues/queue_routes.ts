@@ -68,7 +68,8 @@ const resetRequestSchema = z.strictObject({
 
 const UNFINISHED = ["scheduled", "pending", "running", "retrying"] as const;
 const TOO_MANY_KEYS =
-  `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys`;
+  `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys. ` +
+  "For tenants on different plans, give each plan a queue with its own perKey and weight: see docs/recipes/plans.md";
 const OLDER_NODE =
   "the limits for individual keys were not stored, because a node with an older version " +
   "manages this queue's settings. Upgrade all nodes first";
@@ -149,7 +150,7 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
     access: { scope: "admin", over: "queues" },
     id: "setQueue",
     tag: "queues",
-    summary: "Pause a queue or set its cluster-wide limits",
+    summary: "Pause a queue or set its cluster-wide limits and its weight",
     params: z.strictObject({ name: userDefinedName }),
     body: { schema: queueSettingsSchema },
     responses: {
@@ -321,6 +322,7 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
     paused,
     concurrency,
     rate,
+    ...(asked.weight !== undefined && { weight: asked.weight ?? 1 }),
     perKey: keys,
     ...(asked.keys && { keyChanges: asked.keys }),
   };
@@ -335,7 +337,7 @@ function view(
     readonly timed: readonly TimedPause[];
   },
 ): z.output<typeof queueResponseSchema> {
-  const { name, paused, perKey } = settings;
+  const { name, paused, weight, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
   const pausedBy = patternOver(patterns, name);
   const warning = overrideWarning(settings, configured);
@@ -353,6 +355,7 @@ function view(
     ...(timed.some((one) => one.name === name && one.hold) && { hasHold: true }),
     ...(pausedBy !== undefined && { pausedBy }),
     ...limitsView(settings),
+    ...(weight !== undefined && { weight }),
     perKey: {
       ...limitsView(perKey),
       ...(perKey.ordered && { ordered: true }),

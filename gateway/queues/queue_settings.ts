@@ -3,6 +3,7 @@
  * @module
  */
 import type { Rate } from "../../actors/limiter/limits.ts";
+import { WEIGHT_MAX, WEIGHT_RULE } from "../../actors/queue/weight.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { duration, tagText, whole } from "../schemas/fields.ts";
@@ -77,6 +78,11 @@ export const queueSettingsSchema = z.strictObject({
       description: "The maximum number of jobs running at once across all nodes; null: no limit.",
     }),
   rate,
+  weight: z.int(WEIGHT_RULE).min(1, WEIGHT_RULE).max(WEIGHT_MAX, WEIGHT_RULE).nullable().optional()
+    .meta({
+      description:
+        "While jobs wait for slots, the queue gets this many turns for each turn of a queue of weight 1; null: 1.",
+    }),
   perKey: z.strictObject({
     concurrency: concurrency.meta({
       description: "The maximum number of jobs running at once per concurrency key.",
@@ -104,7 +110,7 @@ export const queueSettingsSchema = z.strictObject({
     context.addIssue({ code: "custom", path: ["for"], message: "needs paused: true" });
   }
   if (Object.keys(settings).length === 0) {
-    const message = "set at least one of paused, concurrency, rate, perKey or keys";
+    const message = "set at least one of paused, concurrency, rate, weight, perKey or keys";
     context.addIssue({ code: "custom", path: [], message });
   }
 }).meta({ id: "QueueUpdate" });

@@ -49,6 +49,9 @@ export const queueResponseSchema = z.strictObject({
   }),
   concurrency: z.int().nullable(),
   rate,
+  weight: z.int().optional().meta({
+    description: "Its turns for each turn of a queue of weight 1; absent if its weight is 1.",
+  }),
   perKey: z.strictObject({
     concurrency: z.int().nullable(),
     rate,

@@ -2,6 +2,7 @@
  * UnknownFields: which field of a request was probably meant.
  * @module
  */
+import { refusalOfPriority } from "../../actors/queue/weight.ts";
 import { nearestName } from "../../services/jobs/missing_handler.ts";
 
 /** What other job systems call our fields, in lower case and without separators. */
@@ -42,6 +43,7 @@ const OTHER_NAMES: readonly (readonly [theirs: RegExp, ...ours: string[]])[] = [
 const NOT_OF_JOBS: readonly (readonly [theirs: RegExp, advice: string])[] = [
   [/^(opts|options)$/, "options such as delay and retry stand beside name"],
   [/^(concurrency|limiter|rate|ratelimit)$/, "set a queue's limits with PUT /queue/{name}"],
+  [/^weight$/, "give the job a priority, or its queue a weight with PUT /queue/{name}"],
   [/^(parent|children|dependson|link|chain)$/, "use jobs[].dependsOn of POST /flow"],
   [/^idempotencykey$/, "send it as the header Idempotency-Key"],
 ];
@@ -52,6 +54,8 @@ export function unknownField(field: string, known: readonly string[]): string {
   const isJob = known.includes("name") && known.includes("payload");
   const elsewhere = isJob && NOT_OF_JOBS.find(([theirs]) => theirs.test(plain));
   if (elsewhere) return `unknown field; ${elsewhere[1]}`;
+  const ofQueue = known.includes("perKey") && refusalOfPriority(field);
+  if (ofQueue) return ofQueue;
   const ours = OTHER_NAMES.filter(([theirs]) => theirs.test(plain)).flatMap(([, ...names]) =>
     names
   );

@@ -11,15 +11,17 @@
  *     key that keeps fast runners busy doesn't lose its turns at slow ones.
  *   wakeups.L2. A queue or key that a limit has refused is blocked: it costs nothing, and keeps its place, until it is
  *     unblocked.
- *   wakeups.L5. After each turn of a long queue, the next short one has a turn: a few jobs don't wait for a round of all
- *     backlogs, which keep at least half of their turns.
+ *   wakeups.L5. After each turn of a long queue of weight 1, the next short one has a turn: a few jobs don't wait for a
+ *     round of all backlogs, which keep at least half of their turns.
  *   wakeups.L6. A key's turn goes to the best actor of all its lanes. If that may be in the store, the key waits for the
  *     read.
  *   wakeups.L7. A turn is one actor, or as many as are wanted if no other lane waits. Where many queues take turns, and
- *     fast, a queue's turn is up to `TURN_MAX`, so that a round still takes a second at most: every queue in a commit
+ *     fast, a queue's turn is up to `TURN_MAX`, so that one of each takes a second at most: every queue in a commit
  *     costs the store more than a job does.
  *   wakeups.L8. Room under a limit goes to the actor that is next among all pools for which a consumer waits.
  *     Otherwise the consumer whose actor has just freed the room would keep it for ever.
+ *   wakeups.L10. A queue has as many turns in a row as its weight, and the other rules count these as one. It saves none
+ *     up while it is empty or blocked.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -166,7 +168,10 @@ export class Matcher {
     const key = this.#lanes.get(lane)?.key;
     if (key === undefined) return;
     key.turn = Number.MIN_SAFE_INTEGER + ++this.#turns;
-    if (++key.queue.returned % RETURNS_MAX !== 0) key.queue.turn = key.turn;
+    if (++key.queue.returned % RETURNS_MAX !== 0) {
+      key.queue.turn = key.turn;
+      key.queue.turnsLeft++;
+    }
     key.settle();
   }
 
@@ -249,7 +254,8 @@ export class Matcher {
     if (typeof taken !== "number" || taken === 0) return taken;
     invariant(taken <= most, "a consumer takes no more than it is offered");
     queue.taken += taken;
-    this.#endTurn(key, { pools, ofQueue: taken >= turn });
+    const weight = demand.weightOf?.(queue.name) ?? 1;
+    this.#endTurn(key, { pools, weight, ofQueue: taken >= turn });
     return taken;
   }
 
@@ -261,11 +267,16 @@ export class Matcher {
     return Math.max(1, Math.min(whole - taken, size - SHORT_QUEUE_MAX));
   }
 
-  /** (wakeups.L1, wakeups.L5) */
+  /** (wakeups.L1, wakeups.L5, wakeups.L10) */
   #endTurn(
     taken: KeyNode,
-    { pools, ofQueue }: { readonly pools: readonly PoolNode[]; readonly ofQueue: boolean },
+    { pools, weight, ofQueue }: {
+      readonly pools: readonly PoolNode[];
+      readonly weight: number;
+      readonly ofQueue: boolean;
+    },
   ): void {
+    const turnsLeft = weight === 1 ? 0 : turnsLeftOf(taken.queue, { pools, weight }) - 1;
     const turn = ++this.#turns;
     let size = 0;
     for (const pool of pools) {
@@ -273,14 +284,19 @@ export class Matcher {
       if (queue === undefined) continue;
       size += queue.size;
       if (ofQueue) {
-        queue.turn = turn;
+        if (turnsLeft === 0) queue.turn = turn;
+        queue.turnsLeft = turnsLeft;
         queue.taken = 0;
       }
       const key = queue.keys.get(taken.name);
       if (key !== undefined) key.turn = turn;
       (key ?? queue).settle();
     }
-    for (const pool of pools) pool.owesExtraTurn = ofQueue && size > SHORT_QUEUE_MAX;
+    // A short queue finishes a row that it has begun with an extra turn.
+    if (turnsLeft > 0 && size > 0 && size <= SHORT_QUEUE_MAX) return;
+    for (const pool of pools) {
+      pool.owesExtraTurn = ofQueue && weight === 1 && size > SHORT_QUEUE_MAX;
+    }
   }
 
   /** In other pools too: one that stayed open would get the next room out of turn. */
@@ -316,6 +332,7 @@ export class Matcher {
     let queue = pool.queues.get(queueName);
     if (queue === undefined) {
       queue = new QueueNode(queueName, pool, like?.queue.turn ?? ++this.#turns);
+      queue.turnsLeft = like?.queue.turnsLeft ?? 0;
       pool.queues.set(queueName, queue);
       this.#queues.set(queueName, this.#queues.get(queueName)?.concat(queue) ?? [queue]);
     }
@@ -368,6 +385,16 @@ function nextQueue(pools: readonly PoolNode[]): QueueNode | undefined {
   let size = 0;
   for (const { queues } of pools) size += queues.get(short.name)?.size ?? 0;
   return size <= SHORT_QUEUE_MAX ? short : earlier(short, long);
+}
+
+/** The turns that are left of a queue's row, with the present one. It may have begun the row in any of the pools. */
+function turnsLeftOf(
+  queue: QueueNode,
+  { pools, weight }: Pick<Choice, "pools"> & { readonly weight: number },
+): number {
+  let left = Math.min(weight, queue.turnsLeft || weight);
+  for (const { queues } of pools) left = Math.min(left, queues.get(queue.name)?.turnsLeft || left);
+  return left;
 }
 
 /** The queue must be ready in one of the pools. */

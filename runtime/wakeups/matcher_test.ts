@@ -14,7 +14,7 @@ const inOrder = (one: DueEntry, other: DueEntry) =>
   other.rank - one.rank || one.wakeAtMs - other.wakeAtMs;
 
 /** Each handler is a pool, unless `pools` names another for it. */
-function setup() {
+function setup(weights: Record<string, number> = {}) {
   const pools: Record<string, string> = {};
   const matcher = new Matcher((lane) => pools[subLaneName(lane)!] ?? subLaneName(lane)!);
   const lanes = new Map<string, DueEntry[]>();
@@ -40,6 +40,7 @@ function setup() {
     const demands = Object.entries(consumers).map(([pools, { count = 1, refuse }]): Demand => ({
       pools: [...pools],
       count,
+      weightOf: (queue) => weights[queue.slice("job/".length)] ?? 1,
       reserve: ([{ lane }]) =>
         refuse?.(lane) ?? (taken.push(lanes.get(lane)!.shift()!.id), tell(lane), 1),
     }));
@@ -145,4 +146,66 @@ Deno.test("a pool has a front only while it has one key", () => {
   assert.deepEqual(matcher.frontOf("x"), { key: "job/a/k", rank: 5 });
   add("a x l");
   assert.equal(matcher.frontOf("x"), undefined);
+});
+
+const queuesOf = (jobs: string[]) => jobs.map((id) => id[0]).join("");
+
+Deno.test("queues take turns by weight, whatever their lengths, keys, pools and batches (wakeups.L10)", () => {
+  const queue = fc.record({
+    weight: fc.integer({ min: 1, max: 5 }),
+    lanes: fc.subarray(["x k", "x l", "y k", "y m"], { minLength: 1 }),
+    count: fc.constantFrom(16, 200),
+  });
+  fc.assert(fc.property(queue, queue, fc.constantFrom(1, 3), (a, b, count) => {
+    const { add, take } = setup({ a: a.weight, b: b.weight });
+    for (const lane of a.lanes) add(`a ${lane}`, a);
+    for (const lane of b.lanes) add(`b ${lane}`, b);
+    const rounds = ("a".repeat(a.weight) + "b".repeat(b.weight)).repeat(3);
+    const taken = Array.from({ length: rounds.length / count }, () => take("xy", { count }));
+    assert.equal(queuesOf(taken.flat()), rounds);
+  }));
+});
+
+Deno.test("a queue saves up no turns while it is empty or blocked (wakeups.L10)", () => {
+  const { matcher, add, take } = setup({ a: 3 });
+  add("a x k");
+  add("b x k", { count: 99 });
+  assert.equal(queuesOf(take("x", { count: 5 })), "abbbb");
+  add("a x k", { count: 99 });
+  const refuse = (lane: string) => lane.startsWith("job/a") ? "no-queue" as const : undefined;
+  assert.equal(queuesOf(take("x", { count: 5, refuse })), "bbbbb");
+  matcher.unblock("job/a");
+  assert.equal(queuesOf(take("x", { count: 8 })), "aaabaaab");
+});
+
+Deno.test("a turn that comes back is one turn, not a new row (wakeups.L10)", () => {
+  const { matcher, add, take } = setup({ a: 3 });
+  const [job] = add("a x k", { count: 99 });
+  add("b x k", { count: 99 });
+  assert.equal(queuesOf(take("x", { count: 3 })), "aaa");
+  matcher.returnTurn(job!.lane);
+  assert.equal(queuesOf(take("x", { count: 6 })), "abaaab");
+});
+
+Deno.test("a short queue's extra turn is a row, and a trickle of jobs starves no backlog (wakeups.L5)", () => {
+  const { add, take } = setup({ s: 3 });
+  for (const queue of "ab") add(`${queue} x k`, { count: 99 });
+  add("s x k", { count: 6 });
+  assert.equal(queuesOf(take("x", { count: 8 })), "asssbsss");
+  const trickle = [1, 2, 3, 4].flatMap(() => (add("s x k"), take("x", { count: 2 })));
+  assert.equal(queuesOf(trickle), "asbsasbs");
+});
+
+Deno.test("a short queue gets no extra turns at the cost of queues with weights (wakeups.L5)", () => {
+  const { add, take } = setup({ a: 3, b: 2 });
+  for (const queue of "ab") add(`${queue} x k`, { count: 99 });
+  add("s x k", { count: 6 });
+  assert.equal(queuesOf(take("x", { count: 12 })), "aaabbsaaabbs");
+});
+
+Deno.test("a row at fast workers takes no turns from another queue at slow ones (wakeups.L1)", () => {
+  const { add, take } = setup({ a: 4 });
+  for (const path of ["a f k", "b s k"]) add(path, { count: 99 });
+  const slow = [1, 2, 3].flatMap(() => ([1, 2, 3].map(() => take("f")), take("fs")));
+  assert.ok(queuesOf(slow).includes("b"), queuesOf(slow));
 });

@@ -40,6 +40,8 @@ export class QueueNode {
   isBlocked = false;
   /** Actors that it has had in its present turn. */
   taken = 0;
+  /** The turns that it still has in a row; 0: its next turn begins a row (wakeups.L10). */
+  turnsLeft = 0;
   /** How often it has given a turn back. */
   returned = 0;
   /** Its part of the pool's size. */

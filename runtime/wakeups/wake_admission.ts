@@ -35,6 +35,8 @@ export interface Demand {
   readonly count: number;
   /** Reserves capacity for the first actors of `run`; it is asked again about the others. */
   readonly reserve: (run: Run, pool: string) => Reserved;
+  /** How many turns a queue has in a row (wakeups.L10); absent: one. */
+  readonly weightOf?: (queue: string) => number;
 }
 
 /** What a lane's tightest limit applies to: its key, its queue, or all queues for which this is true. */

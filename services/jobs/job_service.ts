@@ -492,8 +492,8 @@ class Jobs implements JobService {
   }
 
   async setQueue(settings: QueueUpdate): Promise<QueueSettings> {
-    const { name, keys: keysInForce = {}, pauses: _, ...rest } = settings;
-    const set: QueueMessage = { kind: "set", ...rest, keysInForce };
+    const { name, keys: keysInForce = {}, pauses: _, weight = 1, ...rest } = settings;
+    const set: QueueMessage = { kind: "set", ...rest, weight, keysInForce };
     const ref = this.#system.ref<QueueMessage, QueueReply>(QUEUE_KIND, queueId(name));
     let outcome = await ref.ask(set);
     if (outcome.kind === "missing") {

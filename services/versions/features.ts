@@ -383,6 +383,12 @@ const TABLE = {
     },
   },
   "purged-receipts": { since: "0.10.0", title: "deleting the receipts of a purged list" },
+  "queue-weight": {
+    since: "0.10.0",
+    title: "a queue with a weight",
+    // The copy of a configured weight counts for nothing, so such a queue can be paused during an upgrade.
+    queue: ({ weight, followsConfiguration }) => weight !== undefined && !followsConfiguration,
+  },
   "worker-collect": { since: "0.9.0", title: "a worker with a handler that declares collect" },
   "require-key": {
     since: "0.10.0",

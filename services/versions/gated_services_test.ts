@@ -82,6 +82,7 @@ Deno.test("requests with features that 0.1.0 can't read never reach the services
     [/expiry/, flows.create(flowOf(jobOf({ expiry })), naming)],
     [/perKey.ordered/, jobs.setQueue({ name: "q", perKey: { ordered: true } } as never)],
     [/perKey.inherit/, jobs.setQueue({ name: "q", perKey: { inherit: true } } as never)],
+    [/with a weight/, jobs.setQueue({ name: "q", weight: 4, perKey: {} } as never)],
     [/queue-one/, submitOne(jobs, { spec: jobOf(), naming: { kind: "gated", gate } })],
     [
       /both an id and a unique key/,

@@ -5,6 +5,7 @@
  * Invariants: sim.F1. No slot stays free while a job could start in it. sim.F2. Busy queues take turns, and so do the
  * busy keys of a queue. sim.F3. Of the jobs that a node has of one queue and key, higher priorities start first,
  * whatever their handlers. sim.F4. No more jobs run at once than a limit allows. sim.F5. A burst is divided.
+ * sim.F6. Queues with backlogs have starts in proportion to their weights, from the moment at which all have jobs.
  * @module
  */
 import type { RunLimits } from "../../actors/limiter/limits.ts";
@@ -20,6 +21,9 @@ const HANDOVER_MS = 1_000;
 const SHORT_QUEUE_MAX = 32;
 /** How far one of two equals may get ahead: so many starts on each node, and this part of its own. */
 const LEAD = { starts: 3, part: 0.15 } as const;
+
+/** By this part, and a round on each node, the starts of two queues may miss the ratio of their weights. */
+const WEIGHTS_ERROR = 0.05;
 
 export interface SeenJob extends FleetJob {
   readonly id: string;
@@ -46,7 +50,7 @@ export interface FleetCheckerOptions {
   readonly fail: (checker: string, message: string) => void;
 }
 
-const queueOf = (job: SeenJob) => job.queue;
+const queueOf = (job: FleetJob) => job.queue;
 const keyOf = (job: SeenJob) => `${job.queue}/${job.key ?? ""}`;
 
 export class FleetChecker {
@@ -57,17 +61,21 @@ export class FleetChecker {
   readonly #running = new Map<string, number>();
   /** Since when each runner could have started a job of each key. */
   #idleSinceMs = new Map<string, number>();
-  /** By how many starts a queue or key is ahead of each other one. */
+  /** By how many starts, divided by its weight, a queue or key is ahead of each other one. */
   readonly #leads = new Map<string, Map<string, number>>();
 
   /** When queues and keys were last at their limits. */
   readonly #limitedMs = new Map<string, number>();
+
+  /** When the last queue to get jobs had its first start. */
+  #allBusyMs = 0;
 
   constructor(private readonly options: FleetCheckerOptions) {}
 
   began(job: SeenJob, runner: SeenRunner): void {
     const { plan, time, fail } = this.options;
     this.#checkShares(job, runner);
+    if (!this.#starts.has(job.queue)) this.#allBusyMs = time.nowMs;
     this.waiting.delete(job);
     runner.running.add(job);
     this.#checkPriority(job, runner);
@@ -109,6 +117,23 @@ export class FleetChecker {
     }
   }
 
+  /** At the end of a run in which no queue has run out of jobs, or reached a limit (sim.F6). */
+  checkWeights(): void {
+    const { plan, nodes, fail } = this.options;
+    const shares = [...new Set(plan.jobs.map(queueOf))].map((queue) => ({
+      weight: this.#weightOf(queue),
+      starts: this.#starts.get(queue)?.filter((atMs) => atMs > this.#allBusyMs).length ?? 0,
+    }));
+    const rounds = shares.map(({ weight, starts }) => starts / weight);
+    if (Math.max(...rounds) <= Math.min(...rounds) * (1 + WEIGHTS_ERROR) + nodes) return;
+    fail("weights", shares.map((one) => `weight ${one.weight}: ${one.starts} starts`).join(", "));
+  }
+
+  /** Of a queue; 1 for a key. */
+  #weightOf(name: string): number {
+    return this.options.plan.limits.find(({ queue }) => queue === name)?.weight ?? 1;
+  }
+
   /** Whoever has all that its limits allow is behind nobody. */
   #noteLimits(): void {
     const { nodes, time: { nowMs } } = this.options;
@@ -145,13 +170,14 @@ export class FleetChecker {
   /** `name` had a start that each of `passed` could have had. */
   #tookTurn(name: string, passed: readonly string[]): void {
     const { nodes, fail } = this.options;
+    const round = 1 / this.#weightOf(name);
     for (const leads of this.#leads.values()) {
-      leads.set(name, Math.max(0, (leads.get(name) ?? 0) - 1));
+      leads.set(name, Math.max(0, (leads.get(name) ?? 0) - round));
     }
     const leads = this.#leads.get(name) ?? new Map<string, number>();
     this.#leads.set(name, leads);
     for (const other of passed.filter((other) => other !== name)) {
-      const lead = (leads.get(other) ?? 0) + 1 - LEAD.part;
+      const lead = (leads.get(other) ?? 0) + round * (1 - LEAD.part);
       leads.set(other, lead);
       if (lead <= LEAD.starts * (nodes + 1)) continue;
       const [own, its] = [name, other].map((one) => this.#starts.get(one)?.length ?? 0);

@@ -21,7 +21,7 @@ export interface FleetWorker {
 }
 
 export interface FleetPlan {
-  readonly shape: Shape;
+  readonly shape: Shape | "weights";
   /** None: the nodes run the jobs themselves, each in `slots`. */
   readonly workers: readonly FleetWorker[];
   readonly slots: number;
@@ -37,7 +37,7 @@ export interface FleetPlan {
 
 /** No node has the handlers of workers. Those of the nodes take seconds (sim/node/scripts.ts). */
 export const WORKER_HANDLERS: readonly string[] = ["invoice", "report", "mail", "export"];
-const NODE_HANDLERS = ["slow", "stubborn"];
+export const NODE_HANDLERS: readonly string[] = ["slow", "stubborn"];
 
 interface Draw {
   readonly random: Random;

@@ -25,9 +25,12 @@ const DOWN_MS = LEASE_MS + 500;
 /** Runs one seed; its verdict has up to `lines` of the last starts. */
 export async function runFleet(
   seed: number,
-  { cluster, lines }: { readonly cluster: boolean; readonly lines: number },
+  { cluster, lines, plan = fleetPlanOf(seed) }: {
+    readonly cluster: boolean;
+    readonly lines: number;
+    readonly plan?: FleetPlan;
+  },
 ): Promise<Verdict> {
-  const plan = fleetPlanOf(seed);
   const world = new World(seed, { plan, nodes: cluster ? 3 : 1 });
   await world.live();
   const { failure, starts, cluster: { time, ledger } } = world;
@@ -81,6 +84,7 @@ class World {
     }
     await this.#pass(WORK_MS);
     if (this.starts.length === 0) this.#fail("progress", "no job has started");
+    if (this.#plan.shape === "weights") this.#checker.checkWeights();
   }
 
   readonly #fail = (checker: string, message: string): void => {

@@ -11,6 +11,7 @@ import type { PlannedJob } from "./planned_job.ts";
 /** A queue's limits, for the whole run. */
 export interface PlannedLimits extends QueueLimits {
   readonly queue: string;
+  readonly weight?: number;
 }
 
 export interface LimitPlan {

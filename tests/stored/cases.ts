@@ -111,6 +111,7 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       body: object({ paused: fc.boolean() }, {
         concurrency: count,
         rate,
+        weight: fc.integer({ min: 1, max: 100 }),
         perKey: object({ concurrency: count }),
         keys: listOf(name).map((keys) =>
           Object.fromEntries(keys.map((key) => [key, { concurrency: 1 }]))

@@ -188,6 +188,9 @@ testPage("queues.md", async (page, setup) => {
   await sh(page.block("--priority"));
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ priority }) => priority), [9]);
 
+  await sh(page.block("--weight"));
+  assert.equal((await client.queues.get("critical")).weight, 4);
+
   await sh(page.block("--key-concurrency 1"));
   assert.equal((await client.queues.get("sync")).perKey.concurrency, 1);
   assert.deepEqual((await jobs({ queue: "sync" })).map((job) => job.concurrencyKey), ["user-7"]);

@@ -202,6 +202,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/job/value_limit.ts",
       "actors/alert/event.ts",
       "actors/queue/namespaces.ts",
+      "actors/queue/weight.ts",
       "actors/calendar/*.ts",
       "actors/schedule/recurrence/zone.ts",
       DEPS,

@@ -528,7 +528,7 @@ export interface paths {
         };
         /** Get a queue's settings and its current usage */
         readonly get: operations["getQueue"];
-        /** Pause a queue or set its cluster-wide limits */
+        /** Pause a queue or set its cluster-wide limits and its weight */
         readonly put: operations["setQueue"];
         readonly post?: never;
         readonly delete?: never;
@@ -3431,6 +3431,8 @@ export interface components {
                 /** @description How many jobs may start at once after idle time; absent unless it was set. */
                 readonly burst?: number;
             } | null;
+            /** @description Its turns for each turn of a queue of weight 1; absent if its weight is 1. */
+            readonly weight?: number;
             readonly perKey: {
                 readonly concurrency: number | null;
                 readonly rate: {
@@ -3501,6 +3503,8 @@ export interface components {
                 /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
                 readonly burst?: number;
             } | null;
+            /** @description While jobs wait for slots, the queue gets this many turns for each turn of a queue of weight 1; null: 1. */
+            readonly weight?: number | null;
             /** @description Limits that apply to each concurrency key; null: no limits, no order and no inheriting. */
             readonly perKey?: {
                 /** @description The maximum number of jobs running at once per concurrency key. */

@@ -162,7 +162,7 @@ export class Queues {
     return await this.#requester.call("GET", `/queue/${segment(name)}`);
   }
 
-  /** Sets what `{paused, for, concurrency, rate, perKey, keys}` names. */
+  /** Sets what `{paused, for, concurrency, rate, weight, perKey, keys}` names. */
   async put(name: string, settings: QueueUpdate): Promise<api.Queue> {
     return await this.#requester.call("PUT", `/queue/${segment(name)}`, settings);
   }

@@ -204,6 +204,7 @@ async function spacesStarts(user: User): Promise<void> {
   await edit("Limits of mail", {
     "Rate limit": "10/s, burst 11",
     "Rate limit per tenant": "5/s burst 2",
+    Weight: "4",
   });
   await user.sees("the burst must be a whole number from 1 to 10");
   await picture(user.page, "task-burst-dialog");
@@ -212,9 +213,10 @@ async function spacesStarts(user: User): Promise<void> {
   await user.sees("10 per second, burst 1");
   await edit("Limits of acme in mail", { "Rate limit": "1,000/min, burst 3" });
   await user.sees("1000 per minute, burst 3");
-  // Changes of other fields keep the bursts.
+  // Changes of other fields keep the bursts and the weight.
   await edit("Limits of mail", { Concurrency: "77" });
   await user.sees("of 77");
+  await user.sees("Weight: 4");
   await edit("Limits of acme in mail", { Concurrency: "66" });
   await user.page.getByRole("row", { name: /acme.*66/ }).waitFor();
   await picture(user.page, "task-burst");
@@ -224,6 +226,9 @@ async function spacesStarts(user: User): Promise<void> {
     { concurrency: null, rate: { limit: 5, per: "second", burst: 2 } },
     { acme: { concurrency: 66, rate: { limit: 1_000, per: "minute", burst: 3 } } },
   ]);
+  await edit("Limits of mail", { Weight: "", Concurrency: "78" });
+  await user.sees("of 78");
+  assert.equal((await user.stored("/queue/mail"))["weight"], undefined);
 }
 
 async function pausesAll(user: User): Promise<void> {

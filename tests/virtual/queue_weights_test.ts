@@ -1,0 +1,164 @@
+/** Queues' weights through the API, the configuration and the command line, and docs/recipes/plans.md. */
+import assert from "node:assert/strict";
+import { execute } from "../../cli/execute.ts";
+import { fakeWorld } from "../../cli/testing/fake_world.ts";
+import type { HandlerContext } from "../../mod.ts";
+import { makeWorld } from "../../node/test_node/test_node.ts";
+import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { ManualExamples } from "../support/manual_examples.ts";
+
+const page = new ManualExamples("recipes/plans.md");
+const [PLANS, MOVE] = ["const submitFor", "function moveJobs"];
+for (const part of [PLANS, MOVE]) page.block(part);
+page.assertAllUsed();
+
+/** A job of the handler `work` takes a second, and its payload is noted when it starts. */
+async function start(config: Record<string, unknown> = {}) {
+  const starts: unknown[] = [];
+  const work = (_: HandlerContext, payload: unknown) => {
+    starts.push(payload);
+    return new Promise<void>((resolve) => world.clock.after(1_000, resolve));
+  };
+  const later = async (ctx: HandlerContext) => {
+    await ctx.sleep("1h");
+    await ctx.call("work", "child");
+  };
+  const world = makeWorld({
+    handlers: [{ name: "work", run: work }, { name: "later", run: later }, {
+      name: "flaky",
+      run: () => Promise.reject(new Error("down")),
+    }],
+    config: { node: { slots: 2 }, ...config },
+    startMs: Date.parse("2027-01-10T12:00:00Z"),
+  });
+  const time = new TimeKeeper(world, { patienceMs: 20_000 });
+  const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
+  const client = createClient({ url: "http://localhost", fetch: send });
+  await time.pass("1s");
+  return {
+    client,
+    starts,
+    time,
+    /** Lets time pass until so many more jobs have started, and counts them by their payloads. */
+    async next(count: number) {
+      const from = starts.length;
+      while (starts.length < from + count) await world.clock.tick();
+      const groups = Map.groupBy(starts.slice(from, from + count), String);
+      return Object.fromEntries([...groups].map(([name, all]) => [name, all.length]));
+    },
+    fill: (queue: string, count: number) =>
+      client.submitMany(Array(count).fill({ name: "work", queue, payload: queue })),
+    async orrery(line: string) {
+      const { world, printed, complaints } = fakeWorld({ fetch: send });
+      const code = await execute(line.split(" "), world, { version: "1" });
+      return `${code} ${[...complaints, ...printed].join("\n")}`;
+    },
+  };
+}
+
+Deno.test("a configured weight applies, and a change of it applies to the jobs that wait", async () => {
+  const { client, fill, next } = await start({ queues: { a: { weight: 4 } } });
+  for (const queue of ["a", "b"]) await fill(queue, 120);
+  await next(5);
+  assert.deepEqual(await next(20), { a: 16, b: 4 });
+  await client.queues.put("a", { paused: true });
+  assert.deepEqual(await next(20), { b: 20 });
+  assert.equal((await client.queues.put("a", { paused: false })).limitsFrom, "configuration");
+  assert.deepEqual(await next(20), { a: 16, b: 4 });
+  const { warnings } = await client.queues.put("a", { weight: 1 });
+  assert.match(warnings!.join(), /now stored/);
+  await next(2);
+  assert.deepEqual(await next(20), { a: 10, b: 10 });
+  assert.deepEqual((await client.queues.reset("a")).changes, [
+    { setting: "weight", from: "1", to: "4" },
+  ]);
+  assert.deepEqual(await next(20), { a: 16, b: 4 });
+});
+
+Deno.test("a weight stays through changes of all other settings, until it is set or reset", async () => {
+  const { client: { queues }, orrery } = await start();
+  assert.match(await orrery("queue a --weight 4"), /^0 a .* weight 4\n/);
+  for (
+    const change of [
+      { concurrency: 3, rate: null, perKey: null },
+      { keys: { acme: { concurrency: 1 } } },
+      { paused: true },
+      { paused: true, for: "1h" },
+      { paused: false },
+    ]
+  ) assert.equal((await queues.put("a", change)).weight, 4, JSON.stringify(change));
+  assert.match(await orrery("queues"), /\na .* weight 4\n/);
+  assert.equal((await queues.put("a", { weight: null })).weight, undefined);
+  await queues.put("a", { weight: 100 });
+  assert.equal((await queues.reset("a")).weight, undefined);
+});
+
+Deno.test("odd weights, strict priority and the 1,001st key are refused with advice", async () => {
+  const { client, orrery } = await start();
+  const put = (body: unknown) => client.queues.put("a", body as never);
+  for (const weight of [0, -1, 0.5, 101, 1e21, "strict", true]) {
+    await assert.rejects(put({ weight }), /from 1 to 100.*pause it.*strict priority/);
+    assert.match(await orrery(`queue a --weight=${weight}`), /^[12] .*from 1 to 100.*pause it/s);
+    await assert.rejects(start({ queues: { a: { weight } } }), /from 1 to 100.*pause it/s);
+  }
+  await assert.rejects(put({ priority: 9 }), /no strict priority.*one queue/);
+  await assert.rejects(start({ queues: { a: { priority: 9 } } }), /no strict priority/);
+  assert.match(await orrery("queue a --for-key k --concurrency 1 --weight 2"), /whole queue/);
+  const keys = Array.from({ length: 1_001 }, (_, at) => [`k${at}`, { concurrency: 1 }]);
+  await assert.rejects(put({ keys: Object.fromEntries(keys) }), /docs\/recipes\/plans\.md/);
+});
+
+interface Recipe {
+  submitFor(tenant: { id: string; plan: string }, name: string, payload: unknown): Promise<Handle>;
+  moveJobs(tenantId: string, from: string, to: string): Promise<void>;
+}
+type Handle = { readonly id: string };
+
+async function startRecipe() {
+  const node = await start({ node: { slots: 4 } });
+  const scope = { client: node.client };
+  const { submitFor } = await page.import<Recipe>(PLANS, { scope });
+  const { moveJobs } = await page.import<Recipe>(MOVE, { scope });
+  return { ...node, submitFor, moveJobs };
+}
+
+Deno.test("one paid tenant has four starts for each of twenty free ones together", async () => {
+  const { submitFor, next } = await startRecipe();
+  for (let at = 0; at < 100; at++) {
+    await submitFor({ id: `free-${at % 20}`, plan: "free" }, "work", "free");
+    await submitFor({ id: "acme", plan: "paid" }, "work", "paid");
+  }
+  await next(5);
+  assert.deepEqual(await next(50), { paid: 40, free: 10 });
+});
+
+Deno.test("a tenant moves with its due and delayed jobs, retries and workflows, and no other does", async () => {
+  const { client, submitFor, moveJobs, next, starts, time } = await startRecipe();
+  const acme = { id: "acme", plan: "free" };
+  const workflow = await submitFor(acme, "later", null);
+  const retry = { attempts: 2, base: "2h", max: "2h" };
+  const failing = await client.submit("flaky", null, {
+    queue: "free",
+    concurrencyKey: "acme",
+    retry,
+  });
+  await time.pass("1s");
+  for (let at = 0; at < 120; at++) await submitFor(acme, "work", "acme");
+  await client.submit("work", "acme", { queue: "free", concurrencyKey: "acme", delay: "1d" });
+  for (let at = 0; at < 3; at++) await submitFor({ id: "other", plan: "free" }, "work", "other");
+  await moveJobs("acme", "free", "paid");
+  const { state, queue } = await failing.get();
+  assert.deepEqual([state, queue], ["retrying", "paid"]);
+  const left = (await client.jobs({ queue: "free" })).jobs;
+  const waiting = left.filter(({ state }) => state !== "running" && state !== "completed");
+  assert.deepEqual(waiting.map(({ concurrencyKey }) => concurrencyKey), ["other", "other"]);
+  while (!starts.includes("child")) await next(1);
+  assert.equal(starts.filter((payload) => payload === "acme").length, 120);
+  const [child] = (await client.jobs({ limit: 1, order: "newest" })).jobs;
+  assert.deepEqual([child?.submittedBy, child?.queue, child?.concurrencyKey], [
+    workflow.id,
+    "paid",
+    "acme",
+  ]);
+});
