@@ -95,6 +95,12 @@ const ALL_RULE = "an empty filter matches every job: confirm with all: true";
 export const jobListQuery = z.strictObject({
   ...filterShape,
   queued: queuedText,
+  idPrefix: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional().meta({
+    description: "Only jobs whose ids begin with this text, such as the children of one fan-out.",
+  }),
+  tookAtLeast: duration({
+    about: "Only finished jobs that took at least this long from their first start to their end",
+  }).optional(),
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,
@@ -266,7 +272,8 @@ export const countsQuery = z.object({
   ),
 });
 
-type FilterFields = Pick<z.output<typeof jobListQuery>, keyof typeof filterShape> & {
+type FilterName = keyof typeof filterShape | "idPrefix" | "tookAtLeast";
+type FilterFields = Pick<z.output<typeof jobListQuery>, FilterName> & {
   readonly queued?: true | "true" | undefined;
 };
 
@@ -290,6 +297,8 @@ export function jobFilter(fields: FilterFields): JobFilter {
     where: fields.where,
     worker: fields.worker,
     level: fields.level,
+    idPrefix: fields.idPrefix,
+    tookAtLeastMs: fields.tookAtLeast,
     finishedFromMs: fields.finishedFrom,
     finishedToMs: fields.finishedTo,
     queued: fields.queued && true as const,

@@ -170,6 +170,9 @@ export interface JobFilter {
   readonly worker?: string;
   /** `child`: a handler has called it; `top`: any other job. */
   readonly level?: "top" | "child";
+  readonly idPrefix?: string;
+  /** From its first start to its end, ms. */
+  readonly tookAtLeastMs?: number;
   /** Ended at or after, ms. */
   readonly finishedFromMs?: number;
   /** Ended before, ms. */

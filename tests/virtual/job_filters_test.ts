@@ -85,6 +85,8 @@ async function scene() {
     ),
     asOf: { asOf: MIDDLE },
     limit: { limit: 2 },
+    idPrefix: { idPrefix: "e" },
+    tookAtLeast: { tookAtLeast: "1s" },
     order: { order: "oldest" },
     by: { by: "priority" },
     before: { before: page["cursor"] },
@@ -293,4 +295,25 @@ Deno.test("Python's list of jobs has every filter of its route", () => {
     [...names, ...ownArguments, ...ofPages].toSorted(),
     fieldsOf("GET /jobs").toSorted(),
   );
+});
+
+Deno.test("a list finds jobs by the beginning of their ids, and by how long they took", async () => {
+  const { ask, pass, submit, workerOf } = await protocolNode();
+  const worker = workerOf("w");
+  const error = { name: "Error", message: "no" };
+  for (const [id, ms] of [["a-1", 0], ["a-2", 2_000], ["A-3", 2_000], ["ba-4", 0]] as const) {
+    await submit({ id, retry: { attempts: 1 }, payload: "a-" });
+    // The time before its start doesn't count.
+    await pass(5_000);
+    const attempt = only(await worker.poll());
+    await pass(ms);
+    await worker.report(attempt, { kind: "failed", error });
+  }
+  await submit({ id: "a-5" });
+  const ids = async (query: string) =>
+    (await ask<{ jobs: Json[] }>(`GET /jobs?order=oldest&${query}`)).jobs.map(({ id }) => id);
+  assert.deepEqual(await ids("idPrefix=a-"), ["a-1", "a-2", "a-5"]);
+  assert.deepEqual(await ids("tookAtLeast=2s"), ["a-2", "A-3"]);
+  assert.deepEqual(await ids("tookAtLeast=0ms&idPrefix=a-"), ["a-1", "a-2"]);
+  assert.deepEqual(await ids("tookAtLeast=3s"), []);
 });

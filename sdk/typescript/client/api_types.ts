@@ -6193,6 +6193,8 @@ export interface operations {
                 readonly from?: components["schemas"]["Instant"];
                 readonly to?: components["schemas"]["Instant"];
                 readonly queued?: "true";
+                readonly idPrefix?: string;
+                readonly tookAtLeast?: number | string;
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;
                 readonly cursor?: string;

@@ -3,6 +3,7 @@
  * @module
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
+import { firstStartOf } from "../../../actors/job/first_start.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { payloadOf } from "../../../actors/job/stored/body.ts";
 import { keyOfLane, label } from "../../../actors/job/stored/indexing.ts";
@@ -36,8 +37,9 @@ export function needsComparing(filter: JobFilter): boolean {
 
 /** `FindQuery.text`: the longest text that all jobs of `filter` have as they are stored. */
 export function storedPartOfFilter(filter: JobFilter): string | undefined {
-  const { search = "", concurrencyKey = "", worker = "", where = [] } = filter;
-  return [...[search, concurrencyKey, worker].map(storedPartOf), ...where.map(storedPartOfValue)]
+  const { search = "", concurrencyKey = "", worker = "", idPrefix = "", where = [] } = filter;
+  const texts = [search, concurrencyKey, worker, idPrefix];
+  return [...texts.map(storedPartOf), ...where.map(storedPartOfValue)]
     .filter((part) => part !== undefined).sort((one, other) => other.length - one.length)[0];
 }
 
@@ -56,8 +58,17 @@ export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean
   };
 }
 
-function testsOf({ search, worker, level, finishedFromMs, finishedToMs }: JobFilter): JobTest[] {
+function testsOf(filter: JobFilter): JobTest[] {
+  const { search, worker, level, finishedFromMs, finishedToMs, idPrefix, tookAtLeastMs } = filter;
   const tests: JobTest[] = [];
+  if (idPrefix !== undefined) tests.push((id) => id.startsWith(idPrefix));
+  if (tookAtLeastMs !== undefined) {
+    tests.push((_, job) => {
+      const startMs = firstStartOf(job);
+      return startMs !== null && job.finishedAtMs !== null &&
+        job.finishedAtMs - startMs >= tookAtLeastMs;
+    });
+  }
   if (level !== undefined) {
     tests.push((id, { spec }) => level === (spec.submittedBy && isChildId(id) ? "child" : "top"));
   }

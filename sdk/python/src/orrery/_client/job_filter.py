@@ -24,6 +24,8 @@ class JobFilter(TypedDict, total=False):
     finished_from: datetime | None
     finished_to: datetime | None
     queued: Literal[True] | None
+    id_prefix: str | None
+    took_at_least: str | None
     order: Literal["newest", "oldest"] | None
 
 
