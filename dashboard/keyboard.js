@@ -55,6 +55,7 @@ const HELP = [
   ["n p", "Next, previous page"],
   ["← →", "In JSON: previous, next fold"],
   ["↑ ↓", "In a timeline: previous, next row"],
+  ["→ ←", "In a timeline: open, close a row"],
   ["+ - 0", "In a graph: zoom"],
   ["t", "Theme"],
   ["?", "This help"],

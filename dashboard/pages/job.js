@@ -27,6 +27,7 @@ import { StreamCard } from "../parts/stream_card.js";
 import { errorOf } from "../parts/job_error.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
+import { isRefused } from "../timeline/job_pages.js";
 import { TimelineCard } from "../timeline/timeline_card.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -34,8 +35,6 @@ import { TimelineCard } from "../timeline/timeline_card.js";
 
 const AGAIN_MS = 300;
 const POLL_MS = 2_000;
-/** Submitted jobs that are asked for their names. */
-const NAMED_MAX = 20;
 
 /** @param {Page} page */
 export function jobPage(page) {
@@ -56,7 +55,7 @@ export function jobPage(page) {
       if (job === at.job) view.draw(job);
     } catch (error) {
       if (page.signal.aborted) return;
-      if (isRefusal(error)) at.job = null;
+      if (isRefused(error)) at.job = null;
       view.fail(error);
     }
   };
@@ -80,14 +79,6 @@ export function jobPage(page) {
     if (feed.readsStream || undosLeft(at.job) > 0) return load();
     return at.job.state === "running" && view.loadParts(at.job).catch(() => {});
   });
-}
-
-/**
- * Whether the job is gone or forbidden, and not merely out of reach for a moment.
- * @param {{status?: number}} error
- */
-function isRefusal({ status = 0 }) {
-  return [401, 403, 404].includes(status);
 }
 
 /** The page's frame stays, and only the cards in it are replaced, so that a change doesn't disturb a reader. */
@@ -131,7 +122,7 @@ class JobView {
   /** @param {Parameters<typeof failure>[0]} error */
   fail(error) {
     const { view, head, params: [id] } = this.page;
-    const stays = this.body.isConnected && !isRefusal(error);
+    const stays = this.body.isConnected && !isRefused(error);
     arrange(view, head(id), failure(error, this.load), stays && this.body);
     this.#drawn = "";
   }
@@ -147,7 +138,7 @@ class JobView {
     head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
     arrange(page.view, head, this.body);
     show(this.#notes, notes(job));
-    const { error, status = null, result, checkpoint, submitted } = job;
+    const { error, status = null, result, checkpoint } = job;
     const groupId = job.failure ?? job.retryingGroup;
     const group = groupId && link(`/failures/${part(groupId)}`, "All jobs with this error");
     arrange(
@@ -155,7 +146,6 @@ class JobView {
       error !== null && card("Error", { aside: group }, errorOf(error)),
       job.stream !== undefined && this.stream.node,
       this.timeline.node,
-      submitted.length > 0 && card("Submitted jobs", {}, others(submitted, page.signal)),
     );
     arrange(
       this.#data,
@@ -195,26 +185,4 @@ function notes(job) {
     undoNotes(job),
     waitNotes(job),
   ];
-}
-
-/**
- * Other jobs by their ids; the first ones with their names and states, once those are known.
- * @param {readonly string[]} ids
- * @param {AbortSignal} signal
- */
-function others(ids, signal) {
-  return el(
-    "ul",
-    { class: "lines" },
-    ids.map((id, place) => {
-      const path = `/jobs/${part(id)}`;
-      const line = el("li", { class: "other" }, link(path, id));
-      /** @param {api.Job} job */
-      const tell = (job) =>
-        show(line, link(path, job.name), stateBadge(job), el("span", { class: "mono" }, id));
-      // One that was deleted is still told by its id.
-      if (place < NAMED_MAX) get(`/job/${part(id)}`, {}, signal).then(tell, () => {});
-      return line;
-    }),
-  );
 }

@@ -1,17 +1,25 @@
 /**
- * Items: a job's attempts, steps, waits, undos and unread signals, in one form for the rows of its timeline.
+ * Items: a job's attempts, steps, waits, undos, submitted jobs and unread signals, in one form for the rows of its
+ * timeline.
  * @module
  */
 import { get, part } from "../api.js";
 import { code } from "../browse/code.js";
 import { rerunFrom } from "../forms/rerun.js";
 import { button, el, facts, link, show } from "../parts/dom.js";
-import { fullMoment } from "../parts/format.js";
+import { clock, count, fullMoment, many } from "../parts/format.js";
 import { childLinks, progressText, waitText } from "../parts/job_waits.js";
 import { shortWorkerId } from "../parts/worker_failures.js";
+import { endOf, msOf } from "./idle.js";
+import { idleItems } from "./idle_items.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Child } from "../parts/dom.js" */
+/** @import { Group } from "./job_pages.js" */
+
+/** @typedef {"working" | "waiting" | "unknown"} Activity */
+/** @typedef {{activity: Activity, fromMs: number, toMs: number | null}} Part */
+/** @typedef {{jobId: string, isAwaited: boolean} | Group} Below */
 
 /**
  * @typedef {object} Item
@@ -19,13 +27,17 @@ import { shortWorkerId } from "../parts/worker_failures.js";
  * @property {unknown} source all that its row shows
  * @property {string} kind
  * @property {string} name
- * @property {string} state
+ * @property {string} state empty: it has none
+ * @property {Activity} activity the pattern of its bar
+ * @property {Part[]} [parts] of its bar, with other patterns
+ * @property {Below} [below] the jobs to whose rows it opens
  * @property {string} brief shown after the name, as far as there is room
  * @property {number | null} fromMs null: not known, or not begun
  * @property {number | null} toMs null: not known, or not ended
  * @property {boolean} isOpen it lasts until now
  * @property {() => Child} note always shown below it
  * @property {() => Child} more shown on request
+ * @property {() => Child} [commands] links and buttons, also shown on request
  */
 
 const KINDS = {
@@ -46,26 +58,72 @@ const PAUSES = new Map([["Postponed", "postponed"], ["Waiting", "waiting"], [
 ]]);
 /** The steps that libraries store for themselves. */
 const MARKER = /^(patched|submitted before checkpoint) \[key /;
+/** A child may get its time from another node than its parent did. */
+const CLOCKS_APART_MS = 60_000;
 const BRIEF_CHARS = 120;
 const ERROR_CHARS = 1_000;
 
 /**
- * The entries in their order, with each attempt before the first one that ended after it.
+ * The entries in their order, with each attempt before the first one that ended after it, and each idle time
+ * before the first row that began after it.
  * @param {api.Job} job
  * @param {api.JobTimeline} timeline
  * @param {Pick<Context, "signal" | "reload">} page
  * @returns {Item[]}
  */
-export function itemsOf(job, { entries, signals }, page) {
+export function itemsOf(job, timeline, { signal, reload }) {
+  const { entries, signals } = timeline;
   const attempts = attemptItems(job, entries.some(({ kind }) => !["step", "undo"].includes(kind)));
   const items = entries.flatMap((entry) => {
-    const item = entryItem(entry, { job, entries, ...page });
+    const item = entryItem(entry, { job, entries, signal, reload });
     // Open waits come before the attempt under way, and undos after the last one.
     const byMs = item.toMs ?? (entry.kind === "undo" ? Infinity : item.fromMs ?? -Infinity);
     const earlier = attempts.filter(({ toMs }) => (toMs ?? Infinity) < byMs).length;
     return [...attempts.splice(0, earlier), item];
   });
-  return [...items, ...attempts, ...signals.map(unreadItem)];
+  const idle = idleItems(job, timeline);
+  const all = [...items, ...attempts].flatMap((item) => {
+    const byMs = item.fromMs ?? item.toMs ?? Infinity;
+    const later = idle.findIndex(({ fromMs }) => (fromMs ?? 0) >= byMs);
+    return [...idle.splice(0, later === -1 ? idle.length : later), item];
+  });
+  return [...all, ...idle, ...submittedItems(job), ...signals.map(unreadItem)];
+}
+
+/**
+ * What a reader must know about the rows of this timeline; empty if there is nothing.
+ * @param {api.JobTimeline} timeline
+ */
+export function remarksOn({ entries, run, rerun }) {
+  return [
+    rerun ? `The job was rerun from the step "${rerun.step}" at ${clock(rerun.at)}.` : run > 1 &&
+      `This is run ${count(run)} of the job; the steps of earlier runs are not kept.`,
+    entries.some(({ kind, startedAt }) => kind === "step" && startedAt === null) &&
+    "Steps that an older version has run have only an end time: + is the time since the end of the row before.",
+  ].filter(Boolean).join(" ");
+}
+
+/**
+ * @param {api.Job} job
+ * @returns {Item[]}
+ */
+function submittedItems({ submitted }) {
+  if (submitted.length === 0) return [];
+  return [{
+    id: "submitted",
+    source: submitted,
+    kind: "Submitted",
+    name: many(submitted.length, "job"),
+    state: "",
+    activity: "unknown",
+    brief: "",
+    fromMs: null,
+    toMs: null,
+    isOpen: false,
+    below: { submitted },
+    note: () => null,
+    more: () => null,
+  }];
 }
 
 /**
@@ -94,11 +152,12 @@ function attemptItems({ attempts, state, attempt, node, worker, startedAt }, has
       kind: "Attempt",
       name: hasWaits ? `${number}, last replay` : String(number),
       state: pause || outcome,
+      activity: /** @type {const} */ ("working"),
       brief: worker ? `on worker ${shortWorkerId(worker)}` : `on node ${node ?? "–"}`,
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
       isOpen: finishedAt === null,
-      note: () => error !== null && (pause ? `${error.name}: ${error.message}` : errorLine(error)),
+      note: () => error && (pause ? errorText(error) : errorLine(error)),
       more: () => times(startedAt, finishedAt),
     };
     // The wait has a row of its own.
@@ -121,7 +180,8 @@ function entryItem(entry, context) {
   const opener = () =>
     childId !== null &&
     link(`/jobs/${part(childId)}`, kind === "undo" ? "Open the undo's job" : "Open the child");
-  const hasResult = state === "completed" && ["step", "signal", "call"].includes(kind);
+  const hasResult = state === "completed" && ["step", "signal", "call"].includes(kind) &&
+    result !== undefined;
   const isFailed = state === "failed";
   return {
     id: `${kind} ${turn} ${entry.try} ${name}`,
@@ -129,12 +189,14 @@ function entryItem(entry, context) {
     kind: KINDS[kind],
     name: name + (turn > 1 ? ` #${turn}` : "") + (entry.try > 1 ? `, try ${entry.try}` : ""),
     state,
-    brief: hasResult && result !== null ? briefOf(result) : "",
+    activity: kind === "step" ? "working" : "waiting",
+    brief: hasResult ? briefOf(result) : "",
     fromMs: msOf(startedAt),
-    toMs: msOf(endedAt),
+    toMs: endOf(entry),
     isOpen,
+    below: belowOf(entry, context.job),
     note() {
-      if (isFailed) return [error !== null && errorLine(error), " ", opener()];
+      if (isFailed) return [error && errorLine(error), " ", opener()];
       if (children !== null) {
         return [
           progressText(children),
@@ -142,15 +204,31 @@ function entryItem(entry, context) {
           entry.state === "completed" && children.failed > 0 && repairButton(entry, context),
         ];
       }
-      return kind === "undo" ? opener() : isOpen && kind !== "step" && waitText(entry);
+      return isOpen && ["sleep", "signal"].includes(kind) && waitText(entry);
     },
     more: () => [
       times(startedAt, endedAt),
       hasResult && resultOf(entry, context),
-      kind === "call" && !isFailed && !isOpen && el("p", {}, opener()),
+    ],
+    commands: () => [
+      !isFailed && opener(),
       !isOpen && isRerunStart(entry, context) && rerunButton(entry, context),
     ],
   };
+}
+
+/**
+ * @param {api.TimelineEntry} entry
+ * @param {api.Job} job
+ * @returns {Below | undefined}
+ */
+function belowOf({ childId, children, state }, { createdAt }) {
+  if (childId !== null) {
+    return { jobId: childId, isAwaited: ["waiting", "running"].includes(state) };
+  }
+  // Not the entry's start: a fan-out that was begun again keeps its older children.
+  const since = new Date(Date.parse(createdAt) - CLOCKS_APART_MS).toISOString();
+  return children?.idPrefix ? { fanOut: children, since } : undefined;
 }
 
 /**
@@ -201,7 +279,8 @@ function unreadItem(unread, at) {
     kind: "Signal",
     name,
     state: "unread",
-    brief: body === null ? "" : briefOf(body),
+    activity: "waiting",
+    brief: briefOf(body),
     fromMs: msOf(receivedAt),
     toMs: null,
     isOpen: false,
@@ -243,17 +322,17 @@ function times(startedAt, endedAt) {
   ]);
 }
 
-/** @param {{name: string, message: string}} error */
-function errorLine({ name, message }) {
-  return el("span", { class: "err" }, `${name}: ${message}`.slice(0, ERROR_CHARS));
+/** @param {{name: string, message?: string}} error */
+export function errorLine(error) {
+  return el("span", { class: "err" }, errorText(error));
+}
+
+/** @param {{name: string, message?: string}} error */
+function errorText({ name, message }) {
+  return (message ? `${name}: ${message}` : name).slice(0, ERROR_CHARS);
 }
 
 /** @param {unknown} value */
 function briefOf(value) {
-  return JSON.stringify(value).slice(0, BRIEF_CHARS);
-}
-
-/** @param {string | null} iso */
-function msOf(iso) {
-  return iso === null ? null : Date.parse(iso);
+  return value === null || value === undefined ? "" : JSON.stringify(value).slice(0, BRIEF_CHARS);
 }

@@ -1,33 +1,42 @@
 /**
- * TimelineCard: a job's life along a time axis, a row for each attempt, step, wait and undo.
+ * TimelineCard: a job's life along a time axis, a row for each attempt, step, wait and undo. The row of a child opens
+ * to that child's rows, on the same axis.
  *
- * The middle of a long one is left out until it is asked for. Arrow keys lead through the rows, and Tab past them.
+ * Arrow keys lead through the rows of all levels, and Tab past them.
  * @module
  */
 import { get, part } from "../api.js";
-import { button, card, el, empty, keepingFocus, loading, select, show } from "../parts/dom.js";
-import { clock, count, span } from "../parts/format.js";
+import { card, el, empty, keepingFocus, loading, select, show } from "../parts/dom.js";
+import { clock, span } from "../parts/format.js";
 import { marksOf, placesOf } from "./axis.js";
-import { itemsOf } from "./items.js";
-import { Row } from "./row.js";
+import { GroupBranch } from "./group_branch.js";
+import { itemsOf, remarksOn } from "./items.js";
+import { JobBranch } from "./job_branch.js";
+import { Level } from "./level.js";
 
 /** @import * as api from "../api_types.ts" */
-/** @import { Item } from "./items.js" */
-/** @import { Extent } from "./row.js" */
+/** @import { Row, Tree } from "./row.js" */
 
-/** Rows at the beginning and at the end of a long timeline; fewer than `LEFT_OUT_MIN` are not left out. */
-const FIRST_ROWS = 10;
-const LAST_ROWS = 30;
-const LEFT_OUT_MIN = 10;
 const GROW_MS = 1_000;
+/** The page gets only the events of its own job, so open children are asked. */
+const POLL_MS = 2_000;
 const SCALES = [["compressed", "Long times compressed"], ["linear", "To scale"]];
+const PATTERNS = [["working", "Working"], ["waiting", "Waiting"], [
+  "unknown",
+  "Both, or not known",
+]];
 /** @type {Record<string, number>} */
 const MOVES = { ArrowUp: -1, ArrowDown: 1, PageUp: -10, PageDown: 10, Home: -1e6, End: 1e6 };
 
 export class TimelineCard {
   #axis = el("div", { class: "entry timeline-axis", "aria-hidden": "true" });
-  #list = el("ol", { class: "timeline" });
-  #gap = el("li", { class: "gap" });
+  #legend = el(
+    "p",
+    { class: "timeline-legend", "aria-hidden": "true" },
+    PATTERNS.map(([activity, label]) =>
+      el("span", {}, el("span", { class: "track" }, el("i", { class: `is-${activity}` })), label)
+    ),
+  );
   #foot = el("p", { class: "muted timeline-foot" });
   #body = el("div", {}, loading(2));
   #scale = select(SCALES, "compressed", {
@@ -39,13 +48,13 @@ export class TimelineCard {
   node = card("Timeline", { aside: this.#scale }, this.#body);
   /** Stands in for a first start that an older version didn't store. @type {string | undefined} */
   firstEntryAt;
-  /** @type {Item[]} */
-  #items = [];
-  /** Those that are shown, by the ids of their items. @type {Map<string, Row>} */
-  #rows = new Map();
+  /** @type {Tree} */
+  #tree;
+  #root;
+  /** Those of all levels that can be seen, from top to bottom. @type {Row[]} */
+  #rows = [];
   /** @type {number | undefined} */
   #startMs;
-  #showsAll = false;
   #readings = 0;
 
   /**
@@ -53,89 +62,65 @@ export class TimelineCard {
    * @param {() => unknown} reload reads the job again, after a row's command
    */
   constructor(page, reload) {
-    this.signal = page.signal;
-    this.reload = reload;
-    this.#list.addEventListener("keydown", (event) => this.#move(event));
-    this.#list.addEventListener("focusin", ({ target }) => this.#enterAt(target));
-    page.every(GROW_MS, () => this.#items.some(({ isOpen }) => isOpen) && this.#place());
+    this.#tree = {
+      signal: page.signal,
+      reload,
+      draw: (change) => this.#draw(change),
+      branchFor: (below, depth) =>
+        "jobId" in below
+          ? new JobBranch(below.jobId, this.#tree, depth)
+          : new GroupBranch(below, this.#tree, depth),
+    };
+    this.#root = new Level(this.#tree, 0);
+    this.#root.node.className = "timeline";
+    this.#root.node.addEventListener("keydown", (event) => this.#move(event));
+    this.#root.node.addEventListener("focusin", ({ target }) => this.#enterAt(target));
+    page.every(GROW_MS, () => this.#rows.some(({ item }) => item.isOpen) && this.#place());
+    page.every(POLL_MS, () => this.#root.refresh());
   }
 
   /** @param {api.Job} job */
   async load(job) {
     const reading = ++this.#readings;
-    const timeline = await get(`/job/${part(job.id)}/timeline`, {}, this.signal);
+    const timeline = await get(`/job/${part(job.id)}/timeline`, {}, this.#tree.signal);
     if (reading !== this.#readings) return;
-    const { entries, run, continuedAt, rerun } = timeline;
+    const { entries, run, continuedAt } = timeline;
     this.firstEntryAt = entries.flatMap((one) => one.startedAt ?? one.endedAt ?? []).sort()[0];
-    this.#items = itemsOf(job, timeline, { signal: this.signal, reload: this.reload });
-    this.#scale.hidden = entries.length === 0;
+    const items = itemsOf(job, timeline, this.#tree);
+    this.#scale.hidden = entries.length === 0 && job.submitted.length === 0;
     // Otherwise the axis begins with the first row.
     const start = continuedAt ?? (run === 1 && entries.length > 0 ? job.createdAt : null);
     this.#startMs = start === null ? undefined : Date.parse(start);
-    show(
-      this.#foot,
-      rerun ? `The job was rerun from the step "${rerun.step}" at ${clock(rerun.at)}. ` : run > 1 &&
-        `This is run ${count(run)} of the job; the steps of earlier runs are not kept. `,
-      entries.some(({ kind, startedAt }) => kind === "step" && startedAt === null) &&
-        "Steps that an older version has run have only an end time: + is the time since the end of the row before.",
-    );
-    if (this.#items.length === 0) {
-      return void show(this.#body, empty("No attempt yet", `Due ${clock(job.runAt)}`), this.#foot);
+    show(this.#foot, remarksOn(timeline) || null);
+    if (items.length === 0) {
+      show(this.#body, empty("No attempt yet", `Due ${clock(job.runAt)}`), this.#foot);
+    } else if (this.#root.node.parentNode === null) {
+      show(this.#body, this.#axis, this.#root.node, this.#legend, this.#foot);
     }
-    if (!this.#list.isConnected) show(this.#body, this.#axis, this.#list, this.#foot);
-    keepingFocus(this.node, () => this.#draw());
+    this.#draw(() => this.#root.show(items, this.#startMs));
   }
 
-  #draw() {
-    const isLong = this.#items.length >= FIRST_ROWS + LEFT_OUT_MIN + LAST_ROWS && !this.#showsAll;
-    const shown = [...this.#items];
-    const leftOut = isLong ? shown.splice(FIRST_ROWS, shown.length - FIRST_ROWS - LAST_ROWS) : [];
-    const known = this.#rows;
-    this.#rows = new Map();
-    const nodes = shown.map((item) => {
-      // A retry can begin a wait again that has ended.
-      let id = item.id;
-      while (this.#rows.has(id)) id += "\n";
-      const row = known.get(id) ?? new Row(item);
-      this.#rows.set(id, row);
-      row.update(item);
-      return row.node;
-    });
-    if (isLong) nodes.splice(FIRST_ROWS, 0, this.#gapFor(leftOut));
-    const { children } = this.#list;
-    if (nodes.length !== children.length || nodes.some((node, at) => node !== children[at])) {
-      show(this.#list, nodes);
-    }
-    const heads = this.#heads();
-    this.#enterAt(heads.find(({ tabIndex }) => tabIndex === 0) ?? heads[0]);
+  /** @param {() => unknown} change */
+  #draw(change) {
+    keepingFocus(this.node, change);
     this.#place();
-  }
-
-  /** @param {Item[]} leftOut */
-  #gapFor(leftOut) {
-    const failed = leftOut.filter(({ state }) => state === "failed").length;
-    const label = `Show ${count(leftOut.length)} more` +
-      (failed === 0 ? "" : `, of which ${count(failed)} failed`);
-    const showAll = () => {
-      this.#showsAll = true;
-      this.#draw();
-      this.#heads()[FIRST_ROWS].focus();
-    };
-    if (this.#gap.textContent !== label) show(this.#gap, button(label, showAll));
-    return this.#gap;
+    const heads = this.#rows.map(({ head }) => head);
+    this.#enterAt(
+      heads.find((head) => head === document.activeElement) ??
+        heads.find(({ tabIndex }) => tabIndex === 0) ?? heads[0],
+    );
   }
 
   #place() {
-    const extents = extentsOf(this.#items, this.#startMs);
-    const rows = [...this.#rows.values()];
-    const moments = rows.flatMap(({ item }) => {
-      const extent = extents.get(item);
-      return extent ? [extent.fromMs, extent.toMs] : [];
-    });
+    const laidOut = this.#root.layOut(Date.now());
+    this.#rows = laidOut.map(({ row }) => row);
+    const moments = laidOut
+      .flatMap(({ row, extent }) => extent ? [extent, ...row.partsWithin(extent)] : [])
+      .flatMap(({ fromMs, toMs }) => [fromMs, toMs]);
     const places = placesOf([...moments, ...this.#startMs === undefined ? [] : [this.#startMs]], {
       compressed: !this.#scale.hidden && this.#scale.value === "compressed",
     });
-    for (const row of rows) row.place(extents.get(row.item) ?? null, places);
+    for (const { row, extent } of laidOut) row.place(extent, places);
     const marks = marksOf(places).map(([ms, place], _, [[startMs]]) => {
       const mark = el("small", {}, ms === startMs ? "0" : span(ms - startMs));
       mark.style.left = `${place * 100}%`;
@@ -144,47 +129,30 @@ export class TimelineCard {
     show(this.#axis, el("span", { class: "track" }, marks));
   }
 
-  #heads() {
-    return [...this.#rows.values()].map(({ head }) => head);
-  }
-
   /**
    * Makes a row the one at which Tab stops.
    * @param {EventTarget | null} target
    */
   #enterAt(target) {
-    const heads = this.#heads();
-    if (!heads.some((head) => head === target)) return;
-    for (const head of heads) head.tabIndex = head === target ? 0 : -1;
+    if (!this.#rows.some(({ head }) => head === target)) return;
+    for (const { head } of this.#rows) head.tabIndex = head === target ? 0 : -1;
   }
 
   /** @param {KeyboardEvent} event */
   #move(event) {
-    const heads = this.#heads();
-    const at = heads.findIndex((head) => head === event.target);
-    if (at === -1 || !(event.key in MOVES) || event.altKey || event.metaKey) return;
+    const rows = this.#rows;
+    const at = rows.findIndex(({ head }) => head === event.target);
+    if (at === -1 || event.altKey || event.metaKey) return;
+    const row = rows[at];
+    if (event.key in MOVES) {
+      rows[Math.max(0, Math.min(rows.length - 1, at + MOVES[event.key]))].head.focus();
+    } else if (event.key === "ArrowRight") {
+      if (!row.isExpanded) row.toggle();
+      else if (rows[at + 1]?.depth > row.depth) rows[at + 1].head.focus();
+    } else if (event.key === "ArrowLeft") {
+      if (row.isExpanded) row.toggle();
+      else rows.slice(0, at).findLast(({ depth }) => depth < row.depth)?.head.focus();
+    } else return;
     event.preventDefault();
-    heads[Math.max(0, Math.min(heads.length - 1, at + MOVES[event.key]))].focus();
   }
-}
-
-/**
- * Where the items lie that have any time.
- * @param {readonly Item[]} items
- * @param {number | undefined} startMs
- */
-function extentsOf(items, startMs) {
-  const nowMs = Date.now();
-  /** @type {Map<Item, Extent>} */
-  const extents = new Map();
-  let beforeMs = startMs;
-  for (const item of items) {
-    const endMs = item.toMs ?? (item.isOpen ? nowMs : item.fromMs);
-    if (endMs === null) continue;
-    const fromMs = item.fromMs ?? Math.min(beforeMs ?? endMs, endMs);
-    // The browser's clock may be behind the node's.
-    extents.set(item, { fromMs, toMs: Math.max(fromMs, endMs), isGuess: item.fromMs === null });
-    beforeMs = item.toMs ?? beforeMs;
-  }
-  return extents;
 }

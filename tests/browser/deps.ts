@@ -3,4 +3,4 @@
  * @module
  */
 export { chromium } from "playwright-core";
-export type { Browser, Page, Route } from "playwright-core";
+export type { Browser, Locator, Page, Route } from "playwright-core";

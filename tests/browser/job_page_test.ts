@@ -2,6 +2,8 @@
 import { KEYS } from "./dashboard/keys.ts";
 import { layoutSteps, LOGGER } from "./dashboard/job_layout.ts";
 import { STREAM_HANDLERS, streamSteps } from "./dashboard/job_stream.ts";
+import { TREE_HANDLERS, treeSteps } from "./dashboard/job_tree.ts";
+import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
 import { browserTest, runSteps, USUAL_LOOK } from "../support/dashboard_look.ts";
@@ -21,4 +23,23 @@ browserTest("a job's page shows its log and its stream as they grow", async (tes
     ...layoutSteps(open),
     ...streamSteps(open),
   });
+});
+
+browserTest("a workflow's timeline is a tree of its children", async (test, browser) => {
+  const shop = { name: "shop", scopes: ["read"], namespaces: ["shop"], sha256: hashOfKey("shop") };
+  await using workspace = await Workspace.create({
+    config: { security: { keys: [...KEYS, shop] } },
+  });
+  for (const [name, text] of Object.entries(TREE_HANDLERS)) {
+    await workspace.writeHandler(name, text);
+  }
+  const node = await workspace.start();
+  const client = new Client(() => node.url, "boss");
+  const tab = await openPage(browser, USUAL_LOOK);
+  await tab.page.addInitScript(`sessionStorage.setItem("orrery.key", "boss")`);
+  await runSteps(
+    test,
+    { ...tab, url: node.url, client },
+    treeSteps((gate) => workspace.open(gate)),
+  );
 });

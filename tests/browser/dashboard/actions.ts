@@ -93,11 +93,13 @@ async function signals({ page, url, client }: Visit): Promise<void> {
   assert.deepEqual(await listed.locator(".badge").allTextContents(), ["waiting"]);
   await listed.getByRole("link", { name: "approve-order" }).click();
   await page.locator(".timeline").getByText('Waiting for the signal "approval"').waitFor();
+  // Waits for a slot have rows only on a slow machine.
+  const rows = page.locator(".timeline > li:not(.wait, .gap)");
   assert.deepEqual(
-    await page.locator(".timeline .badge").allTextContents(),
+    await rows.locator(".badge").allTextContents(),
     ["completed", "completed", "completed", "failed", "completed", "waiting", "unread"],
   );
-  const lefts = await page.locator(".timeline .track i:visible")
+  const lefts = await rows.locator(".track i:visible")
     .evaluateAll((bars) => bars.map((bar) => (bar as { offsetLeft: number }).offsetLeft));
   assert.ok(lefts.length === 7 && lefts[0]! < lefts[3]! && lefts[3]! < lefts[5]!, `${lefts}`);
   await page.getByText("3 of 3 completed, 0 failed.").waitFor();

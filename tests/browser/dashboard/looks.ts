@@ -15,7 +15,7 @@ const PAGES: Readonly<Record<string, readonly [path: string, seen: string]>> = {
   failures: ["/failures", ".error-title"],
   job: ["/jobs/broken", ".timeline .step"],
   "job-running": ["/jobs/slow", ".attempt"],
-  "job-submitting": ["/jobs/hostile", ".other .badge"],
+  "job-submitting": ["/jobs/hostile", ".timeline .submitted"],
   "job-missing": ["/jobs/nobody", ".failure"],
   schedules: ["/schedules", "tbody tr"],
   schedule: ["/schedules/nightly", ".fires"],

@@ -1,0 +1,58 @@
+/**
+ * IdleItems: the rows for the times in which a job waited for its due time, a slot or a retry.
+ * @module
+ */
+import { el } from "../parts/dom.js";
+import { clock, LOCAL_ZONE } from "../parts/format.js";
+import { idleTimesOf } from "./idle.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Cause } from "./idle.js" */
+/** @import { Item } from "./items.js" */
+
+/** @type {Record<Cause, [name: string, meaning: string]>} */
+const CAUSES = {
+  slot: ["for a slot", "The job was due, and waited for a free slot, a limit or a pause."],
+  delay: ["until it is due", "The job was delayed or postponed."],
+  flow: ["for its flow", "The job waits for other jobs of its flow."],
+  start: [
+    "to start",
+    "The job waited until it was due and had a slot. When it became due is not recorded.",
+  ],
+  retry: [
+    "for a retry",
+    "The job waited for its next attempt. Unless a wait for a slot follows, this includes that wait.",
+  ],
+  unknown: [
+    "after a wait",
+    "The job waited for a slot, or ran code outside of steps. Only its last replay is recorded.",
+  ],
+};
+
+/**
+ * @param {api.Job} job
+ * @param {api.JobTimeline} timeline
+ * @returns {Item[]}
+ */
+export function idleItems(job, timeline) {
+  return idleTimesOf(job, timeline, Date.now()).map(({ cause, fromMs, toMs }) => {
+    const [name, meaning] = CAUSES[cause];
+    const isOpen = toMs === null;
+    const due = ["delay", "retry"].includes(cause) && `Due ${clock(job.runAt)} ${LOCAL_ZONE}`;
+    const note = isOpen && (job.waiting?.detail ?? due);
+    return {
+      id: `idle ${fromMs}`,
+      source: [cause, toMs, note],
+      kind: cause === "unknown" ? "Gap" : "Wait",
+      name,
+      state: isOpen ? "waiting" : "",
+      activity: cause === "unknown" ? "unknown" : "waiting",
+      brief: "",
+      fromMs,
+      toMs,
+      isOpen,
+      note: () => note,
+      more: () => el("p", {}, meaning),
+    };
+  });
+}

@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { endOf, idleTimesOf } from "./idle.js";
+
+type Fields = Record<string, unknown>;
+
+const at = (seconds: number | null) =>
+  seconds === null ? null : new Date(seconds * 1_000).toISOString();
+const attempt = (from: number, to: number, outcome = "ok", name?: string) => (
+  { startedAt: at(from), finishedAt: at(to), outcome, error: name ? { name } : null }
+);
+const entry = (kind: string, from: number, to: number | null, more: Fields = {}) => ({
+  kind,
+  state: to === null ? "waiting" : "completed",
+  startedAt: at(from),
+  endedAt: at(to),
+  until: null,
+  ...more,
+});
+
+/** The idle times at second 100 of a job that was created at 0. Its times are given in seconds. */
+function idle(
+  { due = 0, first = null, last = first, end = null, ...fields }: Fields,
+  history: Fields = {},
+): string[] {
+  const [runAt, firstStartedAt, startedAt, finishedAt] = [due, first, last, end]
+    .map((seconds) => at(seconds as number | null));
+  const state = end === null ? "scheduled" : "completed";
+  const times = { createdAt: at(0), runAt, firstStartedAt, startedAt, finishedAt };
+  return idleTimesOf(
+    { state, attempts: [], ...times, ...fields } as never,
+    { entries: [], run: 1, continuedAt: null, ...history },
+    100_000,
+  ).map(({ cause, fromMs, toMs }) => `${cause} ${fromMs / 1_000}-${toMs ? toMs / 1_000 : ""}`);
+}
+
+Deno.test("before its start, a job waits for its due time, and then for a slot", () => {
+  assert.deepEqual(idle({ due: 200 }), ["delay 0-"]);
+  assert.deepEqual(idle({ due: 5, state: "pending" }), ["delay 0-5", "slot 5-"]);
+  assert.deepEqual(idle({ due: -50, state: "pending" }), ["slot 0-"]);
+  assert.deepEqual(idle({ due: 200, end: 7, state: "cancelled" }), ["delay 0-7"]);
+  assert.deepEqual(idle({ upfront: { waiting: true } }), ["flow 0-"]);
+  assert.deepEqual(idle({ first: 3, end: 4, attempts: [attempt(3, 4)] }), ["slot 0-3"]);
+  assert.deepEqual(idle({ first: 0.099, end: 4, attempts: [attempt(0.099, 4)] }), []);
+});
+
+Deno.test("only the latest due time tells a backoff from a wait for a slot", () => {
+  const attempts = [attempt(1, 2, "error"), attempt(5, 6, "timeout"), attempt(12, 13)];
+  assert.deepEqual(
+    idle({ due: 10, first: 1, last: 12, end: 13, attempts }),
+    ["start 0-1", "retry 2-5", "retry 6-10", "slot 10-12"],
+  );
+  const postponed = [attempt(0, 1, "interrupted", "Postponed")];
+  assert.deepEqual(idle({ due: 200, first: 0, attempts: postponed }), ["delay 1-"]);
+});
+
+Deno.test("a retry of a workflow ends with its next step, not with its last replay", () => {
+  const attempts = [attempt(0, 1, "error"), attempt(50, 51)];
+  assert.deepEqual(
+    idle({ due: 48, first: 0, last: 50, end: 51, hasWaited: true, attempts }, {
+      entries: [entry("step", 4, 5), entry("signal", 5, 48)],
+    }),
+    ["retry 1-4", "slot 48-50"],
+  );
+});
+
+Deno.test("the time between the end of timers and their replay is one wait for a slot", () => {
+  const entries = [
+    entry("sleep", 0, 9, { until: at(5) }),
+    entry("signal", 0, 9, { until: at(6), state: "timed-out" }),
+  ];
+  assert.deepEqual(entries.map((one) => endOf(one as never)), [5_000, 6_000]);
+  const job = { due: 5, first: 0, last: 9, end: 10, hasWaited: true, attempts: [attempt(9, 10)] };
+  assert.deepEqual(idle(job, { entries }), ["slot 5-9"]);
+});
+
+Deno.test("a gap before an earlier replay isn't called a wait, and code after a step is no gap", () => {
+  const entries = [entry("call", 0, 3), entry("step", 7, 8), entry("call", 20, 30)];
+  const attempts = [attempt(7, 20, "interrupted", "Waiting")];
+  const job = { due: 30, first: 0, last: 7, hasWaited: true, state: "pending", attempts };
+  assert.deepEqual(idle(job, { entries }), ["unknown 3-7", "slot 30-"]);
+  const beside = [...entries, entry("step", 0, 7)];
+  assert.deepEqual(idle(job, { entries: beside }), ["slot 30-"]);
+});
+
+Deno.test("a job that has continued as new has only the waits of its present run", () => {
+  const attempts = [attempt(1, 2, "error"), attempt(8, 9, "interrupted", "Continued")];
+  assert.deepEqual(
+    idle({ due: 9, last: 8, state: "pending", attempts }, { run: 2, continuedAt: at(9) }),
+    ["slot 9-"],
+  );
+});

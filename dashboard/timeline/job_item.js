@@ -1,0 +1,76 @@
+/**
+ * JobItem: a whole job as one row of a timeline: a fan-out's child, or a submitted job.
+ * @module
+ */
+import { part } from "../api.js";
+import { link } from "../parts/dom.js";
+import { span } from "../parts/format.js";
+import { isWaiting } from "../parts/job_waits.js";
+import { msOf } from "./idle.js";
+import { errorLine } from "./items.js";
+import { tookMs, whyUnread } from "./job_pages.js";
+
+/** @import * as api from "../api_types.ts" */
+/** @import { Item, Part } from "./items.js" */
+/** @import { Failure } from "./job_pages.js" */
+
+/**
+ * @param {api.Job | Failure} job or why it couldn't be read
+ * @param {{id: string, index: string | null, isAwaited: boolean}} place `index`: of its item, in a fan-out
+ * @returns {Item}
+ */
+export function jobItem(job, { id, index, isAwaited }) {
+  const kind = index === null ? "Job" : "Item";
+  if (!("id" in job)) {
+    const why = whyUnread(job, { isAwaited });
+    return {
+      id,
+      source: why,
+      kind,
+      name: index ?? id,
+      state: "",
+      activity: "unknown",
+      brief: "",
+      fromMs: null,
+      toMs: null,
+      isOpen: false,
+      note: () => why,
+      more: () => `Its id is ${id}.`,
+    };
+  }
+  const took = tookMs(job);
+  const state = job.heldSince ? "held" : isWaiting(job) ? "waiting" : job.state;
+  return {
+    id,
+    source: [state, job.version],
+    kind,
+    name: index ?? job.name,
+    state,
+    activity: job.run > 1 ? "unknown" : "waiting",
+    parts: partsOf(job),
+    brief: [index !== null && job.name, took !== null && `took ${span(took)}`].filter(Boolean)
+      .join(", "),
+    fromMs: msOf(job.createdAt),
+    toMs: msOf(job.finishedAt),
+    isOpen: job.finishedAt === null,
+    below: { jobId: id, isAwaited: false },
+    note: () => job.state === "failed" && job.error && errorLine(job.error),
+    commands: () => link(`/jobs/${part(id)}`, index === null ? "Open the job" : "Open the child"),
+    more: () => null,
+  };
+}
+
+/**
+ * When it didn't wait. For a workflow, only its own timeline can tell.
+ * @param {api.Job} job
+ * @returns {Part[]}
+ */
+function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, state }) {
+  if (hasWaited && firstStartedAt) {
+    return [{ activity: "unknown", fromMs: Date.parse(firstStartedAt), toMs: msOf(finishedAt) }];
+  }
+  const running = state === "running" && startedAt ? [{ startedAt, finishedAt: null }] : [];
+  return [...attempts, ...running].map((one) => (
+    { activity: "working", fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) }
+  ));
+}

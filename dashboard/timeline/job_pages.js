@@ -1,0 +1,96 @@
+/**
+ * JobPages: which jobs of a fan-out, or of those that a job has submitted, are on a page, and how they are read.
+ *
+ * Intuition: a child's id ends with its item's index, so any page costs the same. Only a filter makes the node search.
+ * @module
+ */
+
+/** @import * as api from "../api_types.ts" */
+
+/** @typedef {{fanOut: api.FanOutProgress, since: string} | {submitted: readonly string[]}} Group */
+/** @typedef {{status?: number, message: string}} Failure */
+/** @typedef {Pick<api.Query<"GET", "/jobs">, "state" | "queued" | "tookAtLeast">} Filter */
+
+export const PAGE_JOBS = 20;
+
+/**
+ * How many of its jobs have been created: a fan-out creates them in order, a few at a time.
+ * @param {Group} group
+ */
+export function sizeOf(group) {
+  if ("submitted" in group) return group.submitted.length;
+  const { active, completed, failed } = group.fanOut;
+  return active + completed + failed;
+}
+
+/**
+ * The ids on the page that begins with the index `first`.
+ * @param {Group} group
+ * @param {number} first
+ */
+export function idsFrom(group, first) {
+  if ("submitted" in group) return group.submitted.slice(first, first + PAGE_JOBS);
+  const length = Math.max(0, Math.min(PAGE_JOBS, sizeOf(group) - first));
+  return Array.from({ length }, (_, at) => `${group.fanOut.idPrefix}${first + at}`);
+}
+
+/**
+ * A page of the fan-out's children that match. `list` may answer with none before the end, and `isWanted` ends the
+ * search between two answers.
+ * @param {{fanOut: api.FanOutProgress, since: string}} group
+ * @param {{filter: Filter, cursor: string | null, isWanted: () => boolean,
+ *   list: (query: api.Query<"GET", "/jobs">) => Promise<{jobs: readonly api.Job[], cursor: string | null}>}} search
+ */
+export async function findChildren(
+  { fanOut: { idPrefix }, since },
+  { filter, cursor, list, isWanted },
+) {
+  /** @type {api.Job[]} */
+  const jobs = [];
+  do {
+    const limit = PAGE_JOBS - jobs.length;
+    const page = await list({ ...filter, idPrefix, from: since, order: "oldest", limit, cursor });
+    // The ids of the children's own children and undos have the same beginning.
+    jobs.push(...page.jobs.filter(({ id }) => /^\d+$/.test(id.slice(idPrefix.length))));
+    cursor = page.cursor;
+  } while (cursor !== null && jobs.length < PAGE_JOBS && isWanted());
+  return { jobs, cursor };
+}
+
+/**
+ * From a job's first start to its end, ms; null unless it has both.
+ * @param {api.Job} job
+ */
+export function tookMs({ firstStartedAt, finishedAt }) {
+  return firstStartedAt && finishedAt ? Date.parse(finishedAt) - Date.parse(firstStartedAt) : null;
+}
+
+/**
+ * The seconds from which a job is slow at first: twice the median of these, rounded up to tenths.
+ * @param {readonly api.Job[]} jobs
+ */
+export function slowSecondsOf(jobs) {
+  const times = jobs.flatMap((job) => tookMs(job) ?? []).sort((one, other) => one - other);
+  return times.length === 0 ? 1 : Math.max(1, Math.ceil(times[(times.length - 1) >> 1] / 50)) / 10;
+}
+
+/**
+ * Whether the job is gone or forbidden, and not merely out of reach for a moment.
+ * @param {{status?: number}} failure
+ */
+export function isRefused({ status = 0 }) {
+  return [401, 403, 404].includes(status);
+}
+
+/**
+ * The node doesn't tell a key whether a job that it may not read exists.
+ * @param {Failure} failure
+ * @param {{isAwaited: boolean}} options
+ */
+export function whyUnread({ status, message }, { isAwaited }) {
+  if (status === 401 || status === 403) return "Your key may not read this job.";
+  if (status !== 404) return `This job could not be read, and will be tried again: ${message}`;
+  return isAwaited
+    ? "This job has not been created yet, or was deleted, or your key may not read it."
+    : "This job was deleted, or your key may not read it.";
+}

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { findChildren, idsFrom, PAGE_JOBS, slowSecondsOf } from "./job_pages.js";
+
+const fanOut = { idPrefix: "p-", total: 100_000, active: 100, completed: 89_900, failed: 5 };
+const GROUP = { fanOut, since: "2027-01-01T00:00:00Z" };
+
+Deno.test("a page has at most 20 ids, and none of children that are still to be created", () => {
+  assert.equal(idsFrom(GROUP, 50_000).length, PAGE_JOBS);
+  assert.deepEqual(idsFrom(GROUP, 90_003), ["p-90003", "p-90004"]);
+  assert.deepEqual(idsFrom(GROUP, 95_000), []);
+  assert.deepEqual(idsFrom({ submitted: ["a", "b"] }, 1), ["b"]);
+});
+
+/** Searches in these answers. */
+async function search(answers: string[][], isWanted = () => true) {
+  const limits: unknown[] = [];
+  const { jobs, cursor } = await findChildren(GROUP, {
+    filter: { state: "failed" },
+    cursor: null,
+    isWanted,
+    list(query: { cursor?: unknown; limit?: unknown }) {
+      limits.push(query.limit);
+      const next = Number(query.cursor) + 1;
+      const jobs = answers[next - 1]!.map((id) => ({ id }) as never);
+      return Promise.resolve({ jobs, cursor: next < answers.length ? String(next) : null });
+    },
+  });
+  return { ids: jobs.map(({ id }: { id: string }) => id), cursor, limits };
+}
+
+Deno.test("a search goes past empty answers and grandchildren, and ends with a full page", async () => {
+  assert.deepEqual(await search([[], ["p-1", "p-1/~abc", "p-u2"], ["p-7"]]), {
+    ids: ["p-1", "p-7"],
+    cursor: null,
+    limits: [20, 20, 19],
+  });
+  assert.equal((await search([idsFrom(GROUP, 0), ["p-99"]])).cursor, "1");
+  assert.deepEqual((await search([[], ["p-1"]], () => false)).limits, [20]);
+});
+
+Deno.test("a child is slow at first from twice the median on", () => {
+  const job = (ms: number | null) =>
+    ({
+      firstStartedAt: new Date(0).toISOString(),
+      finishedAt: ms === null ? null : new Date(ms).toISOString(),
+    }) as never;
+  assert.equal(slowSecondsOf([9_000, 400, null, 720].map(job)), 1.5);
+  assert.equal(slowSecondsOf([job(0)]), 0.1);
+  assert.equal(slowSecondsOf([job(null)]), 1);
+});
