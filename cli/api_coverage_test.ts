@@ -32,6 +32,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["GET /", "GET /dashboard/settings", "GET /docs", "GET /openapi.json", "GET /jobs before"],
     ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
   ],
+  "for the dashboard's pages of a fan-out": ["GET /jobs idPrefix", "GET /jobs tookAtLeast"],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
