@@ -42,6 +42,8 @@ const WAIT_EXTRA_MS = 15_000;
 const PATIENCE_MS = 120_000;
 /** An excluded node may wait for 160 s before it rejoins. */
 const REJOIN_PATIENCE_MS = 200_000;
+/** A cluster keeps up with its load if each job starts within this time. */
+const KEEPS_UP_MS = 4_000;
 /** With a slow store, the usual load is more than the small workers can do. */
 const SLOW_PACE = 1 / 3;
 const WORKER_WARNINGS_SHOWN = 5;
@@ -91,7 +93,8 @@ async function drill(site: Site, name: FaultName) {
   // Only traffic shows that a link half works.
   const options = { pace: fault.slows ? SLOW_PACE : 1, easesOff: !LONG && !fault.partial };
   const load = cleanUp.use(new Load(site, name, options));
-  await pause(WARM_UP_MS);
+  if (LONG) before.push(...await untilNone(() => warmUp(site, load)));
+  else await pause(WARM_UP_MS);
   const sessions = cleanUp.use(await SessionWatch.start(site));
   const fromMs = Date.now();
   const during = await endure(site, { fault, load, sessions }).finally(async () => {
@@ -115,6 +118,18 @@ async function drill(site: Site, name: FaultName) {
     failures,
     figures: [...figures, `load average ${Deno.loadavg()[0]?.toFixed(1)}`].join("; "),
   };
+}
+
+/**
+ * Runs the load for a while, and returns a line if the cluster has fallen behind, once it has caught up. Nodes that have
+ * just started are slow, and their backlog would count against the fault.
+ */
+async function warmUp(site: Site, load: Load): Promise<string[]> {
+  const check = async () => checkStarted(await evidenceOf(site, load), Date.now() - KEEPS_UP_MS);
+  await pause(WARM_UP_MS);
+  const behind = await check();
+  if (behind.length > 0) await load.holdDuring(() => untilNone(check));
+  return behind.map((line) => `the cluster doesn't keep up, even without a fault: ${line}`);
 }
 
 /** No node was excluded, which always raises an alert, and no job was repeated. */
@@ -160,7 +175,8 @@ async function endure(
   const toMs = Date.now();
   const evidence = await evidenceOf(site, load);
   const gaps = longestGaps(evidence, { fromMs, toMs }).map(({ kind, ms }) => ({ id: kind, ms }));
-  const waits = longestWaits(evidence, toMs);
+  const jobs = evidence.jobs.filter(({ dueMs }) => dueMs > fromMs - KEEPS_UP_MS);
+  const waits = longestWaits({ ...evidence, jobs }, toMs);
   const texts = (some: typeof gaps) => some.map(({ id, ms }) => `${id} ${seconds(ms)}`);
   const over = (some: typeof gaps, msMax: number) => texts(some.filter(({ ms }) => ms > msMax));
   if (LONG && !fault.slows) {

@@ -116,6 +116,16 @@ export const FAULTS = {
     end: (site) => site.setClock(B, "right"),
   },
   "mtu-peers": halfBroken(TO_PEERS, MTU),
+  // Pings pass on each new connection, so the link seems to work.
+  "mtu-one-way": {
+    ...halfBroken(TO_PEERS, MTU),
+    // Otherwise the balancer sends each worker there now and then, and the node's jobs needn't cross the link.
+    async prepare({ parts: { network } }) {
+      await network.break([[A], [BALANCER]], REFUSING);
+      await pause(CALM_MS);
+    },
+    begin: ({ parts }) => parts.network.breakOneWay({ from: [A], to: [B, C] }, MTU.breakage),
+  },
   "mtu-store": halfBroken(TO_STORE, MTU),
   "mtu-workers": halfBroken(TO_WORKERS, MTU),
   "loss-peers": halfBroken(TO_PEERS, LOSS),
@@ -175,7 +185,8 @@ export type FaultName = keyof typeof FAULTS;
 /** Cuts, dropped large packets and loss. */
 export const LINK_FAULTS: readonly FaultName[] = [
   ...["one-link", "one-node", "cut-off", "lost-tail"] as const,
-  ...["mtu-peers", "mtu-store", "mtu-workers", "loss-peers", "loss-store", "loss-workers"] as const,
+  ...["mtu-peers", "mtu-one-way", "mtu-store", "mtu-workers"] as const,
+  ...["loss-peers", "loss-store", "loss-workers"] as const,
 ];
 
 function cut(ones: readonly number[], others: readonly number[]): Fault {

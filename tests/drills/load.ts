@@ -133,6 +133,13 @@ export class Load implements AsyncDisposable {
     this.#stopped.resolve();
   }
 
+  /** Adds no jobs until `wait` is over. */
+  async holdDuring(wait: () => Promise<unknown>): Promise<void> {
+    clearTimeout(this.#timer);
+    await wait();
+    this.#tick();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.stop();
     this.#over = true;

@@ -15,7 +15,7 @@ const JOBS = Array.from({ length: 10 }, (_, n) => `job ${n}`);
 /** The clients run on {@link STRAY}, and begin at the node on {@link A}. */
 const SILENCES: Record<string, (site: Site) => Promise<void>> = {
   "the node gets the requests, but its answers are lost": ({ parts }) =>
-    parts.network.mute({ from: A, to: STRAY }),
+    parts.network.breakOneWay({ from: [A], to: [STRAY] }, { kind: "silent" }),
   "the node's host vanishes": (site) => site.vanish(A),
 };
 

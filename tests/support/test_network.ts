@@ -115,16 +115,18 @@ export class TestNetwork implements AsyncDisposable {
     [ones, others]: readonly [readonly number[], readonly number[]],
     breakage: Breakage,
   ): Promise<void> {
-    for (const [senders, receivers] of [[ones, others], [others, ones]] as const) {
-      const addresses = senders.map((machine) => this.#addressOf(machine + 1));
-      const rule = `ip saddr { ${addresses} } ${ruleOf(breakage)}`;
-      await Promise.all(receivers.map((machine) => this.#filter(machine, rule)));
-    }
+    await this.breakOneWay({ from: ones, to: others }, breakage);
+    await this.breakOneWay({ from: others, to: ones }, breakage);
   }
 
-  /** Drops all that one machine sends to another. What it receives on its open connections still arrives. */
-  async mute({ from, to }: { readonly from: number; readonly to: number }): Promise<void> {
-    await this.#filter(to, `ip saddr ${this.#addressOf(from + 1)} drop`);
+  /** The same, in one direction. */
+  async breakOneWay(
+    { from, to }: { readonly from: readonly number[]; readonly to: readonly number[] },
+    breakage: Breakage,
+  ): Promise<void> {
+    const addresses = from.map((machine) => this.#addressOf(machine + 1));
+    const rule = `ip saddr { ${addresses} } ${ruleOf(breakage)}`;
+    await Promise.all(to.map((machine) => this.#filter(machine, rule)));
   }
 
   /**
