@@ -256,7 +256,7 @@ export class Link {
         reject(refusal(statement, "unavailable", message));
       }
       this.#watchQueue();
-    }, oldest.queuedAtMs + QUEUED_MS - performance.now());
+    }, Math.max(0, oldest.queuedAtMs + QUEUED_MS - performance.now()));
   }
 }
 
