@@ -30,6 +30,8 @@ export const BATCHES_IN_FLIGHT_MAX = 2;
  * much as ten writes, so many small ones would keep it busy with overhead.
  */
 export const BATCH_BEHIND_WRITES_MIN = 24;
+/** How long a deferrable write waits for a commit to share, ms: longer than a short job takes at a worker. */
+export const DEFERRED_WRITE_MS = 20;
 /** A distant store gets a commit of any size for each such part of a round trip, ms: fewer than a near one can take. */
 export const PIPELINE_STEP_MS = 2;
 /** Commits of any size that are on their way at once. */

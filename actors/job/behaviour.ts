@@ -25,6 +25,7 @@ import { isSupervisor } from "./receive.ts";
 import type { JobState } from "./state.ts";
 import { lacksGroup, lacksWaitLabels } from "./stored/indexing.ts";
 import type { JobTerms } from "./terms.ts";
+import { awaitsChild, insertsNewId } from "./waits/shortcuts.ts";
 
 /** The job as a kind of actor. */
 export function jobBehaviour(
@@ -46,8 +47,11 @@ export function jobBehaviour(
     // A list with a tail is dear to read, and likely to get further items.
     isCached: (job) => job.tail !== undefined,
     wakesSoon: (job) =>
-      job.state === "pending" && (job.waiting === "handler" || job.turn?.isHeld === false),
-    wakesOnInsert: true,
+      job.state === "pending"
+        ? job.waiting === "handler" || job.turn?.isHeld === false
+        : job.state === "scheduled" && awaitsChild(job),
+    insertsNewId,
+    wakesEarly: true,
     wakes: {
       wake: (id, lane) => terms.startOf(id) ?? { kind: "start", lane },
       overdue: () => ({ kind: "overdue" }),

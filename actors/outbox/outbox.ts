@@ -43,6 +43,8 @@ export interface Outbox {
   readonly check?: (content: unknown) => void;
   /** Tells whether it may have megabytes. Such entries wait in a lane of their own, and few are in memory at once. */
   readonly isLarge?: (content: unknown) => boolean;
+  /** Nothing waits for an entry to be over. So it stays in memory while it is told, and its end shares a later commit. */
+  readonly endsLazily?: true;
 }
 
 /** An entry: what is to be told, and when. */
@@ -125,11 +127,16 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
           };
         }
         case "told":
-          return { state: acknowledged(entry, message, nowMs), effects: [] };
+          return {
+            state: acknowledged(entry, message, nowMs),
+            effects: [],
+            ...(outbox.endsLazily && { isDeferrable: true }),
+          };
         default:
           return unreachable(message);
       }
     },
+    isCached: ({ content }) => outbox.endsLazily === true && !outbox.isLarge?.(content),
     // An entry can be told twice, as by its own driver and by that of ordered keys. The first time deletes it.
     isDoneIfMissing: ({ kind }) => kind === "told",
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },

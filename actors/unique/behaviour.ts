@@ -125,7 +125,7 @@ export const uniqueKeyBehaviour: Behaviour<
   encode: (state) => ({ head: JSON.stringify(state), index: indexingOf(state) }),
   receive: (state, message, { nowMs }) => receive(state, message, nowMs),
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
-  insertsNewIds: (message) => message.kind === "admit" && message.hasNewId === true,
+  insertsNewId: (message) => message.kind === "admit" && message.hasNewId === true,
   blank: {
     draft: draftOfUniqueKey,
     createdBy: (message) => {

@@ -47,6 +47,8 @@ export interface Step<State, Reply, Effect> {
   readonly carries?: AtomicWrites;
   /** As in `AskOptions`, for a step that makes new work by itself. If it is refused, its message is dropped. */
   readonly needsRoom?: true;
+  /** Nobody waits for this change, so it may wait a moment to share the commit of another (store.G6). */
+  readonly isDeferrable?: true;
 }
 
 /** What a reducer wants committed together with its state. */
@@ -122,10 +124,10 @@ export interface Behaviour<State, Message, Reply, Effect> {
   wakesSoon?(state: State): boolean;
   /** Absent: no message creates an actor. Senders must still handle `missing`, which nodes before 0.7.0 answer. */
   readonly blank?: BlankActors<Message>;
-  /** True: no actor has the ids of those that this message inserts, so their first wake-up needs no read. */
-  insertsNewIds?(message: Message): boolean;
-  /** A new actor that is due may handle its wake-up before it is stored, so that one write does for both. */
-  readonly wakesOnInsert?: true;
+  /** True: no actor has the id of this one, which the message inserts. So its wake-up needs no read, and may be early. */
+  insertsNewId?(message: Message, draft: Draft): boolean;
+  /** An actor may handle its wake-up before the write that makes it due is sent, so that one commit does for both. */
+  readonly wakesEarly?: true;
   /**
    * The message that a wake-up becomes, by the lane that had room for the actor; and, if it has any, the message for an
    * actor that is due but waits for room. Absent: actors of this kind are never woken.

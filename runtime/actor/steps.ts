@@ -15,13 +15,13 @@ const LARGE_HEAD_CHARS = 4_096;
 /** The write of what a step made of `snapshot`, under `epoch`. */
 export function transitionOf(
   { id, shard, version, head: before, body: bodyBefore }: Snapshot,
-  { epoch, nextVersion = version + 1, stored, step: { carries }, needsRoom }: {
+  { epoch, nextVersion = version + 1, stored, step: { carries, isDeferrable }, needsRoom }: {
     /** As in `AskOptions`. */
     readonly needsRoom?: boolean | undefined;
     readonly nextVersion?: number;
     readonly epoch: number;
     readonly stored: Stored;
-    readonly step: Pick<Step<unknown, unknown, unknown>, "carries">;
+    readonly step: Pick<Step<unknown, unknown, unknown>, "carries" | "isDeferrable">;
   },
 ): Transition {
   const { head, index } = stored;
@@ -35,6 +35,7 @@ export function transitionOf(
     index,
   };
   if (nextVersion > version + 1) write.skippedVersions = nextVersion - version - 1;
+  if (isDeferrable) write.isDeferrable = true;
   if (before.length > LARGE_HEAD_CHARS) write.replacedBytes = utf8Bytes(before);
   if (carries !== undefined) {
     const { inserts, bodyInMemory: _, ...rest } = carries;
@@ -44,6 +45,18 @@ export function transitionOf(
   }
   if (needsRoom && storesMore(write, { head: before, body: bodyBefore })) write.needsRoom = true;
   return write;
+}
+
+/** The write that also stores the change which follows `first`. That change must carry nothing. */
+export function withNextChange(first: Transition, { head, index }: Stored): Transition {
+  const skippedVersions = (first.skippedVersions ?? 0) + 1;
+  return {
+    ...first,
+    head,
+    index,
+    skippedVersions,
+    between: { head: first.head, index: first.index },
+  };
 }
 
 function storesMore(

@@ -16,15 +16,19 @@
  *       `BATCH_BEHIND_WRITES_MIN` writes. None follows `BATCHES_IN_FLIGHT_MAX` or more that have `BATCH_BYTES_MAX` together.
  *   store.G4. At most `WRITES_PENDING_MAX` writes are unanswered; the next one gets `overloaded` at once.
  *   store.G5. `quiet` waits for what was submitted before it and for nothing else.
+ *   store.G6. Deferrable writes get a commit of their own only after `DEFERRED_WRITE_MS` without a commit, or for
+ *       `idle` and `quiet`.
  * Not here: what an outcome means; that a `timeout` leaves it unknown is its receiver's business.
  * @module
  */
+import type { Clock, Timer } from "../clock.ts";
 import { Fault, InvariantError } from "../fault.ts";
 import {
   BATCH_BEHIND_WRITES_MIN,
   BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
   BATCHES_IN_FLIGHT_MAX,
+  DEFERRED_WRITE_MS,
   PIPELINE_DEPTH_MAX,
   PIPELINE_STEP_MS,
   WRITES_PENDING_MAX,
@@ -88,6 +92,7 @@ export interface CommitTiming {
 }
 
 export interface CommitOptions extends CommitTiming {
+  readonly clock: Pick<Clock, "after">;
   /** Called for every batch that has changed something; it must not throw. */
   readonly committed: () => void;
   /** Called in place of `faulted` if a full store has refused only transitions that need room; it must not throw. */
@@ -115,6 +120,9 @@ export class GroupCommit {
   #onIdle: (() => void)[] = [];
   /** Writes ever submitted: each one's number. */
   #submitted = 0;
+  /** The writes after this one are deferred, until the timer ends that (store.G6). */
+  #urgentUpTo = 0;
+  #deferral: Timer | undefined;
   /** Not a `Set`, whose discarded tables would keep batches in memory (churn_map.ts). */
   #underWay: (readonly Waiting[])[] = [];
   #onQuiet: { readonly upTo: number; readonly resolve: () => void }[] = [];
@@ -151,6 +159,8 @@ export class GroupCommit {
       this.#pending++;
       const waiting = new Waiting(++this.#submitted, writes[at]!, items[at], done);
       this.#queue = pushed(this.#queue, waiting);
+      if (!isDeferrable(waiting.write)) this.#endDeferral();
+      else if (this.#deferral === undefined) this.#defer();
       // The store can begin with a full batch while this turn makes the rest.
       if (this.#queue.length - this.#first === this.#writesMax) this.#send();
     }
@@ -165,13 +175,34 @@ export class GroupCommit {
   /** Resolves when nothing is pending; at once if nothing is now. */
   idle(): Promise<void> {
     if (this.#pending === 0) return Promise.resolve();
+    this.#sendDeferred();
     return new Promise((resolve) => this.#onIdle.push(resolve));
   }
 
   /** Resolves when every write that was submitted before is answered, whatever comes after. */
   quiet(): Promise<void> {
     if (this.#pending === 0) return Promise.resolve();
+    this.#sendDeferred();
     return new Promise((resolve) => this.#onQuiet.push({ upTo: this.#submitted, resolve }));
+  }
+
+  /** The time counts from the end of the last commit, whose answer may lead to the next write. */
+  #defer(): void {
+    this.#deferral?.cancel();
+    this.#deferral = this.options.clock.after(DEFERRED_WRITE_MS, () => {
+      if (this.#inFlight === 0) this.#sendDeferred();
+    });
+  }
+
+  #endDeferral(): void {
+    this.#urgentUpTo = this.#submitted;
+    this.#deferral?.cancel();
+    this.#deferral = undefined;
+  }
+
+  #sendDeferred(): void {
+    this.#endDeferral();
+    this.#schedule();
   }
 
   /** Sending waits until the running code has ended, so that its writes go together. */
@@ -222,7 +253,8 @@ export class GroupCommit {
   #worthSending(): boolean {
     if (this.#searches > 0) return false; // (store.G1)
     const waiting = this.#queue.length - this.#first;
-    if (waiting === 0 || this.#inFlight === 0) return waiting > 0;
+    if (waiting === 0 || this.#queue[this.#first]!.number > this.#urgentUpTo) return false; // (store.G6)
+    if (this.#inFlight === 0) return true;
     if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX && this.#bytesInFlight >= BATCH_BYTES_MAX) {
       return false;
     }
@@ -305,6 +337,7 @@ export class GroupCommit {
     this.#underWay = this.#underWay.filter((other) => other !== batch);
     this.#pending -= batch.length;
     for (const { bytes } of batch) this.#bytesInFlight -= bytes;
+    if (this.#deferral !== undefined) this.#defer();
     this.#send();
     answer(batch, outcomeAt);
     batch.length = 0; // The store's client may hold on to its call, and so to every actor in it.
@@ -322,6 +355,10 @@ export class GroupCommit {
     this.#onQuiet = this.#onQuiet.filter(({ upTo }) => upTo >= oldest);
     for (const { resolve } of due) resolve();
   }
+}
+
+function isDeferrable(write: Write): boolean {
+  return write.kind === "transition" && write.isDeferrable === true;
 }
 
 const answerEach: WritesDone<WriteDone> = (callbacks, outcomes) =>

@@ -6,10 +6,12 @@ import {
   BATCH_BYTES_MAX,
   BATCH_WRITES_MAX,
   BATCHES_IN_FLIGHT_MAX,
+  DEFERRED_WRITE_MS,
   WRITES_PENDING_MAX,
 } from "../limits.ts";
 import type { Write, WriteOutcome } from "./port.ts";
 import { append, insert, move } from "./testing/fixtures.ts";
+import { VirtualClock } from "../testing/virtual_clock.ts";
 import { groupCommitOn } from "../testing/wiring.ts";
 
 const APPLIED: WriteOutcome = { kind: "applied" };
@@ -393,4 +395,24 @@ Deno.test("under load, a small batch waits for the input that has arrived, and a
   assert.deepEqual(await turn(BATCH_BEHIND_WRITES_MIN - 1, 1), [[BATCH_BEHIND_WRITES_MIN], []]);
   assert.deepEqual(await turn(1), [[], [1]]);
   assert.deepEqual(await turn(1), [[1], []]);
+});
+
+Deno.test("a deferrable write waits for another one, its time, or quiet() (store.G6)", async () => {
+  const [store, clock] = [new HeldStore(), new VirtualClock()];
+  const commit = groupCommitOn(store, { clock });
+  const causes = [
+    () => commit.submit(insert("b"), () => {}),
+    () => clock.advance(1),
+    () => void commit.quiet(),
+  ];
+  for (const [at, cause] of causes.entries()) {
+    commit.submit({ ...move("a", 1), isDeferrable: true }, () => {});
+    await clock.advance(DEFERRED_WRITE_MS - 1);
+    await settled();
+    assert.equal(store.calls.length, at);
+    await cause();
+    await settled();
+    await store.calls[at]!.answer();
+  }
+  assert.deepEqual(store.sizes(), [2, 1, 1]);
 });

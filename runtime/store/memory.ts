@@ -261,9 +261,9 @@ export class MemoryStore implements Store {
     const { version } = kept.snapshot;
     if (version !== write.expectedVersion) return { kind: "conflict", version }; // (store.S2)
     this.#unindex(kept);
-    const { head, index, carries = {} } = write;
+    const { head, index, carries = {}, skippedVersions = 0 } = write;
     const { body = kept.snapshot.body, inserts = [], lines, droppedJournals = [] } = carries;
-    kept.snapshot = { ...kept.snapshot, version: version + 1, head, index, body };
+    kept.snapshot = { ...kept.snapshot, version: version + 1 + skippedVersions, head, index, body };
     this.#index(kept);
     for (const draft of inserts) this.#insert(draft); // (store.S8)
     if (lines !== undefined) addLines(kept, { stream: lines.stream, lines: lines.texts });

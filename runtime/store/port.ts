@@ -66,11 +66,15 @@ export interface Transition {
   readonly shard: ShardId;
   readonly epoch: number;
   readonly expectedVersion: number;
-  /** Only for a store with a `server`; absent: 0. */
+  /** Absent: 0. */
   readonly skippedVersions?: number;
+  /** If it stores two changes at once: the actor after the first, whose version is skipped. Stores ignore it. */
+  readonly between?: Pick<Transition, "head" | "index">;
   readonly head: string;
   readonly index: Indexing;
   readonly carries?: TransitionWrites;
+  /** Nobody waits for it (store.G6). Stores ignore this. */
+  readonly isDeferrable?: true;
   /** The size of the head that it replaces, if that is large: stores read it, so it counts for the size of a batch. */
   readonly replacedBytes?: number;
   /** It brings new work or data, so a store whose memory is full refuses it (store.S9); absent: it takes it. */

@@ -23,6 +23,8 @@
  *   system.C7. A cell may assume, once, that its actor is blank (`Behaviour.blank`). It then sends the insert and its first
  *     change together. If the actor has a later version, the store refuses both. Only a write proves the assumption, so
  *     nothing is answered from it without one.
+ *   system.C8. A cell whose write makes its actor due may decide its wake-up ahead, and one write stores both changes or
+ *     neither. Each has its own version, effects and reply, in their order. A write that is repeated lacks the wake-up.
  * Not here: loading, batching, the meaning of timers (the host).
  * @module
  */
@@ -34,13 +36,13 @@ import { Mailbox } from "../actor/mailbox.ts";
 import { Fault, InvariantError, unreachable } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { STORE_RETRY_MAX_MS } from "../limits.ts";
-import type { Snapshot } from "../snapshot.ts";
+import type { DueEntry, Snapshot } from "../snapshot.ts";
 import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
 import type { CellHost, FirstWrite, HostedCell, IdleActor } from "./cell_host.ts";
 import type { Move, Refusal } from "./rounds.ts";
-import { afterDrop, transitionOf } from "../actor/steps.ts";
+import { afterDrop, transitionOf, withNextChange } from "../actor/steps.ts";
 
 type Status =
   | "loading"
@@ -56,6 +58,15 @@ const AT_WORK: ReadonlySet<Status> = new Set(
   ["deciding", "committing", "recovering", "performing"] as const,
 );
 const NO_RESTARTS: RestartHistory = [];
+
+/** A wake-up that has come before the write that makes its actor due (system.C8). */
+interface WakeUpAhead<State, Message, Reply, Effect> {
+  readonly envelope: Envelope<Message, Reply>;
+  /** Undefined: that write can't store it, so it is handled afterwards. */
+  readonly decided:
+    | { readonly step: Step<State, Reply, Effect>; readonly write: Transition }
+    | undefined;
+}
 
 /** One active actor. The types of its kind are known to the code that registered it. */
 export class Cell<State, Message, Reply, Effect> implements HostedCell {
@@ -79,6 +90,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   /** Set while the actor is not known to be stored: takes its first write (system.C6). */
   #unstored: ((write: FirstWrite) => void) | undefined;
   #onAnswer: ((isApplied: boolean) => void) | undefined;
+  #ahead: WakeUpAhead<State, Message, Reply, Effect> | undefined;
+  #awaitsWakeUp = false;
   /** (system.C7) */
   #blank: "untried" | "assumed" | "tried" = "untried";
 
@@ -95,6 +108,10 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   /** Accepts a message; false when there is no room at its priority. */
   offer(envelope: Envelope<Message, Reply>): boolean {
+    if (this.#awaitsWakeUp) {
+      this.#ahead = { envelope, decided: this.#decideAhead(envelope.message) };
+      return true;
+    }
     if (!this.#mailbox.offer(envelope.lane, envelope)) return false;
     this.#goOn();
     return true;
@@ -284,11 +301,10 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       needsRoom: envelope.needsRoom || step.needsRoom,
     });
     if (this.#blank === "assumed") this.host.insert(before, transition);
-    const carried = this.behaviour.insertsNewIds?.(envelope.message)
-      ? transition.carries?.inserts
-      : undefined;
-    this.#onAnswer = carried && this.host.keepCarried(carried);
-    if (this.#unstored === undefined) return transition;
+    if (this.#unstored === undefined) {
+      this.#onAnswer = this.#prepareWakeUps(transition, envelope.message);
+      return transition;
+    }
     return void this.#unstored({
       transition,
       member: this,
@@ -296,9 +312,60 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     });
   }
 
+  #prepareWakeUps(write: Transition, message: Message): ((isApplied: boolean) => void) | undefined {
+    const entry = this.#entryIfNewlyDue(write);
+    const inserts = write.carries?.inserts
+      ?.filter((draft) => this.behaviour.insertsNewId?.(message, draft));
+    if (entry === undefined && !inserts?.length) return undefined;
+    const wakeAhead = (wake: () => void) => {
+      if (this.#status !== "committing" || this.#retiring || this.#mailbox.size > 0) return;
+      this.#awaitsWakeUp = true;
+      wake();
+      this.#awaitsWakeUp = false;
+      return this.#ahead?.decided?.write;
+    };
+    return this.host.prepareWakeUps({ member: this, entry, inserts: inserts ?? [], wakeAhead });
+  }
+
+  /** Not after work of its own, such as an attempt: the effects of its end decide who may have the actor next. */
+  #entryIfNewlyDue({ id, index: { wakeAtMs, lane, rank } }: Transition): DueEntry | undefined {
+    if (wakeAtMs === null || !this.behaviour.wakesEarly) return undefined;
+    const nowMs = this.host.clock.wallMs();
+    const wasDue = (this.#snapshot!.index.wakeAtMs ?? Infinity) <= nowMs;
+    if (wakeAtMs > nowMs || wasDue || this.behaviour.resident?.(this.#state!)) return undefined;
+    return { id, wakeAtMs, lane, rank };
+  }
+
+  /** (system.C8) */
+  #decideAhead(wakeUp: Message): WakeUpAhead<State, Message, Reply, Effect>["decided"] {
+    const [{ state }, first] = [this.#step!, this.#transition!];
+    const version = this.#nextVersion + 1;
+    if (this.#versionAfter(wakeUp) > version) return undefined;
+    try {
+      const context = this.host.context(this.id, version, this.host.clock.wallMs());
+      const step = this.behaviour.receive(state, wakeUp, context);
+      if (step.state === state || step.carries || step.needsRoom) return undefined;
+      const stored = this.behaviour.encode(step.state);
+      this.host.assertReadable(this.#snapshot!, stored, first.carries?.body);
+      return { step, write: withNextChange(first, stored) };
+    } catch {
+      return undefined; // It will crash again afterwards, and then be supervised.
+    }
+  }
+
+  /** Ends a wake-up whose cause was not stored, or not for this cell. */
+  #dropAhead(): void {
+    const ahead = this.#ahead;
+    this.#ahead = undefined;
+    ahead?.envelope.settle({ kind: "missing" });
+  }
+
   applied(): Move | undefined {
     this.#onAnswer?.(this.#status === "committing");
-    if (this.#status !== "committing") return void this.#envelope!.settle({ kind: "unknown" });
+    if (this.#status !== "committing") {
+      this.#dropAhead();
+      return void this.#envelope!.settle({ kind: "unknown" });
+    }
     const before = this.#snapshot as Snapshot;
     const { head, index, carries } = this.#transition!;
     const { id, shard, kind, createdAtMs } = before;
@@ -316,6 +383,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
   refused(outcome: Refusal | Fault): void {
     this.#onAnswer?.(false);
     const envelope = this.#envelope!;
+    const mayBeStored = outcome instanceof Fault && outcome.ambiguous;
+    if (!mayBeStored || this.#status !== "committing") this.#dropAhead();
     if (this.#status !== "committing") return envelope.settle(afterDrop(outcome));
     if (outcome instanceof Fault) return this.#faulted(envelope, outcome);
     if (outcome.kind === "fenced") return this.#fenced(envelope);
@@ -334,7 +403,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     }
   }
 
-  reply(): void {
+  reply(): "applied" | void {
     const { settle } = this.#envelope!;
     const { reply, repliedBody: body } = this.#step!;
     const snapshot = this.#snapshot as Snapshot;
@@ -342,14 +411,32 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       this.#readFor =
       this.#step =
       this.#transition =
+      this.#onAnswer =
         undefined;
     settle({
       kind: "handled",
       reply,
       snapshot: body === undefined ? snapshot : { ...snapshot, body },
     });
+    if (this.#ahead !== undefined && this.#takeAhead(this.#ahead)) return "applied";
     if (this.#status === "performing") this.#status = "ready";
     this.#goOn();
+  }
+
+  /** True: the wake-up is the message under way now, and its change is stored (system.C8). */
+  #takeAhead({ envelope, decided }: WakeUpAhead<State, Message, Reply, Effect>): boolean {
+    this.#ahead = undefined;
+    if (this.#status !== "performing") envelope.settle({ kind: "busy" });
+    else if (decided === undefined) this.#mailbox.putBack(envelope);
+    else {
+      const { carries: _, ...write } = decided.write;
+      this.#envelope = envelope;
+      this.#step = decided.step;
+      this.#transition = write;
+      this.#nextVersion++;
+      this.#status = "committing";
+    }
+    return this.#status === "committing";
   }
 
   #versionAfter(message: Message): number {
@@ -438,17 +525,22 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   /** Finds out whether a write of unknown outcome was applied, then continues from there (system.C3). */
   #recover(envelope: Envelope<Message, Reply>): void {
-    const { expectedVersion, head, carries } = this.#transition!;
+    const write = this.#ahead?.decided?.write ?? this.#transition!;
+    const { expectedVersion, skippedVersions = 0, head, carries } = write;
     const body = carries?.body ?? this.#step!.carries?.bodyInMemory;
     this.#status = "recovering";
     this.host.readBehindFence(this.id, this.shard, (snapshot) => {
-      if (this.#status !== "recovering") return envelope.settle({ kind: "unknown" });
+      if (this.#status !== "recovering") {
+        this.#dropAhead();
+        return envelope.settle({ kind: "unknown" });
+      }
       // A later owner may have made the same head with another body, such as by adding another item to a list.
       const isSame = snapshot?.head === head && snapshot.body === (body ?? snapshot.body);
-      if (isSame && snapshot.version === this.#nextVersion) {
+      if (isSame && snapshot.version === expectedVersion + 1 + skippedVersions) {
         this.#status = "committing";
         return this.host.rounds.applied([this]);
       }
+      this.#dropAhead();
       if (this.#unstored) return this.#abandon(envelope);
       // Another write came since, perhaps over this one: a user's request must not be carried out twice.
       const unsure = (snapshot?.version ?? 0) > expectedVersion + 1;

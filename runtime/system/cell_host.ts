@@ -5,7 +5,7 @@
 import type { ReducerContext, Stored } from "../actor/behaviour.ts";
 import type { Clock } from "../clock.ts";
 import type { ActorId, ShardId } from "../ids.ts";
-import type { Draft, Snapshot } from "../snapshot.ts";
+import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
 import type { Transition } from "../store/port.ts";
 import type { DeadLetter } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
@@ -62,8 +62,8 @@ export interface CellHost<Effect> {
   mayStay(cell: HostedCell, snapshot: Snapshot): boolean;
   /** Keeps the committed snapshot of an actor that leaves, to save its next load. */
   keep(snapshot: Snapshot): void;
-  /** The same for new actors that a write carries. The function that it returns is called with the write's answer. */
-  keepCarried(drafts: readonly Draft[]): (isApplied: boolean) => void;
+  /** Prepares the wake-ups that follow from a write of this round. The result is called with each of its answers. */
+  prepareWakeUps(due: DueTransition): (isApplied: boolean) => void;
   /** The cell has ended; `idle`: for lack of messages, and its kind is cached. */
   left(cell: HostedCell, idle?: IdleActor): void;
   /** Calls `act` after the pause that a store fault asks for. */
@@ -74,6 +74,17 @@ export interface CellHost<Effect> {
 export interface IdleActor {
   readonly snapshot: Snapshot;
   readonly state: unknown;
+}
+
+/** A transition that is about to be sent, and makes its own actor due, or inserts new ones. */
+export interface DueTransition {
+  readonly member: RoundMember;
+  /** The actor's entry after it, if it may wake early. */
+  readonly entry: DueEntry | undefined;
+  /** Those whose ids are known to be new. */
+  readonly inserts: readonly Draft[];
+  /** Calls `wake` if the actor can take its wake-up now. Returns the write that stores both, if one can (system.C8). */
+  readonly wakeAhead: (wake: () => void) => Transition | undefined;
 }
 
 /** What the wake-up of an actor that is not stored yet has changed (system.C6). */

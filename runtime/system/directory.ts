@@ -26,14 +26,14 @@ import {
   WINDOW_RESCAN_MS,
 } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import type { Draft, Snapshot } from "../snapshot.ts";
+import type { Snapshot } from "../snapshot.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, Store } from "../store/port.ts";
 import type { DeadLetters } from "../supervision/dead_letters.ts";
 import type { Directive } from "../supervision/policy.ts";
 import { Cell } from "./cell.ts";
-import type { CellHost, FirstWrite, HostedCell } from "./cell_host.ts";
-import { type Move, Rounds } from "./rounds.ts";
+import type { CellHost, DueTransition, FirstWrite, HostedCell } from "./cell_host.ts";
+import { type Move, Rounds, type RoundsOptions } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
 import { Residents } from "./activation/residents.ts";
 import { type NextInLane, SnapshotLoader } from "./activation/snapshot_loader.ts";
@@ -54,6 +54,9 @@ export interface DirectoryOptions {
   readonly chance: () => number;
   /** See `ReducerContext.isAlive`. */
   readonly isAlive: (boot: InstanceId) => boolean;
+  /** See `DueTransitions.propose` and `commit`. */
+  readonly propose: (due: DueTransition) => (isApplied: boolean) => void;
+  readonly decided: RoundsOptions["decided"];
   /** These transitions were committed, and the due index changed with them. */
   readonly moved: (moves: readonly Move[]) => void;
   /** Supervision decided on a crash: for logs. */
@@ -95,9 +98,9 @@ export class Directory {
   constructor(options: DirectoryOptions) {
     this.#options = options;
     this.loader = new SnapshotLoader(options.store, options.nextInLane);
-    const { clock, commits, moved } = options;
+    const { clock, commits, decided, moved } = options;
     const performed = (first: ActorId) => this.#performed(first);
-    this.rounds = new Rounds({ clock, commits, moved, performed });
+    this.rounds = new Rounds({ clock, commits, decided, moved, performed });
   }
 
   /** Registers a kind of actor. `afterEffects` is called when those of a batch are performed. */
@@ -213,7 +216,7 @@ export class Directory {
         return stays;
       },
       keep: (snapshot) => this.loader.keep(snapshot),
-      keepCarried: (drafts) => this.#keepCarried(drafts),
+      prepareWakeUps: (due) => this.#prepareWakeUps(due),
       left: (cell, idle) => {
         if (idle) this.loader.idle.keep(idle);
         this.#left(cell);
@@ -222,15 +225,18 @@ export class Directory {
     };
   }
 
-  #keepCarried(drafts: readonly Draft[]): (isApplied: boolean) => void {
+  /** The snapshots of new actors are kept, to save their first load. */
+  #prepareWakeUps(transition: DueTransition): (isApplied: boolean) => void {
     const soonMs = this.#options.clock.wallMs() + WINDOW_RESCAN_MS;
-    const due = drafts.filter(({ index }) => (index.wakeAtMs ?? Infinity) < soonMs);
+    const due = transition.inserts.filter(({ index }) => (index.wakeAtMs ?? Infinity) < soonMs);
     for (const { id } of due) this.loader.expect(id);
+    const settle = this.#options.propose(transition);
     return (isApplied) => {
       for (const { id, shard, kind, createdAtMs, index, head, body } of due) {
         if (!isApplied) this.loader.unexpect(id);
         else this.loader.remember({ id, shard, kind, version: 1, createdAtMs, index, head, body });
       }
+      settle(isApplied);
     };
   }
 

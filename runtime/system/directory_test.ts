@@ -46,6 +46,8 @@ async function setup() {
     isAlive: () => false,
     nextInLane: () => [],
     gaveWay: () => {},
+    propose: () => () => {},
+    decided: (members, writes) => directory.rounds.commit(members, writes),
     moved: () => {},
     crashed: () => {},
   });

@@ -40,6 +40,8 @@ import { pushed } from "../memory/short_lists.ts";
 import { charsOf } from "./activation/snapshot_cache.ts";
 import { Directory, type Perform } from "./directory.ts";
 import type { InsertNotice, JournalAppend, RemoteNodes } from "./remote_nodes.ts";
+import { DueTransitions } from "./activation/due_transitions.ts";
+import { EarlyWakeups } from "./activation/early_wakeups.ts";
 import { Inserter } from "./activation/inserter.ts";
 import { type MarkNames, ReindexMarks } from "./reindex_marks.ts";
 import { MessageRouter } from "./message_router.ts";
@@ -108,7 +110,9 @@ export class NodeSystem implements ActorSystem {
   readonly #ownership: ShardOwnership;
   readonly #directory: Directory;
   readonly #wakeups: WakeupsDriver;
+  readonly #early: EarlyWakeups;
   readonly #inserter: Inserter;
+  readonly #dueTransitions: DueTransitions;
   #onInserted: ((drafts: readonly Draft[]) => void) | undefined;
   readonly #sweeper: Sweeper;
   readonly #health: StoreHealth;
@@ -161,6 +165,8 @@ export class NodeSystem implements ActorSystem {
       // A node that is alone is the only one that can have run anything since its session began.
       isAlive: (boot) => boot === claimant.boot || elsewhere?.isAlive(boot) === true,
       gaveWay: (snapshot) => this.#noted([snapshot]),
+      propose: (due) => this.#dueTransitions.propose(due),
+      decided: (members, writes) => this.#dueTransitions.commit(members, writes),
       moved: (moves) => this.#moved(moves),
       crashed: (id, { directive, error }) => this.#crashed(id, directive.kind, error),
     });
@@ -206,7 +212,9 @@ export class NodeSystem implements ActorSystem {
       ),
     });
     this.#sweeper = this.#makeSweeper();
+    this.#early = new EarlyWakeups({ ownership: this.#ownership, wakeups: this.#wakeups });
     this.#inserter = this.#makeInserter();
+    this.#dueTransitions = new DueTransitions(this.#partsOfEarlyWakeups());
   }
 
   /** Registers a kind of actor, and the function that performs its effects, as in {@link Directory}. Before `start`. */
@@ -217,7 +225,7 @@ export class NodeSystem implements ActorSystem {
   ): void {
     this.#directory.register(behaviour, perform, afterEffects);
     this.#adopter.register(behaviour);
-    if (behaviour.wakesOnInsert) this.#inserter.wakeOnInsert(behaviour.kind);
+    if (behaviour.wakesEarly) this.#early.allow(behaviour.kind);
     if (behaviour.wakes) this.#wakeMessages.register(behaviour.kind, behaviour.wakes);
   }
 
@@ -523,16 +531,23 @@ export class NodeSystem implements ActorSystem {
   #makeInserter(): Inserter {
     return new Inserter({
       onInserted: (drafts) => this.#onInserted?.(drafts),
-      clock: this.#options.clock,
       shards: this.#options.shards,
       unreadable: this.#unreadable,
       remoteNodes: this.#options.remoteNodes,
+      ...this.#partsOfEarlyWakeups(),
+    });
+  }
+
+  #partsOfEarlyWakeups() {
+    return {
+      clock: this.#options.clock,
+      early: this.#early,
       commits: this.#commits,
       loader: this.#directory.loader,
       directory: this.#directory,
       ownership: this.#ownership,
       wakeups: this.#wakeups,
-    });
+    };
   }
 
   #makeSweeper(): Sweeper {

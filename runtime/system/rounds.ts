@@ -43,12 +43,15 @@ export interface RoundMember {
   /** Instead, and it leaves the round. */
   refused(outcome: Refusal | Fault): void;
   perform(): void;
-  reply(): void;
+  /** `applied`: the same write has stored its next change, with which it goes on at that step (system.C8). */
+  reply(): "applied" | void;
 }
 
 export interface RoundsOptions {
   readonly clock: Pick<Clock, "wallMs">;
   readonly commits: Pick<GroupCommit, "submitAll">;
+  /** Takes the writes of a round, and passes them to `Rounds.commit`. */
+  readonly decided: (members: readonly RoundMember[], writes: readonly Transition[]) => void;
   readonly moved: (moves: readonly Move[]) => void;
   /** The effects of a batch, of which this actor is the first, have been performed. It must not throw. */
   readonly performed: (first: ActorId) => void;
@@ -84,7 +87,8 @@ export class Rounds {
     const nowMs = this.options.clock.wallMs();
     const decided = filtered(members, (member) => member.decide(nowMs));
     const writes = decided.map((member) => member.encode());
-    this.commit(filtered(decided, (_, at) => isWrite(writes[at])), filtered(writes, isWrite));
+    const writers = filtered(decided, (_, at) => isWrite(writes[at]));
+    this.options.decided(writers, filtered(writes, isWrite));
     this.#conclude(filtered(decided, (_, at) => writes[at] === "unchanged"));
   };
 
@@ -115,7 +119,9 @@ export class Rounds {
     if (members.length === 0) return;
     for (const member of members) member.perform();
     this.options.performed(members[0]!.id);
-    for (const member of members) member.reply();
+    let goOn: RoundMember[] | undefined;
+    for (const member of members) if (member.reply() === "applied") (goOn ??= []).push(member);
+    if (goOn !== undefined) this.applied(goOn);
   }
 }
 

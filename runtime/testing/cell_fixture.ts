@@ -32,7 +32,7 @@ export function setup(behaviour = counter) {
   const repairs: ((snapshot: Snapshot | undefined) => void)[] = [];
   const owned = { epoch: 1 as number | undefined, hasValidLease: true };
   const performing = { act: (_effect: string) => {} };
-  const rounds = new Rounds({
+  const rounds: Rounds = new Rounds({
     clock,
     commits: {
       submitAll: (items, writes, done) =>
@@ -43,6 +43,7 @@ export function setup(behaviour = counter) {
           })
         ),
     },
+    decided: (members, writes) => rounds.commit(members, writes),
     moved: (moves) => {
       for (const { before, after, inserted } of moves) {
         events.push(`moved ${before.version}-${after.version}`);
@@ -89,7 +90,7 @@ export function setup(behaviour = counter) {
     assertReadable: () => {},
     mayStay: () => true,
     keep: () => {},
-    keepCarried: () => () => {},
+    prepareWakeUps: () => () => {},
     left: () => void events.push("left"),
     retryLater: (act) => void clock.after(50, act),
   };

@@ -2,6 +2,7 @@
  * Wiring: what a node gives the parts of its runtime, for tests that are about something else.
  * @module
  */
+import { systemClock } from "../system/system_clock.ts";
 import type { OwnershipOptions } from "../shards/shard_ownership_driver.ts";
 import { type CommitOptions, GroupCommit } from "../store/group_commit.ts";
 import type { Fault } from "../fault.ts";
@@ -35,5 +36,10 @@ export function groupCommitOn(
   store: ConstructorParameters<typeof GroupCommit>[0],
   { faulted = () => {}, ...options }: Partial<CommitOptions & { faulted(fault: Fault): void }> = {},
 ): GroupCommit {
-  return new GroupCommit(store, faulted, { roundTripMs: () => 0, committed: () => {}, ...options });
+  return new GroupCommit(store, faulted, {
+    clock: systemClock,
+    roundTripMs: () => 0,
+    committed: () => {},
+    ...options,
+  });
 }

@@ -15,7 +15,7 @@
  *   wakeups.W4. Memory is bounded: the future (twice its bound for a moment), wakeups.R3 for each lane.
  *   wakeups.W6. An announced change of an actor wins over a read that was under way meanwhile. A lane's read never
  *     changes an entry that is held.
- *   wakeups.W7. A provisional entry, whose insert is under way, takes its turn like any other. If it is withdrawn, it
+ *   wakeups.W7. A provisional entry, whose write is under way, takes its turn like any other. If it is withdrawn, it
  *     never comes back, and what was announced or read of its id meanwhile takes its place.
  * Not here: reading the store and timers (wakeups_driver.ts), capacity (the admission control).
  * @module
@@ -194,6 +194,14 @@ export class NearWindow {
   propose(entry: DueEntry, nowMs: number): boolean {
     if (this.#has(entry.id) || this.isProvisional(entry.id)) return false;
     this.#provisional.set(entry.id, null);
+    this.#hold(entry, nowMs);
+    return true;
+  }
+
+  /** The same for a stored actor. An entry that it has is put aside. */
+  proposeChange(entry: DueEntry, nowMs: number): boolean {
+    if (this.#waking.has(entry.id) || this.isProvisional(entry.id)) return false;
+    this.#provisional.set(entry.id, this.#held.get(entry.id) ?? null);
     this.#hold(entry, nowMs);
     return true;
   }

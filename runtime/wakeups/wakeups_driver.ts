@@ -12,7 +12,7 @@
  *   `IDLE_RESCANS_PER_READ`th rescan reads the store.
  * wakeups.K4. The same holds on any node for the lanes with keys, while many of their actors are due and none is woken,
  *   as when they are throttled. Those that have just become due are still found by their time.
- * wakeups.K5. A provisional entry that gets capacity is woken by `wakeUnstored`, or keeps it until its insert is answered.
+ * wakeups.K5. A provisional entry that gets capacity is woken by `wakeUnstored`, or keeps it until its write is answered.
  * @module
  */
 import { reportIfBug } from "../caught_bug.ts";
@@ -169,7 +169,12 @@ export class WakeupsDriver {
     return !this.#closed && !isActive(entry.id) && this.#window.propose(entry, clock.wallMs());
   }
 
-  /** Matches now, which must not be during a match or a round. Returns the proposed actors that get capacity, in turn. */
+  /** The same for a stored actor, while the change that makes it due is being committed. */
+  proposeChange(entry: DueEntry): boolean {
+    return !this.#closed && this.#window.proposeChange(entry, this.#options.clock.wallMs());
+  }
+
+  /** Matches now, which must not be during a match or a step of a round. Returns the proposed actors that get capacity, in turn. */
   admit(): readonly ActorId[] {
     return filtered(this.#pumpNow().map(({ id }) => id), (id) => this.#admitted.has(id));
   }
@@ -182,7 +187,7 @@ export class WakeupsDriver {
     this.#options.wake([entry], this.#ended);
   }
 
-  /** The insert of a proposed actor was answered. `isStored`: it was applied, and the actor is this node's. */
+  /** The write of a proposed actor was answered. `isStored`: it was applied, and the actor is this node's. */
   settle(entry: DueEntry, isStored: boolean): void {
     const nowMs = this.#options.clock.wallMs();
     if (isStored) this.#window.confirm(entry, nowMs);

@@ -137,6 +137,35 @@ export const WIRE_MUTATIONS: readonly Mutation[] = [
       }),
   },
   {
+    name: "shared-start-not-stored",
+    breaks: "a write that makes a job due and starts it stores only the first of these changes",
+    wire: (inner) =>
+      replaced(inner, {
+        apply: (batch) =>
+          inner.apply(batch.map((write) => {
+            if (write.kind !== "transition" || write.between === undefined) return write;
+            const { between, skippedVersions: _, ...first } = write;
+            return { ...first, ...between };
+          })),
+      }),
+  },
+  {
+    name: "carried-start-not-stored",
+    breaks: "the start of a job that its batch inserts is answered without being stored",
+    wire: (inner) =>
+      replaced(inner, {
+        apply: async (batch) => {
+          const carried = batch
+            .flatMap((write) => write.kind === "transition" && write.carries?.inserts || []);
+          const sent = batch.filter((write) =>
+            write.kind !== "transition" || !carried.some(({ id }) => id === write.id)
+          );
+          const outcomes = await inner.apply(sent);
+          return batch.map((write) => outcomes[sent.indexOf(write)] ?? { kind: "applied" });
+        },
+      }),
+  },
+  {
     name: "ambiguous-as-applied",
     breaks: "a write that timed out is taken for applied",
     wire: (inner) => onTimeout(inner, (batch) => batch.map(() => ({ kind: "applied" }))),

@@ -82,6 +82,12 @@ export class Recorder {
         expectedVersion: 1,
       });
     }
+    if (write.kind === "transition" && write.between !== undefined) {
+      const { between, carries: _, skippedVersions: __, ...second } = write;
+      const { between: ___, ...first } = write;
+      this.#applied(boot, { ...first, ...between });
+      return this.#applied(boot, { ...second, expectedVersion: write.expectedVersion + 1 });
+    }
     const { id } = write;
     const epoch = this.#epochs.get(write.shard) ?? 0;
     if (write.kind === "append") {

@@ -56,6 +56,7 @@ export const CHILD_OUTBOX: Outbox = {
   kind: "child-news",
   title: "a message between a job and its children",
   timing: AT_ONCE,
+  endsLazily: true,
   isLarge: (news) => largeChars((news as ChildNews).ended?.end.result ?? "") > 0,
 };
 

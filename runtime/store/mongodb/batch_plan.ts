@@ -139,7 +139,8 @@ export class BatchPlan {
     checkSize(write.id, { head: write.head, body: body ?? "" });
     const planned = this.#plan(before);
     const index = planned.index = indexFields(write.index);
-    planned.known = { ...before, v: before.v + 1, t: index.t, a: index.a };
+    const v = before.v + 1 + (write.skippedVersions ?? 0);
+    planned.known = { ...before, v, t: index.t, a: index.a };
     planned.fields.v = planned.known.v;
     planned.fields.h = write.head;
     if (body !== undefined) planned.fields.b = body;

@@ -63,7 +63,7 @@ export function packWrites(batch: readonly Write[]): Flat {
         break;
       case "transition":
         flat.push(write.carries === undefined ? "t" : "c", write.id, write.shard, write.epoch);
-        flat.push(write.expectedVersion, write.head);
+        flat.push(write.expectedVersion, write.skippedVersions ?? 0, write.head);
         writer.indexing(write.index);
         if (write.carries !== undefined) packAtomicWrites(writer, write.carries);
         break;
@@ -98,9 +98,14 @@ function unpackWrite(reader: Reader): Write {
   const shard = reader.number() as ShardId;
   const epoch = reader.number();
   if (kind === "t" || kind === "c") {
-    const [expectedVersion, head] = [reader.number(), reader.text()];
+    const [expectedVersion, skippedVersions, head] = [
+      reader.number(),
+      reader.number(),
+      reader.text(),
+    ];
     const index = reader.indexing();
-    const write = { kind: "transition", id, shard, epoch, expectedVersion, head, index } as const;
+    const next = { kind: "transition", id, shard, epoch, expectedVersion, head, index } as const;
+    const write = skippedVersions === 0 ? next : { ...next, skippedVersions };
     return kind === "t" ? write : { ...write, carries: unpackAtomicWrites(reader) };
   }
   invariant(kind === "a", `no write of kind ${kind}`);

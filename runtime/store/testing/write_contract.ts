@@ -37,6 +37,24 @@ export function writeContract(check: Check): void {
     assert.equal((await read(store, "a"))?.version, version + 1);
   });
 
+  check(
+    "apply() skips versions, and moves an actor that its batch has carried (store.S2)",
+    async (store) => {
+      await own(store);
+      const [parent, child] = [insert("a"), insert("a/child").draft];
+      const carries = { inserts: [child] };
+      const batch = [{ ...move("a", 1), skippedVersions: 1, carries }, move("a/child", 1)];
+      assert.deepEqual(await outcomes(store, batch), ["missing", "missing"]);
+      assert.deepEqual(await outcomes(store, [parent, ...batch]), [
+        "applied",
+        "applied",
+        "applied",
+      ]);
+      const stored = [await read(store, "a"), await read(store, "a/child")];
+      assert.deepEqual(stored.map((one) => one?.version), [3, 2]);
+    },
+  );
+
   check("apply() keeps a large body unchanged through transitions", async (store) => {
     await own(store);
     const body = JSON.stringify("ä".repeat(100_000));

@@ -25,6 +25,7 @@ import type { Directory } from "../directory.ts";
 import type { InsertNotice, RemoteNodes } from "../remote_nodes.ts";
 import type { RoundMember, Rounds } from "../rounds.ts";
 import type { UnreadableRecords } from "../unreadable_records.ts";
+import type { EarlyWakeups } from "./early_wakeups.ts";
 import { charsOf } from "./snapshot_cache.ts";
 import type { SnapshotLoader } from "./snapshot_loader.ts";
 
@@ -40,10 +41,8 @@ export interface InserterOptions {
   };
   readonly unreadable: Pick<UnreadableRecords, "assertInsertable">;
   readonly ownership: Pick<ShardOwnership, "epochOf" | "fenced">;
-  readonly wakeups: Pick<
-    WakeupsDriver,
-    "scheduled" | "propose" | "admit" | "wakeUnstored" | "settle"
-  >;
+  readonly early: Pick<EarlyWakeups, "propose" | "admit" | "wake">;
+  readonly wakeups: Pick<WakeupsDriver, "scheduled" | "settle">;
   readonly remoteNodes: Pick<RemoteNodes, "scheduled"> | undefined;
   readonly onInserted: (snapshots: readonly Snapshot[]) => void;
 }
@@ -67,17 +66,11 @@ interface Pending {
 
 /** One per node. */
 export class Inserter {
-  readonly #kindsToWake = new Set<string>();
   /** Waits until the running code has ended, because that may be a match or a round. */
   #unsent: Pending[] = [];
   #turns = 0;
 
   constructor(private readonly options: InserterOptions) {}
-
-  /** See `Behaviour.wakesOnInsert`. */
-  wakeOnInsert(kind: string): void {
-    this.#kindsToWake.add(kind);
-  }
 
   /** See `ActorSystem.createAll`. */
   insert(drafts: readonly NewActor[], done: OnCreated): void {
@@ -116,27 +109,19 @@ export class Inserter {
   }
 
   #propose(pending: Pending, nowMs: number): boolean {
-    const { ownership, wakeups } = this.options;
-    const { kind, shard, index: { wakeAtMs } } = pending.snapshot;
-    if (wakeAtMs === null || wakeAtMs > nowMs || !this.#kindsToWake.has(kind)) return false;
-    if (ownership.epochOf(shard) === undefined) return false;
-    const entry = insertedEntry(pending.snapshot, wakeAtMs);
-    if (wakeups.propose(entry)) pending.proposed = entry;
+    pending.proposed = this.options.early.propose(pending.snapshot, nowMs);
     return pending.proposed !== undefined;
   }
 
   /** Lets those that get capacity now handle their wake-up. */
   #wake(proposed: readonly Pending[]): void {
-    const { directory, wakeups } = this.options;
-    const admitted = wakeups.admit();
+    const { directory, early } = this.options;
+    const admitted = early.admit(proposed, ({ snapshot }) => snapshot.id);
     if (admitted.length === 0) return;
-    const byId = new Map(proposed.map((pending) => [pending.snapshot.id, pending]));
-    for (const id of admitted) {
-      const pending = byId.get(id);
-      if (pending === undefined) continue; // Its insert is under way.
+    for (const pending of admitted) {
       const onWrite = ({ transition, member, notApplied }: FirstWrite) =>
         pending.firstWrite = { transition, member, notApplied, turn: ++this.#turns };
-      if (directory.activateUnstored(pending.snapshot, onWrite)) wakeups.wakeUnstored(id);
+      if (directory.activateUnstored(pending.snapshot, onWrite)) early.wake(pending.snapshot.id);
     }
     directory.rounds.run();
   }

@@ -37,10 +37,8 @@ Deno.test("each actor of a batch has its own outcome, and its owner is told to w
     unreadable: { assertInsertable: ({ id }) => assert.notEqual(id, "bad") },
     ownership: { epochOf: (shard) => shard === theirs ? undefined : 1, fenced: unused },
     directory: { activateUnstored: unused, rounds: { run: unused, applied: unused } },
+    early: { propose: () => undefined, admit: unused, wake: unused },
     wakeups: {
-      propose: unused,
-      admit: unused,
-      wakeUnstored: unused,
       settle: unused,
       scheduled: (entries) => void woken.push(...entries.map(({ id }) => id)),
     },

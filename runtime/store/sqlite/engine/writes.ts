@@ -180,17 +180,18 @@ export class Writer {
     if (version !== write.expectedVersion) { // (store.S2)
       return { kind: "conflict", version: version as number };
     }
-    const { index } = write;
+    const { index, expectedVersion, skippedVersions = 0 } = write;
+    const nextVersion = expectedVersion + 1 + skippedVersions;
     const shape = this.#shapeOf(index, kind as number);
     const { lane, tally, labelsColumn: labels } = shape;
     const same = lane === oldLane && tally === oldTally && labels === oldLabels &&
       rank === index.rank && wake === index.wakeAtMs && expire === index.expireAtMs;
     if (same) {
-      this.#updateHead.run(version as number + 1, write.head, seq as number);
+      this.#updateHead.run(nextVersion, write.head, seq as number);
       return APPLIED;
     }
     this.#updateActor.run(
-      version as number + 1,
+      nextVersion,
       lane,
       index.rank,
       index.wakeAtMs,
