@@ -36,7 +36,7 @@ import { Mailbox } from "../actor/mailbox.ts";
 import { Fault, InvariantError, unreachable } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { STORE_RETRY_MAX_MS } from "../limits.ts";
-import type { DueEntry, Snapshot } from "../snapshot.ts";
+import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
 import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
@@ -314,9 +314,9 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
 
   #prepareWakeUps(write: Transition, message: Message): ((isApplied: boolean) => void) | undefined {
     const entry = this.#entryIfNewlyDue(write);
-    const inserts = write.carries?.inserts
-      ?.filter((draft) => this.behaviour.insertsNewId?.(message, draft));
-    if (entry === undefined && !inserts?.length) return undefined;
+    const inserts = write.carries?.inserts;
+    if (entry === undefined && inserts === undefined) return undefined;
+    const isNew = (draft: Draft) => this.behaviour.insertsNewId?.(message, draft) === true;
     const wakeAhead = (wake: () => void) => {
       if (this.#status !== "committing" || this.#retiring || this.#mailbox.size > 0) return;
       this.#awaitsWakeUp = true;
@@ -324,7 +324,13 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
       this.#awaitsWakeUp = false;
       return this.#ahead?.decided?.write;
     };
-    return this.host.prepareWakeUps({ member: this, entry, inserts: inserts ?? [], wakeAhead });
+    return this.host.prepareWakeUps({
+      member: this,
+      entry,
+      inserts: inserts ?? [],
+      isNew,
+      wakeAhead,
+    });
   }
 
   /** Not after work of its own, such as an attempt: the effects of its end decide who may have the actor next. */

@@ -81,8 +81,9 @@ export interface DueTransition {
   readonly member: RoundMember;
   /** The actor's entry after it, if it may wake early. */
   readonly entry: DueEntry | undefined;
-  /** Those whose ids are known to be new. */
   readonly inserts: readonly Draft[];
+  /** Tells whether the id of one of them is known to be new. */
+  readonly isNew: (draft: Draft) => boolean;
   /** Calls `wake` if the actor can take its wake-up now. Returns the write that stores both, if one can (system.C8). */
   readonly wakeAhead: (wake: () => void) => Transition | undefined;
 }

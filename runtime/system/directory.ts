@@ -228,7 +228,9 @@ export class Directory {
   /** The snapshots of new actors are kept, to save their first load. */
   #prepareWakeUps(transition: DueTransition): (isApplied: boolean) => void {
     const soonMs = this.#options.clock.wallMs() + WINDOW_RESCAN_MS;
-    const due = transition.inserts.filter(({ index }) => (index.wakeAtMs ?? Infinity) < soonMs);
+    const due = transition.inserts.filter((draft) =>
+      (draft.index.wakeAtMs ?? Infinity) < soonMs && transition.isNew(draft)
+    );
     for (const { id } of due) this.loader.expect(id);
     const settle = this.#options.propose(transition);
     return (isApplied) => {

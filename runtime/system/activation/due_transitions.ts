@@ -4,6 +4,7 @@
  * Intuition: a transition can make its own actor due, or insert actors that are. Those that get capacity at once handle
  * their wake-up before it is sent (early_wakeups.ts). The actor's own is stored by the same write (system.C8). That of a
  * new actor is a transition that follows in the same batch, and finds no actor unless the insert was applied.
+ * One whose id may exist only takes its turn, so that no later one overtakes it, and is woken after the commit.
  *
  * Invariants: system.DT1. The writes of a round keep their order, and go before all wake-ups, whose capacity they may
  * have freed. system.DT2. Each provisional entry is settled once, by the first answer to its transition.
@@ -89,7 +90,7 @@ export class DueTransitions {
       [...members.filter((member) => !joined.has(member)), ...joined.keys()],
       [...writes.filter((_, at) => !joined.has(members[at]!)), ...joined.values()],
     );
-    this.#wakeNew(admitted.filter(({ draft }) => draft !== undefined));
+    this.#wakeNew(admitted.filter(({ cause, draft }) => draft !== undefined && cause.isNew(draft)));
   }
 
   #wakeNew(admitted: readonly Proposed[]): void {
