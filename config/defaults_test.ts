@@ -41,8 +41,9 @@ Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
   assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);
 });
 
-Deno.test("the defaults of 0.10 are those of 0.9 without their guesses, and with one more option", () => {
-  const declined = { inherit: { ordered: true }, jobs: { progressResetsPostponements: false } };
+Deno.test("the defaults of 0.10 are those of 0.9 without their guesses, and with more options", () => {
+  const jobs = { progressResetsPostponements: false, finishStartedFirst: true };
+  const declined = { inherit: { ordered: true }, jobs };
   const handlers = { dropCancelledResults: true };
   assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined, handlers }));
   assert.equal(load({ defaults: "0.9" }).inherit.ordered, false);
