@@ -47,6 +47,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       partial: { type: "boolean" },
       backlog: { type: "boolean" },
       collect: { type: "boolean" },
+      places: { type: "boolean" },
       probation: { type: "boolean" },
       sick: { type: "boolean" },
       streams: { type: "boolean" },

@@ -11,6 +11,7 @@
  *     deno task sim --backlog …                                            more keys than a node holds: progress and cost
  *     deno task sim --collect …                                            items for lists, on single nodes and clusters
  *     deno task sim --streams …                                            what steps emit, and what its readers end with
+ *     deno task sim --places …                                             started work goes first, within its bound
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *
  * A hunt of all mutations records their seeds in `mutations/seeds.json`, where the tests begin theirs.

@@ -5,6 +5,7 @@
 import { backlogPlanOf } from "./backlog/plan.ts";
 import { partialPlanOf } from "./partial/plan.ts";
 import { collectPlanOf } from "./collect_plan.ts";
+import { placesPlanOf, textOfPlacesPlan } from "./places/plan.ts";
 import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
 import { streamPlanOf, textOfStreamPlan } from "./streams/plan.ts";
@@ -31,6 +32,10 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   partial: {
     characterOf: (seed) => partialPlanOf(seed).fault,
     run: async (seed, lines) => (await import("./partial/run.ts")).runPartial(seed, lines),
+  },
+  places: {
+    characterOf: (seed) => textOfPlacesPlan(placesPlanOf(seed)),
+    run: async (seed, lines) => (await import("./places/run.ts")).runPlaces(seed, lines),
   },
   probation: {
     characterOf: (seed) => textOfProbationPlan(probationPlanOf(seed)),

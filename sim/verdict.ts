@@ -9,6 +9,7 @@ export const SCENARIO_NAMES = [
   "backlog",
   "collect",
   "partial",
+  "places",
   "probation",
   "sick",
   "streams",

@@ -11,6 +11,7 @@ import { KEY_MUTATIONS } from "./key_mutations.ts";
 import { LIMITER_MUTATIONS } from "./limiter_mutations.ts";
 import type { Mutation } from "./mutation.ts";
 import { ORDER_MUTATIONS } from "./order_mutations.ts";
+import { PLACE_MUTATIONS } from "./place_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
 import { STORE_MUTATIONS, WIRE_MUTATIONS } from "./store_mutations.ts";
@@ -35,4 +36,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...WAIT_MUTATIONS,
   ...CLUSTER_MUTATIONS,
   ...STREAM_MUTATIONS,
+  ...PLACE_MUTATIONS,
 ];

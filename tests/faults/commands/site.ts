@@ -71,6 +71,7 @@ export class Site {
     const jobs = {
       freshIdempotencyKeys: random?.chance(0.5) ?? false,
       strictSignalKeys: random?.chance(0.5) ?? false,
+      finishStartedFirst: random?.chance(0.5) ?? false,
     };
     this.#world = undefined!;
     this.#world = world = this.options.makeWorld({

@@ -1,0 +1,97 @@
+/**
+ * Waits: each time that a job has waited in a queue, as the writes to the store show it. Nothing is taken from the
+ * job's own idea of its place: a pending job is due since the write that made it so.
+ * @module
+ */
+import type { Indexing } from "../../runtime/snapshot.ts";
+
+export interface Wait {
+  readonly job: string;
+  readonly queue: string;
+  /** Its queue with its key. */
+  readonly lane: string;
+  readonly priority: number;
+  /** It follows a failed attempt, or a failed try of a step. */
+  readonly isRetry: boolean;
+  /** For how long it has slept or waited for a signal before. */
+  readonly pausedMs: number;
+  readonly dueMs: number;
+  /** Later than `dueMs` if its ordered key has held it. */
+  readyMs: number;
+  /** Infinity: not yet. */
+  startMs: number;
+  endMs: number;
+}
+
+export type Pause = "wait" | "backoff";
+
+interface Job {
+  state: string;
+  sinceMs: number;
+  wait: Wait | undefined;
+  /** What its handler has last begun, apart from waiting for children. */
+  pause?: Pause | undefined;
+}
+
+export class Waits {
+  readonly #waits = new Set<Wait>();
+  readonly #jobs = new Map<string, Job>();
+
+  get all(): readonly Wait[] {
+    return [...this.#waits];
+  }
+
+  /** The jobs that have not ended. */
+  get open(): readonly string[] {
+    return [...this.#jobs].filter(([, { state }]) => !ENDS.includes(state)).map(([id]) => id);
+  }
+
+  /** The job's handler is about to pause. */
+  pauses(id: string, pause: Pause): void {
+    this.#jobs.get(id)!.pause = pause;
+  }
+
+  written(id: string, index: Indexing, nowMs: number): void {
+    const state = valueOf(index, "state=");
+    const job: Job = this.#jobs.get(id) ?? { state: "new", sinceMs: nowMs, wait: undefined };
+    this.#jobs.set(id, job);
+    if (job.state === "running" && state !== "running") {
+      job.wait!.endMs = job.sinceMs = nowMs;
+      job.wait = undefined;
+    }
+    const isTimed = state === "scheduled" || state === "retrying";
+    const dueMs = isTimed ? index.wakeAtMs ?? Infinity : nowMs;
+    // A signal or a child has come before its time.
+    if (job.wait && job.wait.dueMs > dueMs && state !== "running" || ENDS.includes(state)) {
+      this.#waits.delete(job.wait!);
+      job.wait = undefined;
+    }
+    if (!ENDS.includes(state)) {
+      const wait = job.wait ??= {
+        job: id,
+        queue: valueOf(index, "queue="),
+        lane: index.lane,
+        priority: index.rank,
+        isRetry: state === "retrying" || job.pause === "backoff",
+        pausedMs: job.pause === "wait" ? dueMs - job.sinceMs : 0,
+        dueMs,
+        readyMs: Infinity,
+        startMs: Infinity,
+        endMs: Infinity,
+      };
+      this.#waits.add(wait);
+      if (state === "running") wait.startMs = Math.min(wait.startMs, nowMs);
+      if (index.wakeAtMs !== null || state === "running") {
+        wait.readyMs = Math.min(wait.readyMs, dueMs);
+      }
+    }
+    if (job.state !== "running" && state === "running") job.pause = undefined;
+    job.state = state;
+  }
+}
+
+const ENDS = ["completed", "failed", "cancelled"];
+
+function valueOf({ labels }: Indexing, prefix: string): string {
+  return labels.find((one) => one.startsWith(prefix))!.slice(prefix.length);
+}
