@@ -61,8 +61,8 @@ export class Waits {
     }
     const isTimed = state === "scheduled" || state === "retrying";
     const dueMs = isTimed ? index.wakeAtMs ?? Infinity : nowMs;
-    // A signal or a child has come before its time.
-    if (job.wait && job.wait.dueMs > dueMs && state !== "running" || ENDS.includes(state)) {
+    // A signal or a child has come before its time. The same commit may start the job.
+    if (job.wait && job.wait.dueMs > dueMs || ENDS.includes(state)) {
       this.#waits.delete(job.wait!);
       job.wait = undefined;
     }
