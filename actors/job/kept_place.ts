@@ -41,7 +41,9 @@ export function keptPlaceOf(job: JobState): number | null {
   if (job.state !== "pending") return null;
   if (keepsPlace(job)) return job.createdAtMs;
   const { place, runAtMs } = job;
-  return place !== undefined && place.starts > 0 && place.atMs < runAtMs ? place.atMs : null;
+  if (place === undefined || place.starts === 0 || place.atMs >= runAtMs) return null;
+  // Work that was due at time 0 moves to before it, and stores refuse such times.
+  return Math.max(0, place.atMs);
 }
 
 /** The place of each job of a flow that has so many; undefined: they are too many to keep one (place.KP1). */

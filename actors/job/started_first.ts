@@ -8,7 +8,8 @@
  *
  * Invariants: place.KP1. The jobs of a workflow or flow start in its place at most `KEPT_STARTS_MAX` times together.
  * place.KP2. After a delay, a retry, a postponement or a wait longer than `KEPT_WAIT_MS_MAX`, the work has the place of
- * the moment at which it became due again. place.KP3. A job that has continued as new has no place.
+ * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No item of a
+ * fan-out gets an earlier place than the items before it.
  * Not here: how a place becomes a wake time (kept_place.ts).
  * @module
  */
@@ -28,8 +29,11 @@ import type { JobTerms } from "./terms.ts";
 /** Gives the job the place that follows from its change. A node without the setting takes it away. */
 export function movePlace(step: JobStep, change: JobChange, { settings }: JobTerms): JobStep {
   const job = step.state;
-  const place = settings.jobs.finishStartedFirst ? placeAfter(job, change) : undefined;
+  let place = settings.jobs.finishStartedFirst ? placeAfter(job, change) : undefined;
   if (place === job.place) return step;
+  if (place && job.place && itemsToCome(job) > 0 && itemsToCome(change.before) > 0) {
+    place = { ...place, atMs: Math.max(place.atMs, job.place.atMs) }; // (place.KP4)
+  }
   const { place: _, ...rest } = job;
   return withState(step, place === undefined ? rest : { ...rest, place });
 }
@@ -87,24 +91,27 @@ function awaits({ waits }: JobState, id: string): boolean {
     );
 }
 
+function itemsToCome({ waits }: JobState): number {
+  const open = waits?.open ?? [];
+  return open.reduce((sum, { fanOut }) => sum + (fanOut ? fanOut.total - fanOut.created : 0), 0);
+}
+
 function isPaused({ state }: JobState): boolean {
   return state === "scheduled" || state === "retrying";
 }
 
 /** Lends the children and undos that this commit creates an equal share of the job's starts (place.KP1). */
-export function lendPlace(step: JobStep): JobStep {
+export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const { state: job, carries } = step;
   const { place, waits } = job;
   if (!place?.starts || waits === undefined || carries?.inserts === undefined) return step;
   const isChild = ({ kind, id }: Omit<Draft, "shard">) => kind === JOB_KIND && awaits(job, id);
   const children = carries.inserts.filter(isChild);
-  const toCome = waits.open.reduce(
-    (sum, { fanOut }) => sum + (fanOut ? fanOut.total - fanOut.created : 0),
-    0,
-  );
+  if (children.length === 0) return step;
   // One share stays with the job.
-  const starts = Math.floor(place.starts / (children.length + toCome + 1));
-  if (starts === 0 || children.length === 0) return step;
+  const starts = Math.floor(place.starts / (children.length + itemsToCome(job) + 1));
+  // These children go to the back, and so does all that follows them (place.KP4).
+  if (starts === 0) return withState(step, { ...job, place: { ...place, atMs: context.nowMs } });
   const lent = { atMs: place.atMs, starts };
   const inserts = carries.inserts.map((draft) =>
     children.includes(draft)

@@ -48,6 +48,27 @@ for (const [name, main, isFirst] of EDGES) {
   });
 }
 
+for (const [items, concurrency] of [[12, 3], [60, 100], [70, 10]] as const) {
+  Deno.test(`${items} items, ${concurrency} at a time, start in their order (place.KP4)`, async () => {
+    const numbers = [...Array(items).keys()];
+    const { submit, pass, ran } = setup(async (ctx) => {
+      await ctx.callEach("leaf", numbers, { concurrency });
+      return "end";
+    }, { queue: "default" });
+    await submit("leaf", "earlier", 2);
+    await submit("main", null);
+    await pass("2m");
+    assert.deepEqual(ran, ["earlier", "earlier", ...numbers, "end"]);
+  });
+}
+
+Deno.test("a workflow that was due at time 0 runs", async () => {
+  const { submit, pass, ran } = setup(calls(2));
+  await submit("main", null, 1, { runAt: "1970-01-01T00:00:00Z" });
+  await pass("10s");
+  assert.deepEqual(ran, ["child", "child", "end"]);
+});
+
 Deno.test("the workflows of one list finish one by one if only their children wait", async () => {
   const { submit, pass, ran } = setup(calls(3), { queue: "default" });
   await submit("main", null, 20);
