@@ -6,6 +6,11 @@ import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 
 const SIGNAL = "POST /job/parent/signal/go";
 
+function callOf(options: Json = {}): Json {
+  const request = JSON.stringify({ name: "greet", ...options });
+  return { kind: "call", name: "greet", turn: 1, payload: "1", request };
+}
+
 /** A node whose worker runs the job `parent`. */
 async function nodeWithParent(config: Json = {}) {
   const node = await protocolNode(config);
@@ -29,6 +34,7 @@ async function nodeWithParent(config: Json = {}) {
   return {
     ...node,
     worker,
+    parent,
     apply,
     commits,
     replaceNextCommit: (instead: Store["apply"]) => next = instead,
@@ -42,11 +48,7 @@ async function nodeWithParent(config: Json = {}) {
     },
     awaitSignal: (terms: Json = {}) =>
       suspend({ kind: "signal", name: "go", signal: "go", turn: 1, ...terms }, "signal:1:go"),
-    call: () =>
-      suspend(
-        { kind: "call", name: "greet", turn: 1, payload: "1", request: '{"name":"greet"}' },
-        "call:1:greet",
-      ),
+    call: (options: Json = {}) => suspend(callOf(options), "call:1:greet"),
   };
 }
 
@@ -117,6 +119,71 @@ Deno.test("a resumed job doesn't pass its queue's limit", async () => {
   assert.equal((await node.job("parent")).state, "pending");
   await node.worker.report(other, { kind: "completed" });
   assert.equal(only(await attempts()).jobId, "parent");
+});
+
+for (const cause of ["call", "signal"]) {
+  Deno.test(`a start after a ${cause} waits for its queue's rate, and counts for it`, async () => {
+    const rate = { limit: 1, per: "minute" };
+    const node = await nodeWithParent({ queues: { default: { rate } } });
+    if (cause === "signal") await node.awaitSignal();
+    const attempts = await node.poll();
+    await (cause === "signal" ? node.ask(SIGNAL, {}) : node.call());
+    await node.submit({ id: "later" });
+    assert.deepEqual(await attempts(), []);
+    await node.pass(60_000);
+    assert.notEqual(only(await node.worker.poll(2)).jobId, "later");
+    assert.deepEqual(await node.worker.poll(2), []);
+  });
+
+  Deno.test(`a node that has lost its shards hands out no attempt after a ${cause}`, async () => {
+    const node = await nodeWithParent();
+    const { store } = node.world;
+    if (cause === "signal") await node.awaitSignal();
+    const attempts = await node.poll();
+    // As when the others exclude it: it learns of this from the answer to its next commit.
+    const [own, fences] = await node.until(Promise.all([store.sessions(), store.fences()]));
+    const other = { ...only(own), node: "other", boot: "other" } as never;
+    await node.until(store.leave(only(own)));
+    await node.until(store.renew(other, { ttlMs: 60_000, opening: true, contact: "" }));
+    await node.until(store.acquire(other, fences.map(({ shard }) => shard)));
+    const { worker: { worker }, parent: { token } } = node;
+    const report = {
+      token,
+      kind: "waiting",
+      known: 0,
+      begin: [callOf()],
+      awaited: ["call:1:greet"],
+    };
+    const answer = cause === "signal"
+      ? node.send(SIGNAL, {})
+      : node.send("POST /work", { worker, reports: [report] });
+    assert.deepEqual(await attempts(), []);
+    assert.ok(node.commits.flat().includes("default/running"));
+    await node.until(answer);
+    assert.equal((await node.job("parent")).state, cause === "signal" ? "scheduled" : "running");
+  });
+}
+
+Deno.test("a child waits for an earlier job of its ordered key that is suspended", async () => {
+  const node = await nodeWithParent({ queues: { ledger: { perKey: { ordered: true } } } });
+  const key = { queue: "ledger", concurrencyKey: "ann" };
+  await node.submit({ id: "earlier", ...key });
+  const earlier = only(await node.worker.poll());
+  await node.worker.report(earlier, {
+    kind: "waiting",
+    known: 0,
+    begin: [callOf({ queue: "default" })],
+    awaited: ["call:1:greet"],
+  });
+  const its = only(await node.worker.poll());
+  const attempts = await node.poll();
+  await node.call(key);
+  assert.deepEqual(await attempts(), []);
+  await node.worker.report(its, { kind: "completed" });
+  const resumed = only(await node.worker.poll(2));
+  assert.equal(resumed.jobId, "earlier");
+  await node.worker.report(resumed, { kind: "completed" });
+  assert.match(only(await node.worker.poll(2)).jobId, /^parent\/~call-/);
 });
 
 for (
