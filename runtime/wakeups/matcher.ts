@@ -22,6 +22,8 @@
  *     Otherwise the consumer whose actor has just freed the room would keep it for ever.
  *   wakeups.L10. A queue has as many turns in a row as its weight, and the other rules count these as one. It saves none
  *     up while it is empty or blocked.
+ *   wakeups.L11. While a queue with a weight waits in the same pools, queues get exactly their turns: a short one has an
+ *     extra turn only for its first row, its turns are as long as others', and an actor that comes back costs no turn.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -50,6 +52,8 @@ const MANY_QUEUES_MIN = 16;
 const PASSES_MAX = 16;
 /** Of so many unused turns, a queue loses one: the others don't wait while it tries thousands of keys. */
 const RETURNS_MAX = 8;
+/** Actors that a queue can be owed: about those that come back at once. It saves up no more while it is at its limits. */
+const OWED_MAX = 64;
 
 const NONE: readonly never[] = [];
 
@@ -163,15 +167,14 @@ export class Matcher {
     }
   }
 
-  /** An actor of this lane has come back without using its turn: its key and its queue are the next again. */
+  /** An actor of this lane has come back without using its turn: its key is the next again, and its queue gets the turn back. */
   returnTurn(lane: string): void {
     const key = this.#lanes.get(lane)?.key;
     if (key === undefined) return;
     key.turn = Number.MIN_SAFE_INTEGER + ++this.#turns;
-    if (++key.queue.returned % RETURNS_MAX !== 0) {
-      key.queue.turn = key.turn;
-      key.queue.turnsLeft++;
-    }
+    const { queue } = key;
+    if (queue.goesByWeight) queue.owed = Math.min(OWED_MAX, queue.owed + 1); // (wakeups.L11)
+    else if (++queue.returned % RETURNS_MAX !== 0) queue.turn = key.turn;
     key.settle();
   }
 
@@ -246,28 +249,32 @@ export class Matcher {
   /** Gives the chosen lane its turn (wakeups.L7). */
   #offer({ lane, pools }: Choice, { demand, left }: OpenDemand, lanes: Lanes): Reserved {
     const { key, key: { queue } } = lane;
-    const turn = this.#leftInTurn(queue, lanes.perSecond());
+    const weight = demand.weightOf?.(queue.name) ?? 1;
+    const isOwed = queue.owed > 0 && queue.repaid < (RETURNS_MAX - 1) * weight;
+    const turn = isOwed ? 1 : this.#leftInTurn(queue, lanes.perSecond());
     const isAlone = pools.reduce((sum, { size }) => sum + size, 0) === lane.size;
     const isOnlyLaneOfQueue = pools.length === 1 && queue.size === lane.size;
     const most = isAlone ? left : isOnlyLaneOfQueue ? Math.min(left, turn) : 1;
     const taken = lanes.offer(lane.name, { demand, most, pool: queue.pool.name });
     if (typeof taken !== "number" || taken === 0) return taken;
     invariant(taken <= most, "a consumer takes no more than it is offered");
-    queue.taken += taken;
-    const weight = demand.weightOf?.(queue.name) ?? 1;
-    this.#endTurn(key, { pools, weight, ofQueue: taken >= turn });
+    if (isOwed) {
+      queue.owed = Math.max(0, queue.owed - taken);
+      queue.repaid += taken;
+    } else queue.taken += taken;
+    this.#endTurn(key, { pools, weight, ofQueue: !isOwed && taken >= turn });
     return taken;
   }
 
   /** How many more actors the queue has in its present turn (wakeups.L7). */
-  #leftInTurn({ size, taken }: QueueNode, perSecond: number): number {
+  #leftInTurn({ size, taken, goesByWeight }: QueueNode, perSecond: number): number {
     const queues = this.#queues.size;
     if (queues < MANY_QUEUES_MIN) return 1;
     const whole = Math.min(TURN_MAX, Math.floor(perSecond / queues));
-    return Math.max(1, Math.min(whole - taken, size - SHORT_QUEUE_MAX));
+    return Math.max(1, Math.min(whole - taken, goesByWeight ? whole : size - SHORT_QUEUE_MAX));
   }
 
-  /** (wakeups.L1, wakeups.L5, wakeups.L10) */
+  /** (wakeups.L1, wakeups.L5, wakeups.L10, wakeups.L11) */
   #endTurn(
     taken: KeyNode,
     { pools, weight, ofQueue }: {
@@ -283,8 +290,9 @@ export class Matcher {
       const queue = pool.queues.get(taken.queue.name);
       if (queue === undefined) continue;
       size += queue.size;
+      queue.noteWeight(weight);
       if (ofQueue) {
-        if (turnsLeft === 0) queue.turn = turn;
+        if (turnsLeft === 0) endRow(queue, { turn, pools });
         queue.turnsLeft = turnsLeft;
         queue.taken = 0;
       }
@@ -333,6 +341,7 @@ export class Matcher {
     if (queue === undefined) {
       queue = new QueueNode(queueName, pool, like?.queue.turn ?? ++this.#turns);
       queue.turnsLeft = like?.queue.turnsLeft ?? 0;
+      queue.goesByWeight = (like?.queue ?? this.#queues.get(queueName)?.[0])?.goesByWeight ?? false;
       pool.queues.set(queueName, queue);
       this.#queues.set(queueName, this.#queues.get(queueName)?.concat(queue) ?? [queue]);
     }
@@ -365,6 +374,7 @@ export class Matcher {
     queue.keys.delete(key.name);
     if (queue.keys.size > 0) return;
     this.#unblock(queue);
+    queue.noteWeight(1);
     pool.queues.delete(queue.name);
     const others = this.#queues.get(queue.name)!.filter((other) => other !== queue);
     if (others.length > 0) this.#queues.set(queue.name, others);
@@ -395,6 +405,17 @@ function turnsLeftOf(
   let left = Math.min(weight, queue.turnsLeft || weight);
   for (const { queues } of pools) left = Math.min(left, queues.get(queue.name)?.turnsLeft || left);
   return left;
+}
+
+/** The queue goes to the back. */
+function endRow(
+  queue: QueueNode,
+  { turn, pools }: Pick<Choice, "pools"> & { readonly turn: number },
+): void {
+  queue.turn = turn;
+  queue.repaid = 0;
+  queue.goesByWeight = false;
+  for (const { weighted } of pools) queue.goesByWeight ||= weighted > 0;
 }
 
 /** The queue must be ready in one of the pools. */

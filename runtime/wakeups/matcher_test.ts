@@ -14,7 +14,7 @@ const inOrder = (one: DueEntry, other: DueEntry) =>
   other.rank - one.rank || one.wakeAtMs - other.wakeAtMs;
 
 /** Each handler is a pool, unless `pools` names another for it. */
-function setup(weights: Record<string, number> = {}) {
+function setup(weights: Record<string, number> = {}, { perSecond = 0 } = {}) {
   const pools: Record<string, string> = {};
   const matcher = new Matcher((lane) => pools[subLaneName(lane)!] ?? subLaneName(lane)!);
   const lanes = new Map<string, DueEntry[]>();
@@ -46,7 +46,7 @@ function setup(weights: Record<string, number> = {}) {
     }));
     matcher.match(
       { waitingFor: () => demands, limitOf: () => scope, sharesLimits: () => true },
-      { offer, perSecond: () => 0 },
+      { offer, perSecond: () => perSecond },
     );
     return taken;
   };
@@ -178,22 +178,83 @@ Deno.test("a queue saves up no turns while it is empty or blocked (wakeups.L10)"
   assert.equal(queuesOf(take("x", { count: 8 })), "aaabaaab");
 });
 
-Deno.test("a turn that comes back is one turn, not a new row (wakeups.L10)", () => {
-  const { matcher, add, take } = setup({ a: 3 });
-  const [job] = add("a x k", { count: 99 });
-  add("b x k", { count: 99 });
-  assert.equal(queuesOf(take("x", { count: 3 })), "aaa");
-  matcher.returnTurn(job!.lane);
-  assert.equal(queuesOf(take("x", { count: 6 })), "abaaab");
+Deno.test("beside a weight, actors that come back cost their queues no turns (wakeups.L11)", () => {
+  const step = fc.record({
+    count: fc.integer({ min: 1, max: 6 }),
+    back: fc.array(fc.boolean(), { minLength: 6, maxLength: 6 }),
+  });
+  fc.assert(fc.property(fc.array(step, { maxLength: 12, size: "max" }), (steps) => {
+    const { matcher, add, take } = setup({ a: 4 });
+    for (const queue of "ab") add(`${queue} x k`, { count: 200 });
+    const started = take("x", { count: 5 });
+    for (const { count, back } of steps) {
+      for (const [at, path] of take("x", { count }).entries()) {
+        if (back[at]) matcher.returnTurn(add(path)[0]!.lane);
+        else started.push(path);
+      }
+    }
+    const order = queuesOf([...started, ...take("x", { count: 60 })]);
+    const [a, b] = ["a", "b"].map((queue) => order.split(queue).length - 1);
+    assert.ok(Math.abs(a! - 4 * b!) <= 4, order);
+  }));
+});
+
+Deno.test("a queue whose actors always come back doesn't hold up the others (wakeups.L11)", () => {
+  const { matcher, add, take } = setup({ a: 2 });
+  for (const queue of "ab") add(`${queue} x k`, { count: 99 });
+  take("x", { count: 3 });
+  const tries = Array.from({ length: 60 }, () => {
+    const [path] = take("x");
+    if (path === "a x k") matcher.returnTurn(add(path)[0]!.lane);
+    return path!;
+  });
+  assert.match(queuesOf(tries), /^(a{1,16}b){3,}a{0,16}$/);
+});
+
+Deno.test("beside a weight, short queues get their weights after their first row (wakeups.L11)", () => {
+  const queue = fc.record({
+    weight: fc.constantFrom(1, 1, 2, 4),
+    count: fc.constantFrom(30, 200),
+    handler: fc.constantFrom("x", "y"),
+  });
+  const others = fc.array(queue, { minLength: 2, maxLength: 20, size: "max" });
+  fc.assert(fc.property(others, fc.constantFrom(30, 200), (drawn, count) => {
+    const queues = [{ weight: 4, count, handler: "x" }, ...drawn]
+      .map((one, at) => ({ ...one, name: String.fromCharCode(97 + at) }));
+    const { add, take } = setup(Object.fromEntries(queues.map((one) => [one.name, one.weight])));
+    for (const one of queues) add(`${one.name} ${one.handler} k`, one);
+    const round = queues.reduce((sum, { weight }) => sum + weight, 0);
+    take("xy", { count: 2 * round });
+    const order = queuesOf(take("xy", { count: 3 * round }));
+    for (const { name, weight } of queues) assert.equal(order.split(name).length - 1, 3 * weight);
+  }));
+});
+
+Deno.test("where turns are several actors, a short queue's are too (wakeups.L7, wakeups.L11)", () => {
+  const { add, take } = setup({ a: 2 }, { perSecond: 32 });
+  add("a x k", { count: 30 });
+  for (const queue of "bcdefghijklmnop") add(`${queue} x k`, { count: 99 });
+  take("x", { count: 68 });
+  const order = queuesOf(take("x", { count: 68 }));
+  assert.deepEqual(["a", "b"].map((queue) => order.split(queue).length - 1), [8, 4]);
+});
+
+Deno.test("short queues have their extra turns again when no weight waits (wakeups.L5)", () => {
+  const { add, take } = setup({ w: 2 });
+  add("w x k", { count: 4 });
+  for (const queue of "abc") add(`${queue} x k`, { count: 99 });
+  add("s x k", { count: 20 });
+  take("x", { count: 18 });
+  assert.match(queuesOf(take("x", { count: 6 })), /^s?([abc]s)+[abc]?$/);
 });
 
 Deno.test("a short queue's extra turn is a row, and a trickle of jobs starves no backlog (wakeups.L5)", () => {
   const { add, take } = setup({ s: 3 });
   for (const queue of "ab") add(`${queue} x k`, { count: 99 });
   add("s x k", { count: 6 });
-  assert.equal(queuesOf(take("x", { count: 8 })), "asssbsss");
+  assert.equal(queuesOf(take("x", { count: 9 })), "asssbasss");
   const trickle = [1, 2, 3, 4].flatMap(() => (add("s x k"), take("x", { count: 2 })));
-  assert.equal(queuesOf(trickle), "asbsasbs");
+  assert.equal(queuesOf(trickle), "bsasbsas");
 });
 
 Deno.test("a short queue gets no extra turns at the cost of queues with weights (wakeups.L5)", () => {

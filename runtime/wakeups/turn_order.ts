@@ -27,6 +27,8 @@ export class PoolNode {
   size = 0;
   /** Its last turn was a long queue's. */
   owesExtraTurn = false;
+  /** Its queues that had a weight other than 1 at their last turn. */
+  weighted = 0;
 
   constructor(readonly name: string) {}
 }
@@ -42,8 +44,14 @@ export class QueueNode {
   taken = 0;
   /** The turns that it still has in a row; 0: its next turn begins a row (wakeups.L10). */
   turnsLeft = 0;
+  /** Its last row ended among queues with weights (wakeups.L11). */
+  goesByWeight = false;
   /** How often it has given a turn back. */
   returned = 0;
+  /** Actors that it gets without a turn for those that came back, and how many it has got in this row (wakeups.L11). */
+  owed = 0;
+  repaid = 0;
+  #isWeighted = false;
   /** Its part of the pool's size. */
   #counted = 0;
 
@@ -55,7 +63,13 @@ export class QueueNode {
   }
 
   get isShort(): boolean {
-    return this.size <= SHORT_QUEUE_MAX;
+    return this.size <= SHORT_QUEUE_MAX && !this.goesByWeight;
+  }
+
+  noteWeight(weight: number): void {
+    const isWeighted = weight !== 1;
+    this.pool.weighted += Number(isWeighted) - Number(this.#isWeighted);
+    this.#isWeighted = isWeighted;
   }
 
   settle(): void {

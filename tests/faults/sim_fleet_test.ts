@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { fleetPlanOf, SHAPE_NAMES } from "../../sim/fleet/plan.ts";
 import { runFleet } from "../../sim/fleet/run.ts";
 import { weightedPlanOf } from "../../sim/fleet/weighted_plan.ts";
 import { textOfFailure } from "../../sim/verdict.ts";
+import { WorkerCluster } from "../../sim/workers/worker_cluster.ts";
 
 for (const [cluster, rounds] of [[false, 4], [true, 3]] as const) {
   Deno.test(`fleets get their jobs fairly, and are kept busy: ${cluster ? "three nodes" : "one node"}`, async () => {
@@ -19,6 +21,37 @@ for (const [cluster, rounds] of [[false, 4], [true, 3]] as const) {
     }
   });
 }
+
+Deno.test("a queue keeps its share while nodes compete for its keys' permits (wakeups.L11)", async () => {
+  const perKey = { concurrency: 2, rate: null };
+  const queues = [
+    { queue: "free", weight: 1, jobs: 400, keys: 200 },
+    { queue: "paid", weight: 4, jobs: 1_000, keys: 20 },
+  ];
+  for (const storeMs of [0, 20]) {
+    const starts: string[] = [];
+    const cluster = new WorkerCluster(1, {
+      nodes: 3,
+      loss: 0,
+      slots: 4,
+      limits: queues.map(({ queue, weight }) => ({ queue, weight, ...UNLIMITED, perKey })),
+      observe: (event) => void (event.kind === "begun" && starts.push(event.key.jobId)),
+    });
+    const { time } = cluster;
+    await time.runUntil(() => time.nowMs >= 8_000);
+    cluster.storeFaults.addedDelayMs = storeMs;
+    for (const { queue, jobs, keys } of queues) {
+      for (let at = 0; at < jobs; at++) {
+        const concurrencyKey = `t${at % keys}`;
+        void cluster.submit(`${queue}${at}`, { queue, name: "quick", concurrencyKey });
+      }
+    }
+    await time.runUntil(() => starts.length >= 600 || time.nowMs > 60_000);
+    const paid = starts.slice(100, 600).filter((id) => id.startsWith("paid")).length;
+    assert.ok(Math.abs(paid - 400) <= 8, `${paid} of 500 starts`);
+    assert.deepEqual(cluster.failures, []);
+  }
+});
 
 Deno.test("nodes don't pass a queue's and a key's last permits round without using them (limiter.PB6)", async () => {
   const isTight = (seed: number) => {
