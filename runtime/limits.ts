@@ -467,3 +467,6 @@ invariant(
   "a message holds a batch, and the largest body with its header",
 );
 invariant(TRANSPORT_HELD_MS < TRANSPORT_IDLE_MS, "what is held is older than no idle link");
+
+/** Answers to workers whose loss shows that only small ones pass. Each costs a worker some seconds. */
+export const LOST_ANSWERS_MIN = 2;

@@ -103,8 +103,11 @@ export interface Handout {
   readonly workerId: string;
   /** Their poll had waited, so its worker may have gone before. */
   readonly isOld: boolean;
-  /** The size of all of them. */
+  /** The size of all of them, with any padding. */
   readonly chars: number;
+  readonly isPadded: boolean;
+  /** Monotonic, ms. */
+  readonly atMs: number;
   /** The node that has the poll, and sends the answer. */
   readonly via: InstanceId;
   /** The other nodes of the cluster at that time. */

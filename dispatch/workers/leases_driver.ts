@@ -43,6 +43,7 @@ import {
 } from "./lease_driver.ts";
 import { ANSWER_CHARS_MAX, STORE_WAIT_MS } from "./limits.ts";
 import type { LinkReports } from "./link_reports_driver.ts";
+import { PACKET_CHARS } from "./lost_answers.ts";
 import type { LostAttempt } from "./neighbours_driver.ts";
 import {
   type EndAnswer,
@@ -60,8 +61,6 @@ import { earliest, type Occupancy } from "./reservations_driver.ts";
 import { StoredEnds } from "./stored_ends.ts";
 
 const LOOK_EVERY_MS = 100;
-/** An answer with this much input fills a packet. One with less may too, with its headers and other fields. */
-const PACKET_CHARS = 1_500;
 
 const SLOW: Verdict = { verdict: "retry", message: "the store hasn't answered yet" };
 const MOVING: Verdict = { verdict: "retry", message: "another node is taking the attempt over" };
@@ -87,7 +86,7 @@ export interface LeasesOptions
   extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "revision" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
-  readonly links: Pick<LinkReports, "answerEnded">;
+  readonly links: Pick<LinkReports, "answerEnded" | "paddingFor">;
   readonly mayWork: () => boolean;
   /** Tells for now whether a fault between nodes may keep a worker's heartbeats away (worker.L2). */
   readonly unheard: () => (worker: LeaseTerms["worker"]) => boolean;
@@ -196,15 +195,21 @@ export class Leases {
   }
 
   /** The attempts of a take that are still held. Their leases begin now: the first may have waited for the last. */
-  handOut(attempts: readonly HandedAttempt[], handout: Handout): readonly HandedAttempt[] {
-    const leases = this.#byWorker.get(handout.workerId);
-    const nowMs = this.#options.clock.monotonicMs();
-    return filtered(attempts, ({ token }) => {
-      const lease = leases?.get(token);
-      if (lease?.state !== "held") return false;
-      lease.hold(nowMs, handout);
-      return true;
-    });
+  handOut(
+    attempts: readonly HandedAttempt[],
+    answer: Omit<Handout, "isPadded" | "atMs">,
+  ): readonly HandedAttempt[] {
+    const { clock, links, registry } = this.#options;
+    const { workerId, isOld, via, nodes } = answer;
+    const leases = this.#byWorker.get(workerId);
+    const held = filtered(attempts, ({ token }) => leases?.get(token)?.state === "held");
+    if (held.length === 0) return held;
+    const key = registry.get(workerId)?.worker.key;
+    const padding = key && links.paddingFor(key, answer);
+    const [chars, isPadded] = [answer.chars + (padding?.length ?? 0), padding !== undefined];
+    const handout = { workerId, isOld, via, nodes, chars, isPadded, atMs: clock.monotonicMs() };
+    for (const { token } of held) leases?.get(token)?.hold(handout.atMs, handout);
+    return isPadded ? held.with(0, { ...held[0]!, padding }) : held;
   }
 
   /** Gives back the worker's attempts that it won't get: one by its token, or those of a take (worker.L3). */
@@ -278,12 +283,18 @@ export class Leases {
     }
   }
 
-  #answerEnded({ terms }: Lease, { via, chars }: Handout, hasArrived: boolean): void {
-    const { links, registry } = this.#options;
+  #answerEnded(
+    { terms }: Lease,
+    { via, chars, isPadded, atMs }: Handout,
+    hasArrived: boolean,
+  ): void {
+    const { clock, links, registry } = this.#options;
     if (hasArrived && chars < PACKET_CHARS) return;
     const { id: workerId, poll } = terms.worker;
     const key = registry.get(workerId)?.worker.key;
-    if (key !== undefined) links.answerEnded(key, { workerId, poll, via, hasArrived });
+    const ageMs = clock.monotonicMs() - atMs;
+    if (key === undefined) return;
+    links.answerEnded(key, { workerId, poll, via, chars, isPadded, ageMs, hasArrived });
   }
 
   /** Applies the reports in their order; resolves with their verdicts, after `STORE_WAIT_MS` at the latest. */

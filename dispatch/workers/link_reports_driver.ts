@@ -6,9 +6,13 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { fnv1a } from "../../runtime/ids.ts";
 import type { Participation } from "../../runtime/roster/participation_driver.ts";
-import { type AnswerFate, LostAnswers } from "./lost_answers.ts";
+import { type AnswerFate, LostAnswers, PACKET_CHARS } from "./lost_answers.ts";
 import type { SlowRequest, WorkerInfo } from "./protocol.ts";
+
+/** It fills a jumbo frame, even if it is compressed. */
+const PADDING_CHARS_MAX = 16_000;
 
 /** One per node. */
 export class LinkReports {
@@ -19,8 +23,9 @@ export class LinkReports {
   constructor(
     private readonly clock: Clock,
     private readonly nodes: Nodes,
-    private readonly links: Participation["view"]["workerLinks"],
+    private readonly view: Pick<Participation["view"], "workerLinks" | "staysWhenSlow">,
   ) {
+    const links = view.workerLinks;
     this.#slowRequests = nodes.channel(
       "workers/slow-request",
       (linkMs, from) =>
@@ -34,19 +39,40 @@ export class LinkReports {
 
   /** A worker has shown whether it has got an attempt that this node handed out. */
   answerEnded(key: WorkerInfo["key"], fate: AnswerFate): void {
-    if (key.namespaces !== null || !this.#lostAnswers.isNews(fate)) return;
+    if (key.namespaces !== null || this.nodes.isOnlyNode) return;
+    if (!this.#lostAnswers.isNews(fate, this.clock.monotonicMs())) return;
     for (const node of this.nodes.since("0.10.0").all()) this.#fates.tell(node, fate);
+  }
+
+  /** What makes a small answer, which is about to be sent, a test of its node's link. Nearly all get none. */
+  paddingFor(
+    key: WorkerInfo["key"],
+    answer: Pick<AnswerFate, "workerId" | "via" | "chars">,
+  ): string | undefined {
+    if (key.namespaces !== null || answer.chars >= PACKET_CHARS) return undefined;
+    const chars = this.#lostAnswers.takeTest(answer, this.clock.monotonicMs());
+    if (chars === 0 || this.view.staysWhenSlow) return undefined;
+    // An older node draws no conclusion from a loss.
+    if (!this.nodes.since("0.10.0").all().includes(answer.via)) return undefined;
+    return paddingOf(Math.min(chars, PADDING_CHARS_MAX) - answer.chars);
   }
 
   /** A request has come. */
   called({ key }: WorkerInfo, slowRequest: SlowRequest | undefined): void {
-    this.links.called(this.clock.monotonicMs());
+    this.view.workerLinks.called(this.clock.monotonicMs());
     if (slowRequest && key.namespaces === null) {
       this.#slowRequests.tell(slowRequest.node, slowRequest.linkMs);
     }
   }
 
   answered({ key }: WorkerInfo): void {
-    if (key.namespaces === null) this.links.answered();
+    if (key.namespaces === null) this.view.workerLinks.answered();
   }
+}
+
+/** Text that compression hardly shortens. */
+function paddingOf(chars: number): string {
+  let text = "";
+  for (let word = ""; text.length < chars; text += word) word = fnv1a(word).toString(36);
+  return text.slice(0, chars);
 }

@@ -96,6 +96,8 @@ export interface HandedAttempt {
   /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
   readonly historyChars?: number | undefined;
   readonly waitSummary: WaitSummary | undefined;
+  /** It only makes the answer large, to test the link to the worker (lost_answers.ts). */
+  readonly padding?: string | undefined;
 }
 
 export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, hasSteps, journal }: {

@@ -122,7 +122,7 @@ export class RemoteWorkers implements Runner {
     this.orphans = new Orphans({ clock, self: self.boot, system });
     this.standby = this.#standby();
     this.detours = new Detours({ clock, registry, participation: system.participation });
-    this.links = new LinkReports(clock, nodes, system.participation.view.workerLinks);
+    this.links = new LinkReports(clock, nodes, system.participation.view);
     const silences = nodes.channel(
       "workers/silent",
       (id: string): void => this.polls.finished(id, Infinity),

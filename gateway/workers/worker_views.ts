@@ -71,6 +71,7 @@ export const workAnswerSchema = z.object({
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
     restoresStatus: z.literal(true).optional(),
     initialStatus: z.string().optional(),
+    padding: z.string().optional().meta({ description: "Ignore it: it only tests the link." }),
     waits: z.object({
       ended: z.array(z.object({ ...outcomeShape, position: z.int() })),
       open: z.array(z.object(waitShape)),

@@ -6,6 +6,7 @@
  * @module
  */
 import type { InstanceId } from "../ids.ts";
+import { LOST_ANSWERS_MIN } from "../limits.ts";
 import {
   isLossy,
   isSuspect,
@@ -19,8 +20,6 @@ import type { Delay, ListedNode, Loss, Measured, Slow } from "./session_notes.ts
 
 /** From the first suspicion, the others need so long to measure their links too, ms. */
 const CONFIRM_MS = 4_000;
-/** Answers to workers whose loss shows that only small ones pass. Each costs a worker some seconds. */
-const LOST_ANSWERS_MIN = 2;
 const NONE: Loss = { lost: 0, of: 0 };
 
 /** The nodes that one is compared with. */

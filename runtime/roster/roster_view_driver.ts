@@ -142,7 +142,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.#staysWhenSlow ? {} : this.#links.delays,
+        links: this.staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
         losses: this.#lossesAt(nowMs),
       },
@@ -259,7 +259,7 @@ export class RosterView {
 
   #lossesAt(nowMs: number): Losses {
     const store = this.meter.storeLoss.lossAt(nowMs);
-    const links = this.#staysWhenSlow ? [] : this.#links.losses(nowMs);
+    const links = this.staysWhenSlow ? [] : this.#links.losses(nowMs);
     return {
       store: store.lost > 0 ? store : undefined,
       links: links.length > 0 ? Object.fromEntries(links) : undefined,
@@ -360,7 +360,7 @@ export class RosterView {
   }
 
   /** Nodes before 0.8.0 expect every member to own shards, so they would not take those of a slow one. */
-  get #staysWhenSlow(): boolean {
+  get staysWhenSlow(): boolean {
     const { staysWhenSlow, claimant } = this.#options;
     if (staysWhenSlow) return true;
     // Only releases have a version in their ids: in tests and simulations, all nodes are alike.
@@ -374,7 +374,7 @@ export class RosterView {
     const { clock } = this.#options;
     if (this.#others.length > 0) this.meter.start();
     else this.meter.stop();
-    if (this.#staysWhenSlow) return void (this.#slowness = new Slowness());
+    if (this.staysWhenSlow) return void (this.#slowness = new Slowness());
     if (!stored?.notes?.delays) return;
     // Its round trips must be as old as the others'. But a break of all shows on them before a second one counts here.
     const { pauses, outages, busy } = this.meter.delays;

@@ -4990,6 +4990,8 @@ export interface components {
                 /** @constant */
                 readonly restoresStatus?: true;
                 readonly initialStatus?: string;
+                /** @description Ignore it: it only tests the link. */
+                readonly padding?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
@@ -5672,6 +5674,8 @@ export interface components {
                 /** @constant */
                 readonly restoresStatus?: true;
                 readonly initialStatus?: string;
+                /** @description Ignore it: it only tests the link. */
+                readonly padding?: string;
                 readonly waits?: {
                     readonly ended: readonly {
                         readonly id: string;
