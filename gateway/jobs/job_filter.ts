@@ -13,6 +13,7 @@ import { acceptChange, fromStart, keepTime, resumeFlow } from "./job_request.ts"
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import {
   duration,
+  durationText,
   instant,
   jobId,
   jobStateName,
@@ -98,9 +99,10 @@ export const jobListQuery = z.strictObject({
   idPrefix: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional().meta({
     description: "Only jobs whose ids begin with this text, such as the children of one fan-out.",
   }),
-  tookAtLeast: duration({
-    about: "Only finished jobs that took at least this long from their first start to their end",
-  }).optional(),
+  tookAtLeast: durationText().optional().meta({
+    description:
+      "Only finished jobs that took at least this long from their first start to their end, as in 5s.",
+  }),
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),
   cursor,

@@ -15,7 +15,7 @@ import { keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
-import { duration, jobId } from "../schemas/fields.ts";
+import { durationText, jobId } from "../schemas/fields.ts";
 import { warnings } from "../schemas/responses.ts";
 import { timelineSchema, timelineText } from "./timeline_view.ts";
 
@@ -121,9 +121,7 @@ function dropRoute(): Route {
     params: signalParams,
     query: z.strictObject({
       key: waitKey.meta({ description: "Only the signals with this key." }),
-      olderThan: z.string().transform((text) => /^\d+$/.test(text) ? Number(text) : text).pipe(
-        duration(),
-      ).optional().meta({
+      olderThan: durationText().optional().meta({
         description: "Only the signals that came at least so long ago, as in 1h.",
       }),
     }),

@@ -6,7 +6,7 @@ import { z } from "../../deps.ts";
 import type { BacklogService } from "../../services/backlogs/backlog_service.ts";
 import { TRENDS } from "../../services/backlogs/outlook.ts";
 import { type Route, route } from "../http/route.ts";
-import { duration, simpleName } from "../schemas/fields.ts";
+import { durationText, simpleName } from "../schemas/fields.ts";
 import { backlogSchema, backlogView } from "./backlog_view.ts";
 
 const WITHIN_MS = { min: 1_000, standard: 15 * 60_000, max: 30 * 86_400_000 };
@@ -24,8 +24,7 @@ export function backlogRoute(backlogs: BacklogService): Route {
     summary: "Tell whether each queue keeps up, and when its backlog will be gone",
     query: z.strictObject({
       queue: simpleName.optional(),
-      within: z.string().transform((text) => /^\d+$/.test(text) ? Number(text) : text)
-        .pipe(duration({ minMs: WITHIN_MS.min, maxMs: WITHIN_MS.max })).optional()
+      within: durationText({ minMs: WITHIN_MS.min, maxMs: WITHIN_MS.max }).optional()
         .describe("The time in which a backlog should be gone; default: 15m."),
     }),
     responses: {

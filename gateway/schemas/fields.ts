@@ -77,6 +77,12 @@ export function duration({ minMs = 0, maxMs = DURATION_MS_MAX, about = "" } = {}
   });
 }
 
+/** A span of time from `minMs` to `maxMs`, written in a query string, where digits alone are milliseconds. */
+export function durationText(bounds: { readonly minMs?: number; readonly maxMs?: number } = {}) {
+  return z.string().transform((text) => /^\d+$/.test(text) ? Number(text) : text)
+    .pipe(duration(bounds));
+}
+
 /** A whole number from `min` to `max`. */
 export function whole(min: number, max: number) {
   const rule = `must be a whole number from ${min} to ${max}`;

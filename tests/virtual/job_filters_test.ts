@@ -314,6 +314,7 @@ Deno.test("a list finds jobs by the beginning of their ids, and by how long they
     (await ask<{ jobs: Json[] }>(`GET /jobs?order=oldest&${query}`)).jobs.map(({ id }) => id);
   assert.deepEqual(await ids("idPrefix=a-"), ["a-1", "a-2", "a-5"]);
   assert.deepEqual(await ids("tookAtLeast=2s"), ["a-2", "A-3"]);
+  assert.deepEqual(await ids("tookAtLeast=2000"), ["a-2", "A-3"]);
   assert.deepEqual(await ids("tookAtLeast=0ms&idPrefix=a-"), ["a-1", "a-2"]);
   assert.deepEqual(await ids("tookAtLeast=3s"), []);
 });
