@@ -6198,7 +6198,7 @@ export interface operations {
                 readonly to?: components["schemas"]["Instant"];
                 readonly queued?: "true";
                 readonly idPrefix?: string;
-                readonly tookAtLeast?: number | string;
+                readonly tookAtLeast?: string;
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;
                 readonly cursor?: string;
