@@ -33,9 +33,11 @@ import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, type PauseScope, untilUpgrade } from "../actors/job/attempt/postponement.ts";
 import {
   FIRST_REVISION,
+  MAX_FAILURES_REVISION,
   REVISION,
   STREAM_REVISION,
   type WaitAnswer,
+  type WaitReport,
   type WaitRequest,
 } from "../actors/job/attempt/waits.ts";
 import type {
@@ -103,6 +105,7 @@ const END_NOT_KEPT: AttemptOutcome = {
 
 const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
 const NO_STREAMS = "ctx.emit needs version 0.9.0 on every node";
+const NO_MAX_FAILURES = "maxFailures needs version 0.10.0 on every node";
 
 const NO_ROOM: AttemptOutcome = {
   kind: "interrupted",
@@ -371,9 +374,17 @@ export class Attempts implements AttemptReports {
     return { refusal: { message, retryable: true } };
   }
 
-  #whyTooOldFor({ kind }: WaitRequest): string | null {
+  #whyTooOldFor(request: WaitRequest): string | null {
+    const { kind } = request;
+    if (kind === "wait") return this.#whyTooOldForWaits(request);
     if (kind === "emit") return this.#options.revision() >= STREAM_REVISION ? null : NO_STREAMS;
     return kind === "outcomes" ? null : this.#options.whyNoWaits();
+  }
+
+  #whyTooOldForWaits({ begin }: WaitReport): string | null {
+    const { whyNoWaits, revision } = this.#options;
+    const isLimited = begin.some((wait) => wait.kind === "each" && wait.maxFailures !== undefined);
+    return isLimited && revision() < MAX_FAILURES_REVISION ? NO_MAX_FAILURES : whyNoWaits();
   }
 
   async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
@@ -534,7 +545,7 @@ export class Attempts implements AttemptReports {
     const { whyNoWaits, revision } = this.#options;
     switch (outcome.kind) {
       case "interrupted":
-        return outcome.waits && whyNoWaits();
+        return outcome.waits && this.#whyTooOldForWaits(outcome.waits);
       case "error": {
         // The child of a call may have been refused before its wait came here.
         const isRefusal = outcome.retryable && outcome.error.name === WAIT_REFUSED;

@@ -402,9 +402,14 @@ export interface CallEachOptions<Key = OpenKey> extends ChildOptions {
   readonly key?: Key;
   /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
   readonly concurrency?: number;
+  /**
+   * When so many children have failed for good or were cancelled, the items without a child are skipped. The children
+   * that exist still finish. 1 to 1,000,000. Default: every item gets its child.
+   */
+  readonly maxFailures?: number | undefined;
 }
 
-/** How the child for one item of `ctx.callEach` ended. */
+/** How the child for one item of `ctx.callEach` ended. A skipped item is `cancelled`, with the error `ItemSkipped`. */
 export type ChildOutcome<Result = unknown> =
   & { readonly index: number; readonly jobId: string }
   & (
@@ -412,6 +417,8 @@ export type ChildOutcome<Result = unknown> =
     | {
       readonly state: "failed" | "cancelled";
       readonly error: { readonly name: string; readonly message: string };
+      /** The item has no child because of `maxFailures`, so its `jobId` is empty. */
+      readonly skipped?: true;
     }
   );
 
@@ -421,6 +428,8 @@ export interface FanOut<Result = unknown> extends AsyncIterable<ChildOutcome<Res
   readonly completed: number;
   /** Children that failed or were cancelled. */
   readonly failed: number;
+  /** With `maxFailures`: the items that have got no child. They count neither as completed nor as failed. */
+  readonly skipped?: number;
 }
 
 /** How a parent ended, with its result. */

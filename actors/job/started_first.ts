@@ -25,6 +25,7 @@ import type { JobState, Place } from "./state.ts";
 import { type JobChange, type JobStep, withInserts, withState } from "./step.ts";
 import { isChildId, itemIndexOf } from "./submitting/child_ids.ts";
 import type { JobTerms } from "./terms.ts";
+import { itemsLeftOf } from "./waits/state.ts";
 
 /** Gives the job the place that follows from its change. A node without the setting takes it away. */
 export function movePlace(step: JobStep, change: JobChange, { settings }: JobTerms): JobStep {
@@ -93,7 +94,7 @@ function awaits({ waits }: JobState, id: string): boolean {
 
 function itemsToCome({ waits }: JobState): number {
   const open = waits?.open ?? [];
-  return open.reduce((sum, { fanOut }) => sum + (fanOut ? fanOut.total - fanOut.created : 0), 0);
+  return open.reduce((sum, { fanOut }) => sum + (fanOut ? itemsLeftOf(fanOut) : 0), 0);
 }
 
 function isPaused({ state }: JobState): boolean {

@@ -87,7 +87,8 @@ function detailOf(
   if (kind === "undo") return [childId, why].filter(Boolean).join("  ");
   if (why !== null) return state === "waiting" ? `until ${until}, after ${why}` : why;
   if (children !== null) {
-    return `${children.completed} of ${children.total} completed, ${children.failed} failed`;
+    return `${children.completed} of ${children.total} completed, ${children.failed} failed` +
+      (children.skipped ? `, ${children.skipped} skipped after too many failures` : "");
   }
   if (state === "waiting") return childId ?? (until === null ? "" : `until ${until}`);
   if (resultOmitted) return "(too long to show)";

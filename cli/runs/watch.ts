@@ -130,8 +130,8 @@ function attemptText({ attempt, progress, status, fanOuts = [] }: JobEvent): str
     `attempt ${attempt}`,
     progress !== null && `${progress} %`,
     status !== undefined && jsonOf(status),
-    ...fanOuts.map(({ name, total, completed, failed }) =>
-      `${name}: ${completed + failed} of ${total} ended`
+    ...fanOuts.map(({ name, total, completed, failed, skipped }) =>
+      `${name}: ${completed + failed} of ${total} ended${skipped ? `, ${skipped} skipped` : ""}`
     ),
   ].filter(Boolean).join("  ");
 }

@@ -14,7 +14,7 @@ import { count } from "../parts/format.js";
 export const RERUN_CHOICES = /** @type {const} */ ({
   onlyFailed: [
     "Only the failed items.",
-    "The step is a fan-out, whose other items keep their results.",
+    "The step is a fan-out, whose completed items keep their results. Skipped items run too.",
   ],
   onlyItems: ["Keep the steps of other items.", "Only if no item needs another's result."],
   submitChanged: [
@@ -44,7 +44,9 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
   }
   const resume = el("input", { type: "checkbox" });
   const preview = new Preview({ ids: [id], ...from }, answer);
-  const title = onlyFailed ? `Retry the failed items of ${step}?` : `Rerun this job from ${step}?`;
+  const hasSkipped = effects.some(({ effect }) => effect === "skipped-item");
+  const items = hasSkipped ? "failed and skipped items" : "failed items";
+  const title = onlyFailed ? `Retry the ${items} of ${step}?` : `Rerun this job from ${step}?`;
   const agreed = await ask(title, {
     text: onlyFailed
       ? "The job then goes on from the fan-out, so what came after it runs again."

@@ -208,7 +208,8 @@ export function childLinks({ idPrefix, total, failed }) {
 }
 
 /** @param {api.FanOutProgress} children */
-export function progressText({ total, completed, failed, active }) {
-  const counts = `${count(completed)} of ${count(total)} completed, ${count(failed)} failed`;
+export function progressText({ total, completed, failed, skipped, active }) {
+  const counts = `${count(completed)} of ${count(total)} completed, ${count(failed)} failed` +
+    (skipped ? `, ${count(skipped)} skipped after too many failures` : "");
   return active === 0 ? `${counts}. ` : `${counts}, ${count(active)} unfinished. `;
 }

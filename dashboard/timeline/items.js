@@ -235,9 +235,10 @@ function belowOf({ childId, children, state }, { createdAt }) {
  * @param {api.TimelineEntry} fanOut
  * @param {Context} context
  */
-function repairButton({ name, turn }, { job: { id }, reload }) {
+function repairButton({ name, turn, children }, { job: { id }, reload }) {
   const repair = () => rerunFrom(id, { name, turn, onlyFailed: true }, reload);
-  return el("p", {}, button("Retry the failed items…", repair, { needs: "write" }));
+  const items = children?.skipped ? "failed and skipped items" : "failed items";
+  return el("p", {}, button(`Retry the ${items}…`, repair, { needs: "write" }));
 }
 
 /**

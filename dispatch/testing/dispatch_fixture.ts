@@ -20,7 +20,7 @@ import { Slots } from "../slots.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { PLAIN_LANES } from "../../runtime/testing/wiring.ts";
 import { idleWorkers, plainAttemptOptions } from "./wiring.ts";
-import { FIRST_REVISION, STREAM_REVISION } from "../../actors/job/attempt/waits.ts";
+import { FIRST_REVISION, MAX_FAILURES_REVISION } from "../../actors/job/attempt/waits.ts";
 
 type Outcome = MessageOutcome<JobReply>;
 
@@ -81,7 +81,7 @@ export function setup(
     signal: (_id, message, settle) => void sent.push({ message, settle }),
     isInCluster: true,
     whyNoWaits,
-    revision: () => whyNoWaits() ? FIRST_REVISION : STREAM_REVISION,
+    revision: () => whyNoWaits() ? FIRST_REVISION : MAX_FAILURES_REVISION,
     log: (_level, message) => void events.push(message),
   });
   const peers: Peer[] = [];

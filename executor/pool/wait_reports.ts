@@ -95,7 +95,8 @@ function isNewWait(value: unknown): boolean {
     return isChildCall(wait) && isText(wait.undo ?? "", SUBMIT_REQUEST_CHARS_MAX) &&
       (kind === "call" ? typeof wait.detached === "boolean" : (
         isWhole(wait.total, 0, FAN_OUT_ITEMS_MAX) &&
-        isWhole(wait.concurrency, 1, FAN_OUT_CONCURRENCY.max)
+        isWhole(wait.concurrency, 1, FAN_OUT_CONCURRENCY.max) &&
+        (wait.maxFailures === undefined || isWhole(wait.maxFailures, 1, FAN_OUT_ITEMS_MAX))
       ));
   }
   if (delayMs !== undefined && !isWhole(delayMs, 0, DURATION_MS_MAX)) return false;

@@ -32,6 +32,8 @@ Deno.test("isAttemptReport() takes only bounded waits, in reports and in ends", 
     [{ kind: "call", ...CHILD, detached: {} }],
     [{ ...each, total: -1 }],
     [{ ...each, concurrency: 1_001 }],
+    [{ ...each, maxFailures: 0 }],
+    [{ ...each, maxFailures: null }],
   ];
   assert.deepEqual(wrong.filter(takes), []);
 });

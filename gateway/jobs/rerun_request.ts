@@ -35,7 +35,7 @@ export const rerunShape = {
   }),
   onlyFailed: z.boolean().optional().meta({
     description:
-      "With `fromStep` of a fan-out: only its failed and cancelled items run again, and the others keep their results.",
+      "With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results.",
   }),
   submitChanged: z.boolean().optional().meta({
     description:

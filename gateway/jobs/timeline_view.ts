@@ -19,6 +19,10 @@ const countsShape = {
   active: z.int().meta({ description: "Created, and not finished." }),
   completed: z.int(),
   failed: z.int().meta({ description: "Failed or cancelled." }),
+  skipped: z.int().optional().meta({
+    description:
+      "Items that get no child, because `maxFailures` is reached. Absent without that option.",
+  }),
 };
 
 export const fanOutCountsSchema = z.strictObject({ name: z.string(), ...countsShape }).meta({

@@ -29,6 +29,7 @@ import {
   FAN_OUT_PAGES_MAX,
   HOLD_REVISION,
   ITEMS_PER_PAGE_MAX,
+  MAX_FAILURES_REVISION,
   NEW_WAITS_MAX,
   ORDER_REVISION,
   REPORTED_NAME_CHARS_MAX,
@@ -240,6 +241,7 @@ const newWaitSchema = z.discriminatedUnion("kind", [
     ...childShape,
     total: whole(0, FAN_OUT_ITEMS_MAX),
     concurrency: whole(1, FAN_OUT_CONCURRENCY.max),
+    maxFailures: whole(1, FAN_OUT_ITEMS_MAX).optional(),
   }),
 ], "must be a wait whose kind is sleep, signal, call or each").meta({ id: "WorkerWait" });
 
@@ -250,7 +252,14 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(waitId).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal([REVISION, HOLD_REVISION, STARTS_REVISION, ORDER_REVISION, STREAM_REVISION])
+  revision: z.literal([
+    REVISION,
+    HOLD_REVISION,
+    STARTS_REVISION,
+    ORDER_REVISION,
+    STREAM_REVISION,
+    MAX_FAILURES_REVISION,
+  ])
     .optional(),
 };
 

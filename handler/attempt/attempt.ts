@@ -18,6 +18,7 @@ import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import {
   BACKOFF,
   HOLD_REVISION,
+  MAX_FAILURES_REVISION,
   ORDER_REVISION,
   STARTS_REVISION,
   STREAM_REVISION,
@@ -265,11 +266,7 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: this.#parts.sink.wait,
       after: this.after,
       fail: (error) => this.endWith(this.#fate ?? failureOf(error)),
-      mayUse: () => {
-        const isKnown = (this.#facts.revision ?? 1) >= STREAM_REVISION;
-        if (!isKnown) void this.#halt(this.#untilUpgrade("ctx.emit", "0.9.0"));
-        return isKnown;
-      },
+      mayUse: () => this.#mayUseSince(STREAM_REVISION, "ctx.emit", "0.9.0"),
     });
   }
 
@@ -319,6 +316,7 @@ export class Attempt implements StepHost, CheckpointHost {
       hasStartsRevision: this.#hasStartsRevision,
       valueBytesMax: this.valueBytesMax,
       mayUse: (feature) => this.mayUse(feature),
+      mayLimitFailures: () => this.#mayUseSince(MAX_FAILURES_REVISION, "maxFailures", "0.10.0"),
       signal,
       bigint,
       log,
@@ -583,8 +581,13 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   mayUse(feature: string): boolean {
-    if (!this.hasHoldRevision) void this.#halt(this.#untilUpgrade(feature, "0.5.0"));
-    return this.hasHoldRevision;
+    return this.#mayUseSince(HOLD_REVISION, feature, "0.5.0");
+  }
+
+  #mayUseSince(revision: number, feature: string, version: string): boolean {
+    const isKnown = (this.#facts.revision ?? 1) >= revision;
+    if (!isKnown) void this.#halt(this.#untilUpgrade(feature, version));
+    return isKnown;
   }
 
   /** Pauses the job's queue or key now, because the attempt's end may be far. False: the nodes can't, as its log says. */

@@ -99,7 +99,7 @@ class OutcomePage {
 
 /** What the handler gets of a fan-out that has ended. */
 export function fanOutOf(
-  { batch, total, failed }: FanOutResult,
+  { batch, total, failed, skipped }: FanOutResult,
   { ask, parse }: { readonly ask: Ask; readonly parse: (text: string) => unknown },
 ): FanOut {
   const fill = async (outcomes: OutcomePage, page: number): Promise<void> => {
@@ -109,14 +109,16 @@ export function fanOutOf(
       outcomes.add(answer.outcomes, after);
     }
   };
+  const children = total - (skipped ?? 0);
   return {
     total,
     completed: total - failed,
-    failed,
+    failed: failed - (skipped ?? 0),
+    ...(skipped !== undefined && { skipped }),
     async *[Symbol.asyncIterator]() {
-      for (let page = 0; page * OUTCOMES_PER_PAGE < total; page++) {
+      for (let page = 0; page * OUTCOMES_PER_PAGE < children; page++) {
         const first = page * OUTCOMES_PER_PAGE;
-        const outcomes = new OutcomePage(first, Math.min(OUTCOMES_PER_PAGE, total - first));
+        const outcomes = new OutcomePage(first, Math.min(OUTCOMES_PER_PAGE, children - first));
         for (let left = outcomes.count; left > 0; left--) {
           if (outcomes.wanted !== undefined) await fill(outcomes, page);
           const { result, ...outcome } = outcomes.take();
@@ -125,6 +127,13 @@ export function fanOutOf(
             : { ...outcome, result: parse(result) }) as ChildOutcome;
         }
       }
+      for (let index = children; index < total; index++) yield skippedOutcome(index);
     },
   };
+}
+
+function skippedOutcome(index: number): ChildOutcome {
+  const message = `item ${index} was skipped, because its fan-out had reached maxFailures`;
+  const error = { name: "ItemSkipped", message };
+  return { index, jobId: "", state: "cancelled", error, skipped: true };
 }

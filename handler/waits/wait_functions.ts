@@ -8,6 +8,7 @@ import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_cal
 import {
   checkOf,
   FAN_OUT_CONCURRENCY,
+  FAN_OUT_ITEMS_MAX,
   NO_ITEMS,
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
@@ -38,12 +39,14 @@ import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, sendItems } from "./fan_out.ts";
 import { formerText } from "./former_text.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
-import { Watched } from "./watched.ts";
+import { never, Watched } from "./watched.ts";
 
 export interface WaitFunctionParts extends WaitParts, ValueLimit {
   readonly warnOfUnit: (path: string, value: unknown) => void;
   /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
+  /** Likewise, for the `maxFailures` of a fan-out. */
+  readonly mayLimitFailures: () => boolean;
   readonly bigint?: BigIntChoice;
 }
 
@@ -139,11 +142,11 @@ export class WaitFunctions {
   callEach(handler: string, items: unknown, options?: CallEachOptions): Promise<unknown> {
     return this.#use("ctx.callEach", () => {
       const { standard, max } = FAN_OUT_CONCURRENCY;
-      const { name: own, key, concurrency = standard, ...job } = optionsOf(options);
+      const { name: own, key, concurrency = standard, maxFailures, ...job } = optionsOf(options);
       const name = childNameOf({ own, key }, handler);
-      if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > max) {
-        throw new TypeError(`concurrency must be a whole number from 1 to ${max}`);
-      }
+      checkCount("concurrency", concurrency, max);
+      const limit = maxFailures !== undefined && { maxFailures };
+      if (limit) checkCount("maxFailures", maxFailures, FAN_OUT_ITEMS_MAX);
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
       const lost = lostIfRepeated(this.#waits.hasBegun("each", name));
       const request = requestOf(handler, job, lost);
@@ -160,16 +163,17 @@ export class WaitFunctions {
           if (deliveries.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const fits = guard.before(key);
           if (fits !== undefined) await fits;
+          if (limit && !this.#parts.mayLimitFailures()) return never();
           const sent = await sendItems(items, { key, request, encode, ask });
           return sent.total === 0 && !hasRevision
             ? null
-            : { kind: "each", request, concurrency, ...sent };
+            : { kind: "each", request, concurrency, ...limit, ...sent };
         },
         valueOf: ({ result, error }) => {
           if (error !== undefined) throw storedError(error);
           steps.errors.childCompleted();
           const ended = result === undefined ? NO_ITEMS : JSON.parse(result);
-          return fanOutOf(ended, { ask, parse });
+          return fanOutOf({ ...(limit && { skipped: 0 }), ...ended }, { ask, parse });
         },
       };
     });
@@ -212,6 +216,12 @@ export class WaitFunctions {
 
   #encode(value: unknown, what: string, lost?: EncodeOptions["lost"]): string {
     return encodeValue(value, this.#parts, { what, digits: true, lost });
+  }
+}
+
+function checkCount(option: string, value: number, max: number): void {
+  if (!Number.isInteger(value) || value < 1 || value > max) {
+    throw new TypeError(`${option} must be a whole number from 1 to ${max}`);
   }
 }
 

@@ -43,6 +43,22 @@ function start(parts: Pick<TestParts, "startMs" | "store">, done: unknown[]) {
         return sizes;
       },
     }),
+    defineJob({
+      name: "limited",
+      async run(ctx) {
+        const options = { concurrency: 1, maxFailures: 1 };
+        const { completed, failed, skipped } = await ctx.callEach("flaky", upTo(3), options);
+        return [completed, failed, skipped];
+      },
+    }),
+    defineJob({
+      name: "flaky",
+      run(ctx, item: number) {
+        if (item === 0 && ctx.attempt === 1) {
+          throw Object.assign(new Error("down"), { retryable: false });
+        }
+      },
+    }),
   ];
   const config = { queues: { line: { perKey: { ordered: true } } } };
   const world = makeWorld({ handlers, config, ...parts });
@@ -80,6 +96,7 @@ Deno.test("waiting jobs, a fan-out and an ordered key go on in a copy, which has
   await order.retry({ fromStart: true });
   await order.signal("approval", "early");
   const fan = await old.client.submit("fan", null);
+  const limited = await old.client.submit("limited", null);
   await old.client.submitMany(
     upTo(IN_LINE).map((n) => ({ name: "note", payload: n, ...KEY, delay: n === 5 ? "2h" : 0 })),
   );
@@ -102,7 +119,10 @@ Deno.test("waiting jobs, a fan-out and an ordered key go on in a copy, which has
   await copyStore({ source: old.store, target: store, shards: 1, clock: systemClock });
   const { client, time } = start({ startMs: old.time.nowMs, store }, done);
   await client.submit("note", IN_LINE, KEY);
+  assert.deepEqual((await client.job(limited.id).get()).result, [0, 1, 2]);
+  await client.job(limited.id).retry({ fromStep: "flaky", onlyFailed: true });
   await time.pass("3h");
+  assert.deepEqual((await client.job(limited.id).get()).result, [3, 0, 0]);
   assert.deepEqual(done, ["charge", "charge", ...upTo(IN_LINE + 1)]);
   assert.deepEqual((await client.job(order.id).get()).result, ["paid", 3, "early"]);
   assert.deepEqual((await client.job(fan.id).get()).result, upTo(ITEMS).map((n) => ITEM_CHARS + n));

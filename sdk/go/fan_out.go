@@ -24,6 +24,10 @@ type CallEachOptions struct {
 	Key         any           // tells it from other uses of the name; see [StepOptions].Key
 	Concurrency int           // how many children are unfinished at a time, up to 1,000; default: 100
 	Job         SubmitOptions // those of each child, without ID, Key and Unique
+
+	// MaxFailures is how many children may fail for good or be cancelled, up to 1,000,000. When that many have,
+	// the items that have no child yet are skipped. Default: every item gets its child.
+	MaxFailures int
 }
 
 // Items turns a slice into the items of [JobType.CallEach].
@@ -53,9 +57,12 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 	if o.Concurrency < 0 || o.Concurrency > fanOutConcurrencyMax {
 		invalid = fmt.Errorf("the concurrency must be from 1 to %d", fanOutConcurrencyMax)
 	}
+	if o.MaxFailures < 0 || o.MaxFailures > fanOutItemsMax {
+		invalid = fmt.Errorf("MaxFailures must be from 1 to %d, or 0 for no limit", fanOutItemsMax)
+	}
 	s := startWait(ctx, "CallEach", newWait{
 		Kind: "each", Name: cmp.Or(o.Name, t.Name), Check: checkOf(t.Name),
-		Request: request, Concurrency: cmp.Or(o.Concurrency, fanOutConcurrency),
+		Request: request, Concurrency: cmp.Or(o.Concurrency, fanOutConcurrency), MaxFailures: o.MaxFailures,
 	}, o.Key, invalid)
 	if s.err == nil {
 		s.err = a.obeyHalt(ctx, theHandler, prepareFanOut(a, s.wait, items))
@@ -65,7 +72,10 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 			return nil, childError(outcome.Error, "")
 		}
 		ended, err := readStored[fanOutResult]("the fan-out's result", outcome.Result)
-		return &FanOut[R]{Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, batch: ended.Batch, use: s.wait.use}, err
+		return &FanOut[R]{
+			Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed - ended.Skipped, Skipped: ended.Skipped,
+			batch: ended.Batch, use: s.wait.use,
+		}, err
 	}}
 }
 
@@ -80,6 +90,10 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 		}
 		if err == nil {
 			err = a.stopIfTrial()
+		}
+		if err == nil && terms.MaxFailures > 0 && !a.hasMaxFailuresRevision() {
+			a.beginHalt(a.postponeForUpgrade("MaxFailures", maxFailuresRelease))
+			err = errHalting
 		}
 	}
 	a.mu.Unlock()
@@ -148,11 +162,12 @@ type FanOut[R any] struct {
 	Total     int
 	Completed int
 	Failed    int // or cancelled
+	Skipped   int `json:",omitempty"` // items that have got no child, because of MaxFailures
 	batch     string
 	use       use
 }
 
-// Child is how the child job for one item ended.
+// Child is how the child job for one item ended. A skipped item is cancelled, with an error named "ItemSkipped".
 type Child[R any] struct {
 	Index  int // of its item
 	JobID  string
@@ -161,11 +176,14 @@ type Child[R any] struct {
 	Err    error // a [ChildError], or why its result doesn't fit R
 }
 
+// Skipped tells whether the item has no child because of MaxFailures. Its JobID is then empty.
+func (c Child[R]) Skipped() bool { return c.State == StateCancelled && c.JobID == "" }
+
 // Children reads the outcomes in the order of their items, page by page. It ends after the first error,
 // which is one of reading, not of a child. It may be used inside a step.
 func (f *FanOut[R]) Children(ctx context.Context) iter.Seq2[Child[R], error] {
 	return func(yield func(Child[R], error) bool) {
-		for page := 0; page*outcomesPerPage < f.Total; page++ {
+		for page := 0; page*outcomesPerPage < f.created(); page++ {
 			outcomes, err := f.readPage(ctx, page)
 			if err != nil {
 				yield(Child[R]{}, err)
@@ -183,15 +201,25 @@ func (f *FanOut[R]) Children(ctx context.Context) iter.Seq2[Child[R], error] {
 				}
 			}
 		}
+		for index := f.created(); index < f.Total; index++ {
+			message := fmt.Sprintf("item %d was skipped, because its fan-out had reached MaxFailures", index)
+			err := childError(&ErrorReport{Name: "ItemSkipped", Message: message}, "")
+			if !yield(Child[R]{Index: index, State: StateCancelled, Err: err}, nil) {
+				return
+			}
+		}
 	}
 }
+
+// created counts the items that have a child. They come before the skipped ones.
+func (f *FanOut[R]) created() int { return f.Total - f.Skipped }
 
 func (f *FanOut[R]) readPage(ctx context.Context, page int) (found []itemOutcome, err error) {
 	a, err := attemptIn(ctx, "Children")
 	if err != nil {
 		return nil, err
 	}
-	for len(found) < min(outcomesPerPage, f.Total-page*outcomesPerPage) {
+	for len(found) < min(outcomesPerPage, f.created()-page*outcomesPerPage) {
 		if err := context.Cause(ctx); err != nil {
 			return nil, err
 		}

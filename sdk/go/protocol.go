@@ -10,11 +10,12 @@ import (
 
 // The revisions of the protocol, and the releases whose nodes first had them.
 const (
-	revision, revisedRelease      = 2, "0.4.0" // tries of steps, undo, continuing, and stored empty fan-outs
-	holdRevision, holdRelease     = 3, "0.5.0" // held jobs, cursors, notes, and undo of calls; reports don't name it
-	startsRevision                = 4          // starts of steps, and the status; likewise
-	orderRevision                 = 5          // the order of steps and waits, and the status of a step; likewise
-	streamRevision, streamRelease = 6, "0.9.0" // what steps emit; likewise
+	revision, revisedRelease                = 2, "0.4.0"  // tries of steps, undo, continuing, and stored empty fan-outs
+	holdRevision, holdRelease               = 3, "0.5.0"  // held jobs, cursors, notes, and undo of calls; reports don't name it
+	startsRevision                          = 4           // starts of steps, and the status; likewise
+	orderRevision                           = 5           // the order of steps and waits, and the status of a step; likewise
+	streamRevision, streamRelease           = 6, "0.9.0"  // what steps emit; likewise
+	maxFailuresRevision, maxFailuresRelease = 7, "0.10.0" // a fan-out that stops early; likewise
 )
 
 type workRequest struct {
@@ -99,6 +100,8 @@ func (a *assignment) hasStartsRevision() bool { return a.Revision >= startsRevis
 func (a *assignment) hasOrderRevision() bool { return a.Revision >= orderRevision }
 
 func (a *assignment) hasStreamRevision() bool { return a.Revision >= streamRevision }
+
+func (a *assignment) hasMaxFailuresRevision() bool { return a.Revision >= maxFailuresRevision }
 
 type stepUse struct {
 	Name string `json:"name"`
@@ -190,6 +193,7 @@ type newWait struct {
 	Detached    bool   `json:"detached,omitempty"`
 	Total       *int   `json:"total,omitempty"`
 	Concurrency int    `json:"concurrency,omitempty"`
+	MaxFailures int    `json:"maxFailures,omitempty"`
 	Undo        string `json:"undo,omitempty"`
 	StepsSince  int    `json:"stepsSince,omitempty"`
 
@@ -197,9 +201,10 @@ type newWait struct {
 }
 
 type fanOutResult struct {
-	Batch  string `json:"batch"`
-	Total  int    `json:"total"`
-	Failed int    `json:"failed"`
+	Batch   string `json:"batch"`
+	Total   int    `json:"total"`
+	Failed  int    `json:"failed"` // with the skipped items
+	Skipped int    `json:"skipped"`
 }
 
 type itemOutcome struct {

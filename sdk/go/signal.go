@@ -122,7 +122,8 @@ type FanOutProgress struct {
 	Total     int    `json:"total"`
 	Active    int    `json:"active"`
 	Completed int    `json:"completed"`
-	Failed    int    `json:"failed"` // or cancelled
+	Failed    int    `json:"failed"`            // or cancelled
+	Skipped   int    `json:"skipped,omitempty"` // items that get no child, because of MaxFailures
 }
 
 // UnreadSignal is a signal that no wait has taken yet.

@@ -86,6 +86,8 @@ export interface RerunWish {
   readonly submitsChanged?: true | undefined;
   /** From the version gate: a node is older than 0.7.0, and may own the job. */
   readonly hasOlderNodes?: true | undefined;
+  /** A node would ignore the `maxFailures` of a fan-out that is repaired. */
+  readonly lacksMaxFailures?: true | undefined;
   /** A job takes a rerun with this id only once. */
   readonly id?: string;
   /** Without an id, any earlier rerun from this step counts as this one. */

@@ -50,9 +50,10 @@ export class RetryWarnings {
     // After undos, a retry calls an unfinished fan-out again with all its items.
     if (fanOut === undefined || fanOut.active && job.waits?.undos) return [];
     const name = JSON.stringify(withoutKey(fanOut.name));
+    const skipped = fanOut.hasSkippedItems ? ", and its skipped items don't run" : "";
     return [
       `the failed items of the fan-out ${name} stay failed in this retry, even if their child jobs ` +
-      `have completed since. To repair them, retry the job with ${repairOptionsOf(name)}`,
+      `have completed since${skipped}. To repair them, retry the job with ${repairOptionsOf(name)}`,
     ];
   }
 

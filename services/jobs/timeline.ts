@@ -3,7 +3,7 @@
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
-import type { FanOutResult, WaitKind } from "../../actors/job/attempt/waits.ts";
+import type { WaitKind } from "../../actors/job/attempt/waits.ts";
 import type { BegunStep } from "../../actors/job/attempt/step_starts.ts";
 import { inOrder, keyOfTry } from "../../dispatch/history.ts";
 import {
@@ -14,7 +14,7 @@ import {
 } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { countsOf } from "../../actors/job/waits/fan_out_counts.ts";
+import { countsOf, countsOfResult } from "../../actors/job/waits/fan_out_counts.ts";
 import {
   awaitedOf,
   type EndedWait,
@@ -64,6 +64,8 @@ export interface ChildCounts {
   readonly active: number;
   readonly completed: number;
   readonly failed: number;
+  /** Absent: it has no `maxFailures`. */
+  readonly skipped?: number;
 }
 
 export interface Timeline {
@@ -179,8 +181,7 @@ function endedEntry(wait: EndedWait): TimelineEntry {
   const entry = { ...factsOf(wait), endedAtMs };
   if (kind === "signal" && result === undefined) return { ...entry, state: "timed-out" };
   if (kind !== "each" || result === undefined) return { ...entry, ...endOf(result, error) };
-  const { total, failed }: FanOutResult = JSON.parse(result);
-  const counts = { total, active: 0, completed: total - failed, failed };
+  const counts = countsOfResult(JSON.parse(result));
   const idPrefix = wait.child === undefined ? "" : `${wait.child}-`;
   return { ...entry, state: "completed", children: { idPrefix, ...counts } };
 }

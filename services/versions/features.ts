@@ -263,6 +263,11 @@ const TABLE = {
     title: "the repair of a fan-out's failed items",
     stored: { [JOB_KIND]: repairsFanOut },
   },
+  "max-failures": {
+    since: "0.10.0",
+    title: "a fan-out with maxFailures",
+    stored: { [JOB_KIND]: usesMaxFailures },
+  },
   "fresh-idempotency-keys": {
     since: "0.8.0",
     title: "jobs.freshIdempotencyKeys",
@@ -478,6 +483,13 @@ function usesSecondRerun(snapshot: Snapshot): boolean {
 function repairsFanOut({ head }: Snapshot): boolean {
   const { open = [] }: Partial<JobWaits> = JSON.parse(head).y ?? {};
   return open.some(({ fanOut }) => fanOut?.repair);
+}
+
+/** Version 0.9.0 would run all items of an open fan-out, and can't repair one that has skipped items. */
+function usesMaxFailures({ head, index }: Snapshot): boolean {
+  if (index.labels.includes(label.state("completed"))) return false;
+  const { open = [], hasSkippedItems }: Partial<JobWaits> = JSON.parse(head).y ?? {};
+  return hasSkippedItems ?? open.some(({ fanOut }) => fanOut?.maxFailures !== undefined);
 }
 
 /** Finds such jobs among those that may still run, and those that flows and schedules will create. */

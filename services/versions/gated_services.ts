@@ -50,7 +50,7 @@ async function requireUsed(
   }
 }
 
-/** Beside a node of 0.6.0, a rerun does only what that can go on with. */
+/** Beside an older node, a rerun does only what that can go on with. */
 async function withRerunGated<Terms extends Pick<RetryOptions, "fromStep">>(
   deps: GateDeps,
   terms: Terms,
@@ -59,9 +59,9 @@ async function withRerunGated<Terms extends Pick<RetryOptions, "fromStep">>(
   if (fromStep === undefined) return terms;
   if (fromStep.onlyFailed) await requireFeature(deps, "only-failed");
   await requireFeature(deps, fromStep.submitsChanged ? "from-step-2" : "from-step");
-  return deps.versions.allows("from-step-2")
-    ? terms
-    : { ...terms, fromStep: { ...fromStep, hasOlderNodes: true } };
+  if (deps.versions.allows("max-failures")) return terms;
+  const older = !deps.versions.allows("from-step-2") && { hasOlderNodes: true };
+  return { ...terms, fromStep: { ...fromStep, lacksMaxFailures: true, ...older } };
 }
 
 type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;

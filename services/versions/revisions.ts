@@ -5,6 +5,7 @@
 import {
   FIRST_REVISION,
   HOLD_REVISION,
+  MAX_FAILURES_REVISION,
   ORDER_REVISION,
   REVISION,
   STARTS_REVISION,
@@ -15,6 +16,7 @@ import type { VersionGate } from "./version_gate.ts";
 
 /** Each revision with the feature that came with it. The latest comes first. */
 const REVISIONS: readonly { readonly revision: number; readonly feature: FeatureName }[] = [
+  { revision: MAX_FAILURES_REVISION, feature: "max-failures" },
   { revision: STREAM_REVISION, feature: "streams" },
   { revision: ORDER_REVISION, feature: "workflows-5" },
   { revision: STARTS_REVISION, feature: "workflows-4" },

@@ -65,7 +65,9 @@ class Drawer {
           () => this.#child({ ...place, depth: 0, mayThrow: true }).workflow,
           4,
         );
-        return { op: "each", child: this.#target(), items, concurrency: random.int(1, 3) };
+        const [child, concurrency] = [this.#target(), random.int(1, 3)];
+        const limit = concurrency === 1 && { maxFailures: Math.floor(items.length / 2) };
+        return { op: "each", child, items, concurrency, ...limit };
       }
       case "loop":
         return { op: "loop", times: 2, body: this.sequence(place) };

@@ -59,12 +59,16 @@ function valueOf(statement: Statement, path: string, expected: Expected): unknow
     }
     case "submit":
       return void children.set(path, "submitted");
-    case "each":
+    case "each": {
+      let failed = 0;
       return statement.items.map((item, at) => {
+        if (failed === statement.maxFailures) return "skipped";
         children.set(`${path}.i${at}`, "awaited");
         const { values, error } = expectedOf(item);
+        if (values === undefined) failed++;
         return values ?? error;
       });
+    }
     case "loop":
       return Array.from(
         { length: statement.times },

@@ -42,6 +42,8 @@ export type Statement =
     readonly child: Omit<Child, "workflow">;
     readonly items: readonly Workflow[];
     readonly concurrency: number;
+    /** Only with a `concurrency` of 1, so that it is certain which items are skipped. */
+    readonly maxFailures?: number;
   }
   | { readonly op: "loop"; readonly times: number; readonly body: Workflow }
   | {
@@ -202,14 +204,23 @@ class Interpreter {
     return rival === "sleep" ? this.ctx.sleep(ms) : this.ctx.step(name, () => this.host.work(ms));
   }
 
-  async #each({ child, items, concurrency }: Statement & { op: "each" }, path: string) {
+  async #each(
+    { child, items, concurrency, maxFailures }: Statement & { op: "each" },
+    path: string,
+  ) {
     const payloads = items.map((item, at) => this.#payload(`${path}.i${at}`, item));
-    const options = { queue: child.queue, retry: RETRY, concurrency };
+    const options = { queue: child.queue, retry: RETRY, concurrency, maxFailures };
     const batch = await this.ctx.callEach<WorkflowResult>(child.handler, payloads, options);
     return await this.ctx.step(nameOf(path), async () => {
       const outcomes: unknown[] = [];
       for await (const one of batch) {
-        outcomes.push(one.state === "completed" ? one.result.values : one.error.message);
+        outcomes.push(
+          one.state === "completed"
+            ? one.result.values
+            : one.skipped
+            ? "skipped"
+            : one.error.message,
+        );
       }
       return outcomes;
     });

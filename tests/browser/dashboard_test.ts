@@ -8,7 +8,14 @@ import { placeholdersFit } from "./dashboard/placeholders.ts";
 import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
 import { showsFirstStart } from "./dashboard/first_start.ts";
 import { FIRST_SCREEN_STEPS } from "./dashboard/first_screen.ts";
-import { EMBED, INVOICE, repairsFanOut, rerunsFromStep } from "./dashboard/rerun.ts";
+import {
+  EMBED,
+  IMPORT,
+  INVOICE,
+  repairsFanOut,
+  rerunsFromStep,
+  showsSkippedItems,
+} from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
 import { FAMILY, TENANT_CONFIG, TENANT_STEPS } from "./dashboard/tenants.ts";
 import { UNSERVED } from "./dashboard/unserved.ts";
@@ -69,9 +76,11 @@ browserTest("a workflow is repaired from the dashboard", async (test, browser) =
   await using workspace = await Workspace.create();
   await workspace.writeHandler("invoice", INVOICE);
   await workspace.writeHandler("embed", EMBED);
+  await workspace.writeHandler("import", IMPORT);
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "a retry warns of a fan-out's failed items, and its row repairs them": repairsFanOut,
+    "a fan-out's row counts its skipped items, and repairs them": showsSkippedItems,
     "a step's row says what a rerun does, or why there can be none": rerunsFromStep,
     "a waiting workflow shows its first start and its attempt": showsFirstStart,
   });

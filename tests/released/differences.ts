@@ -159,10 +159,11 @@ export const DIFFERENCES: readonly Difference[] = [
       "wrong: the job's log was silent about a step that was stored after its caller had ended",
   },
   {
-    releases: ["0.6.0", "0.7.0", "0.8.0"],
+    releases: ["0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 6,\n- +revision: [45]/,
-    reason: "lifted: nodes take what steps emit, and say so by the protocol's revision",
+    failure: /\+ +revision: 7,\n- +revision: [456]/,
+    reason:
+      "lifted: nodes take what steps emit and a fan-out's maxFailures, and say so by the protocol's revision",
   },
   {
     releases: ["0.6.0"],
@@ -210,7 +211,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 6,\n\+ +valueBytesMax: 2097152\n- +revision: 2/,
+    failure: /\+ +revision: 7,\n\+ +valueBytesMax: 2097152\n- +revision: 2/,
     reason:
       "lifted: nodes take cursors and the undo of calls, and say so by the protocol's revision",
   },
@@ -285,7 +286,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.5.0"],
     test: "a job waits for a worker, says so, blocks nobody",
-    failure: /\+ +revision: 6,\n\+ +valueBytesMax: 2097152\n- +revision: 3/,
+    failure: /\+ +revision: 7,\n\+ +valueBytesMax: 2097152\n- +revision: 3/,
     reason:
       "lifted: nodes take the starts of steps and a status, and say so by the protocol's revision",
   },

@@ -239,7 +239,7 @@ Deno.test("a worker's reports count once, and a lost attempt's not at all", asyn
   const step = (emitted: number) => ({ kind: "step", name: "a", turn: 1, result: "1", emitted });
   const [lost, next] = [workerOf("lost"), workerOf("next")];
   const stale = only(await lost.poll());
-  assert.equal(stale.revision, 6);
+  assert.equal(stale.revision, 7);
   await lost.report(stale, chunks(1, '"old"'));
   await pass(10_000);
   const attempt = only(await next.poll());

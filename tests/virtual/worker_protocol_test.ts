@@ -32,7 +32,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
     jobId: id,
     name: "greet",
     queue: "default",
-    revision: 6,
+    revision: 7,
     valueBytesMax: 2_097_152,
     payload: '{"to":"Ada"}',
     attempt: 1,

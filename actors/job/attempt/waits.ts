@@ -23,6 +23,8 @@ export const STARTS_REVISION = 4;
 export const ORDER_REVISION = 5;
 /** The one in which steps can emit (chunks.ts). Likewise. */
 export const STREAM_REVISION = 6;
+/** The one in which a fan-out can have `maxFailures`. Likewise. */
+export const MAX_FAILURES_REVISION = 7;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
@@ -113,7 +115,12 @@ export type WaitTerms =
     readonly undo?: string | undefined;
     readonly undoJob?: Submission | undefined;
   } & ChildCall
-  | { readonly kind: "each"; readonly total: number; readonly concurrency: number } & ChildCall;
+  | {
+    readonly kind: "each";
+    readonly total: number;
+    readonly concurrency: number;
+    readonly maxFailures?: number | undefined;
+  } & ChildCall;
 
 /** `check` is stored for later attempts, which compare it to find out whether this is the same wait. */
 export type NewWait = WaitKey & WaitTerms & {
@@ -196,8 +203,10 @@ export function checkOf(text: string): string {
 export interface FanOutResult {
   readonly batch: string;
   readonly total: number;
-  /** Children that failed or were cancelled. */
+  /** Items that haven't completed. The skipped ones are among them, so that no older reader takes these for successes. */
   readonly failed: number;
+  /** The last so many items have got no child, and have no stored outcome. Absent: it had no `maxFailures`. */
+  readonly skipped?: number | undefined;
 }
 
 export const NO_ITEMS: FanOutResult = { batch: "", total: 0, failed: 0 };

@@ -6,7 +6,8 @@
  *
  * Invariants: waits.W7. A child is created once, and its outcome is taken once. waits.W8. A fan-out has at most
  * `concurrency` unfinished children. waits.W9. A parent takes no cancellation for an outcome that its own end has
- * caused. If it was retried before that news has come, the child is retried then.
+ * caused. If it was retried before that news has come, the child is retried then. waits.MF1. Once a fan-out has taken
+ * `maxFailures` outcomes of children that haven't completed, it creates no child, and ends with its last one.
  * Not here: the messages between the two (outbox.ts, outbox_driver.ts).
  * @module
  */
@@ -23,15 +24,25 @@ import {
   OUTCOMES_PER_PAGE,
 } from "../attempt/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
+import { withoutExpiry } from "../commands/respec.ts";
 import type { JobMessage } from "../messages.ts";
+import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, unchanged } from "../step.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
 import { largeChars } from "../value_limit.ts";
 import { WaitsChange } from "./change.ts";
 import { awaitedFanOuts } from "./fan_out_counts.ts";
-import { attachedChildrenOf, draftOfChildNews } from "./outbox.ts";
-import type { ChildEnd, FanOut, OpenWait, Vacancy } from "./state.ts";
+import { attachedChildrenOf, childRetryTimeOf, draftOfChildNews } from "./outbox.ts";
+import {
+  type ChildEnd,
+  type FanOut,
+  hasOldOutcome,
+  itemsLeftOf,
+  type OpenWait,
+  skippedItemsOf,
+  type Vacancy,
+} from "./state.ts";
 import { nextUndoOf, takeCancelledCall, takeUndoEnd } from "./undo.ts";
 
 /** Characters of outcomes after which a commit takes no further one. */
@@ -64,6 +75,7 @@ export function beginChildren(
     delayMs: child.runAtMs === null ? child.delayMs : null,
     total: wait.total,
     concurrency: wait.concurrency,
+    ...(wait.maxFailures !== undefined && { maxFailures: wait.maxFailures }),
     created: 0,
     page: 0,
     pageStart: 0,
@@ -119,19 +131,19 @@ export function fill(
   const change = new WaitsChange(job, nowMs);
   const wait = change.waits.open.find(({ child }) => child === base);
   const fanOut = wait?.fanOut;
-  if (!wait || fanOut?.created !== created || fanOut.repair || job.finishedAtMs !== null) { // (waits.W7)
+  if (!wait || fanOut?.created !== created || job.finishedAtMs !== null) { // (waits.W7)
     return stepOf(change, false);
   }
+  if (hasOldOutcome(fanOut, created) || roomOf(fanOut) === 0) return stepOf(change, false);
   if (payloads.length === 0) {
     const message = `item ${created} of the fan-out ${JSON.stringify(wait.name)} was not stored`;
     change.end(wait, { error: { name: "ItemsMissing", message } });
     return stepOf(change, false);
   }
-  const template = decodeBody(fanOut.template, wait.sinceMs);
-  const runAtMs = fanOut.delayMs === null ? template.runAtMs : nowMs + fanOut.delayMs;
+  const spec = nextSpecOf(change, wait, fanOut);
   const indexes = payloads.slice(0, roomOf(fanOut)).map((payload, at) => {
     const id = itemId(base, created + at);
-    change.inserts.push(...draftsOfJob({ ...template, payload, runAtMs }, { id, nowMs }));
+    change.inserts.push(...draftsOfJob({ ...spec, payload }, { id, nowMs }));
     return created + at;
   });
   const next = created + indexes.length;
@@ -149,6 +161,20 @@ export function fill(
   return stepOf(change, false);
 }
 
+/** The spec of a child that is created now, without its payload. */
+function nextSpecOf(
+  { job, nowMs }: WaitsChange,
+  { sinceMs }: OpenWait,
+  { template, delayMs, repair }: FanOut,
+): JobSpec {
+  const spec = decodeBody(template, sinceMs);
+  const runAtMs = delayMs === null ? spec.runAtMs : nowMs + delayMs;
+  if (repair === undefined) return { ...spec, runAtMs };
+  // As for the failed items, the user wants the job now, even if its date has passed.
+  const terms = spec.expiry && "atMs" in spec.expiry ? withoutExpiry(spec) : spec;
+  return { ...terms, runAtMs: Math.max(nowMs, runAtMs, childRetryTimeOf(job)) };
+}
+
 function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown" {
   for (const wait of change.waits.open) {
     if (wait.child === undefined) continue;
@@ -164,15 +190,21 @@ function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown"
     if (!change.mayWrite(stream)) return "later";
     change.writeCounted(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
     const active = fanOut.active.filter((one) => one !== index);
-    const failed = fanOut.failed + Number(end.state !== "completed");
     change.replace(wait, {
       ...wait,
       ...(largeChars(end.result ?? "") > 0 && { hasLargeResult: true }),
-      fanOut: { ...fanOut, active, failed },
+      fanOut: { ...(end.state === "completed" ? fanOut : withFailure(fanOut, index)), active },
     });
     return "taken";
   }
   return "unknown"; // (waits.W7)
+}
+
+function withFailure(fanOut: FanOut, index: number): FanOut {
+  const { failed, maxFailures, repair } = fanOut;
+  const counted = { ...fanOut, failed: failed + 1 };
+  if (!repair || maxFailures === undefined || !hasOldOutcome(fanOut, index)) return counted;
+  return { ...counted, repair: { ...repair, failedAgain: (repair.failedAgain ?? 0) + 1 } }; // (waits.R5)
 }
 
 function takeCall(change: WaitsChange, wait: OpenWait, end: ChildEnd): "taken" | "later" {
@@ -198,9 +230,8 @@ export function stepOf(
   for (const wait of change.waits.open) {
     const { fanOut, child: base } = wait;
     if (fanOut === undefined || base === undefined) continue;
-    const { total, created, page, pageStart, active, failed, template, concurrency, repair } =
-      fanOut;
-    if (created < total || active.length > 0) {
+    const { created, page, pageStart, active, template } = fanOut;
+    if (itemsLeftOf(fanOut) > 0 || active.length > 0) {
       const room = roomOf(fanOut);
       const isIdle = active.length === 0;
       // An idle one goes first, because no child's end will come for it.
@@ -208,17 +239,31 @@ export function stepOf(
       if (room === 0 || isTaken || change.job.finishedAtMs !== null) continue;
       const { queue, namespaces, limits } = decodeBody(template, wait.sinceMs);
       const job = { queue, ...(namespaces && { namespaces }), ...(limits && { limits }) };
+      const repair = hasOldOutcome(fanOut, created) && fanOut.repair;
       vacancy = { base, created, page, pageStart, room, isIdle, job, ...(repair && { repair }) };
     } else if (change.mayWrite(change.history) && change.job.state !== "completed") {
       change.settle(change.isSuspended); // (waits.W3)
-      const result: FanOutResult = { batch: repair?.to ?? batchOf(base), total, failed };
-      const options = failed > 0 ? { template, concurrency } : undefined;
-      change.end(wait, { result: JSON.stringify(result), options });
+      endFanOut(change, wait, fanOut);
     } else again = change.job.state !== "completed";
   }
   const undoes = nextUndoOf({ ...change.job, waits: change.waits }) && { undoes: true as const };
   const step = change.step({ kind: "done", children: { again, vacancy, toRetry, ...undoes } });
   return withCountsEvent(step, change.job);
+}
+
+function endFanOut(change: WaitsChange, wait: OpenWait, fanOut: FanOut): void {
+  const { total, created, page, pageStart, template, delayMs, concurrency, maxFailures } = fanOut;
+  const skipped = skippedItemsOf(fanOut);
+  const result: FanOutResult = {
+    batch: fanOut.repair?.to ?? batchOf(wait.child!),
+    total,
+    failed: fanOut.failed + skipped,
+    ...(maxFailures !== undefined && { skipped }),
+  };
+  const rest = skipped > 0 && { firstSkipped: { created, page, pageStart }, delayMs };
+  const options = result.failed > 0 ? { template, concurrency, maxFailures, ...rest } : undefined;
+  change.end(wait, { result: JSON.stringify(result), options });
+  if (skipped > 0) change.set({ hasSkippedItems: true });
 }
 
 /** Makes the step an event while a fan-out is awaited, because a suspended handler can't report progress itself. */
@@ -229,7 +274,7 @@ function withCountsEvent(step: JobStep, before: JobState): JobStep {
   return { ...step, effects: [...effects, { kind: "changed", before, after }] };
 }
 
-/** (waits.W8) */
-function roomOf({ total, created, concurrency, active }: FanOut): number {
-  return Math.min(total - created, concurrency - active.length, NEW_WAITS_MAX);
+/** (waits.W8, waits.MF1) */
+function roomOf(fanOut: FanOut): number {
+  return Math.min(itemsLeftOf(fanOut), fanOut.concurrency - fanOut.active.length, NEW_WAITS_MAX);
 }

@@ -1,14 +1,17 @@
 /**
- * Repair: a fan-out that had ended is open again, and runs only the items that had failed.
+ * Repair: a fan-out that had ended is open again, and runs only the items that had failed or were skipped.
  *
  * Intuition: journals only grow, and libraries expect one outcome for each item. So a repair goes through the old outcomes
  * in the order of their lines, and writes new journals. It copies the outcome of a completed item. A failed item becomes
- * active again, and its child is retried. A library just sees a fan-out that hasn't ended yet.
+ * active again, and its child is retried. After the last old outcome, the skipped items get their children as in any
+ * fan-out. A library just sees a fan-out that hasn't ended yet.
  *
  * Invariants: waits.R1. Each old outcome is taken once, in the commit that copies it or asks for its child to run.
  * waits.R2. A page of old outcomes is deleted in the commit that takes its last line, so repairs add no storage.
  * waits.R3. An old failure that the outbox delivers again is no outcome: it only repeats the retry of its child.
  * waits.R4. A deleted child is created again with its old idempotency keys, unless it had run undos.
+ * waits.R5. `maxFailures` counts from 0 again, and only the items that had been skipped. So every failed item runs again,
+ * and items that always fail can't keep a repair from the others.
  * Not here: which fan-outs are repaired (services/jobs/rerun/failed_items.ts), and the reads (repair_driver.ts).
  * @module
  */
@@ -47,6 +50,7 @@ export function repairItems(job: JobState, message: Message, context: ReducerCon
     return stepOf(change, false);
   }
   const { repair, active, total } = fanOut;
+  const hasOldLeft = next < (repair.firstSkipped?.created ?? total);
   const outcomePage = Math.floor(created / OUTCOMES_PER_PAGE);
   change.set({ journalBytes: Math.max(0, (change.waits.journalBytes ?? 0) - message.oldBytes) });
   for (const outcome of completed) {
@@ -61,12 +65,13 @@ export function repairItems(job: JobState, message: Message, context: ReducerCon
       created: next,
       page,
       pageStart,
+      ...(!hasOldLeft && repair.firstSkipped),
       active: [...active, ...again.map(({ index }) => index)],
       repair: { ...repair, uncopied: repair.uncopied - message.copied },
     },
   });
   const step = stepOf(change, false);
-  if (next < total && next % OUTCOMES_PER_PAGE !== 0) return step;
+  if (hasOldLeft && next % OUTCOMES_PER_PAGE !== 0) return step;
   const droppedJournals = [outcomesStream(repair.from, outcomePage)]; // (waits.R2)
   return { ...step, carries: { ...step.carries, droppedJournals } };
 }

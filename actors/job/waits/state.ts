@@ -81,6 +81,8 @@ export interface FanOut {
   readonly delayMs: number | null;
   readonly total: number;
   readonly concurrency: number;
+  /** It creates no further child when so many items have failed (waits.MF1). */
+  readonly maxFailures?: number | undefined;
   /** Items that have a child. */
   readonly created: number;
   /** The page with the next item, and the index of its first one. */
@@ -93,7 +95,10 @@ export interface FanOut {
   readonly repair?: Repair | undefined;
 }
 
-/** A fan-out that had ended runs its failed items again (repair.ts). */
+/** The first item that a fan-out has skipped, with its page. */
+export type FirstSkipped = Pick<FanOut, "created" | "page" | "pageStart">;
+
+/** A fan-out that had ended runs its failed items again, and then its skipped ones (repair.ts). */
 export interface Repair {
   /** The names of the journals with its old outcomes, and of those with the new ones. */
   readonly from: string;
@@ -102,6 +107,10 @@ export interface Repair {
   readonly uncopied: number;
   /** The failures of its children before this time are the old ones (waits.R3). */
   readonly sinceMs: number;
+  /** The old outcomes end before this item. Absent: every item has one. */
+  readonly firstSkipped?: FirstSkipped | undefined;
+  /** With `maxFailures`: how many of the fan-out's failed items had failed before the repair too. */
+  readonly failedAgain?: number | undefined;
 }
 
 /** What a repair makes of its old outcomes from number `created` on. */
@@ -122,12 +131,35 @@ export function completedItemsOf({ created, active, failed, repair }: FanOut): n
   return created - active.length - failed + (repair?.uncopied ?? 0);
 }
 
+/** The items that get no child, because `maxFailures` is reached (waits.MF1, waits.R5). */
+export function skippedItemsOf(fanOut: FanOut): number {
+  const { total, created, failed, maxFailures = Infinity, repair } = fanOut;
+  return failed - (repair?.failedAgain ?? 0) >= maxFailures ? total - created : 0;
+}
+
+/** The items that the fan-out has yet to take up. */
+export function itemsLeftOf(fanOut: FanOut): number {
+  return fanOut.total - fanOut.created - skippedItemsOf(fanOut);
+}
+
+/** Tells whether this item has an outcome from before the fan-out's present repair. */
+export function hasOldOutcome({ total, repair }: FanOut, index: number): boolean {
+  return repair !== undefined && index < (repair.firstSkipped?.created ?? total);
+}
+
+/** What the repair of a fan-out needs. */
+export interface RepairOptions extends Pick<FanOut, "template" | "concurrency" | "maxFailures"> {
+  /** Both are absent unless it has skipped items. */
+  readonly firstSkipped?: FirstSkipped | undefined;
+  readonly delayMs?: FanOut["delayMs"];
+}
+
 /** A line of the journal of steps. `number` counts the job's outcomes, from 1. */
 export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant" | "failure"> {
   readonly number: number;
   readonly endedAtMs: number;
   /** Of a fan-out with failed items: what its repair needs. Versions before 0.8.0 neither store nor read it. */
-  readonly options?: Pick<FanOut, "template" | "concurrency"> | undefined;
+  readonly options?: RepairOptions | undefined;
   /** The signal that it has taken was {@link Signal.strict}. */
   readonly strict?: true | undefined;
   /** JSON text. */
@@ -277,6 +309,8 @@ export interface JobWaits {
   readonly continuedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */
   readonly itemPages?: Readonly<Record<string, number>>;
+  /** One of its ended fan-outs has skipped items. The check before a rollback reads this, because it reads no journals. */
+  readonly hasSkippedItems?: true | undefined;
   /** The size of its fan-outs' items and outcomes, and of its undos, for the storage quota; absent: 0. */
   readonly journalBytes?: number | undefined;
 }
@@ -378,7 +412,7 @@ export function nextTimeMs(waits: JobWaits): number {
   return Math.min(NEVER_MS, ...awaitedOf(waits).map(({ untilMs = NEVER_MS }) => untilMs));
 }
 
-/** A fan-out that has room for more children. */
+/** A fan-out that has room for more children. It has `repair` only while old outcomes are left. */
 export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart" | "repair"> {
   readonly base: ActorId;
   readonly room: number;

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	protocolRevision = 6
+	protocolRevision = 7
 	defaultAttempts  = 3
 )
 

@@ -163,6 +163,8 @@ def start_wait(ctx: AnyContext, action: Action) -> Any:
             return method("call")(action["name"], action["payload"], **options)
         case "each":
             options["concurrency"] = action.get("concurrency", 100)
+            if "maxFailures" in action:
+                options["max_failures"] = action["maxFailures"]
             return method("call_each")(action["name"], iter(action["items"]), **options)
     if "untilMs" in action:
         until = datetime.fromtimestamp(action["untilMs"] / 1000, timezone.utc)
@@ -176,7 +178,11 @@ def given_by(action: Action, value: Any, children: list[orrery.Child[Any]]) -> A
             return {"body": value}
         case "each":
             results = [child.error.name if child.error else child.result() for child in children]
-            return {"total": value.total, "failed": value.failed, "results": results}
+            given = {"total": value.total, "failed": value.failed, "results": results}
+            if "maxFailures" in action:
+                indexes = [child.index for child in children if child.skipped]
+                given.update(completed=value.completed, skipped=value.skipped, indexes=indexes)
+            return given
     return "slept" if action["kind"] == "sleep" else value
 
 

@@ -89,6 +89,17 @@ def test_a_new_kind_of_report_fails_its_handler() -> None:
         node.client.submit(novel, None).result()
 
 
+@pytest.mark.parametrize("items", [[None], []])
+def test_max_failures_fails_its_handler(items: list[None]) -> None:
+    @orrery.handler(retry={"attempts": 1})
+    def parent(ctx: orrery.Context, _: None) -> None:
+        ctx.call_each(idle, items, max_failures=1)
+
+    refusal = f"has no max_failures.*{REAL_NODE}"
+    with TestNode() as node, pytest.raises(orrery.JobNotCompletedError, match=refusal):
+        node.client.submit(parent, None).result()
+
+
 def test_a_misspelled_option_is_still_a_mistake() -> None:
     with TestNode() as node, pytest.raises(orrery.RefusedError, match="no such option"):
         node.client.request("POST", "/job", {"name": "idle", "priorty": 1})

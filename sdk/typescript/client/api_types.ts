@@ -2113,6 +2113,8 @@ export interface components {
             readonly completed: number;
             /** @description Failed or cancelled. */
             readonly failed: number;
+            /** @description Items that get no child, because `maxFailures` is reached. Absent without that option. */
+            readonly skipped?: number;
         };
         readonly Job: {
             readonly id: components["schemas"]["JobId"];
@@ -2346,6 +2348,8 @@ export interface components {
             readonly completed: number;
             /** @description Failed or cancelled. */
             readonly failed: number;
+            /** @description Items that get no child, because `maxFailures` is reached. Absent without that option. */
+            readonly skipped?: number;
         };
         readonly Undo: {
             /** @description The name of its step. */
@@ -3043,7 +3047,7 @@ export interface components {
         };
         readonly RerunEffect: {
             /** @enum {string} */
-            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "submitted-changed" | "checkpoint" | "outcome" | "kept-item" | "retried-item" | "recreated-item" | "adopted-item" | "refused-item" | "unread-item";
+            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "submitted-changed" | "checkpoint" | "outcome" | "kept-item" | "retried-item" | "recreated-item" | "adopted-item" | "refused-item" | "unread-item" | "skipped-item";
             /** @description Of a step or wait without its key, or of a handler. */
             readonly name: string;
             readonly count: number;
@@ -3107,7 +3111,7 @@ export interface components {
             readonly rerunId?: string;
             /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
             readonly onlyItems?: boolean;
-            /** @description With `fromStep` of a fan-out: only its failed and cancelled items run again, and the others keep their results. */
+            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
             readonly onlyFailed?: boolean;
             /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
             readonly submitChanged?: boolean;
@@ -3285,7 +3289,7 @@ export interface components {
             readonly rerunId?: string;
             /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
             readonly onlyItems?: boolean;
-            /** @description With `fromStep` of a fan-out: only its failed and cancelled items run again, and the others keep their results. */
+            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
             readonly onlyFailed?: boolean;
             /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
             readonly submitChanged?: boolean;
@@ -5280,7 +5284,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5 | 6;
+            readonly revision?: 2 | 3 | 4 | 5 | 6 | 7;
         } | {
             readonly token: string;
             /** @constant */
@@ -5308,7 +5312,7 @@ export interface components {
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
             /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5 | 6;
+            readonly revision?: 2 | 3 | 4 | 5 | 6 | 7;
         } | {
             readonly token: string;
             /** @constant */
@@ -5473,6 +5477,7 @@ export interface components {
             readonly payload: string;
             readonly total: number;
             readonly concurrency: number;
+            readonly maxFailures?: number;
         };
         readonly WorkerList: {
             readonly workers: readonly components["schemas"]["Worker"][];

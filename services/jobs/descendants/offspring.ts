@@ -85,7 +85,10 @@ async function recordedIds(system: System, { id, job }: StoredJob): Promise<IdRa
     const { kind, child, result } = line.wait;
     if (kind !== "each") add(child);
     else if (result === undefined) return undefined;
-    else add(child, (JSON.parse(result) as FanOutResult).total);
+    else {
+      const { total, skipped = 0 }: FanOutResult = JSON.parse(result);
+      add(child, total - skipped);
+    }
     if (--unread === 0) break;
   }
   if (unread > 0) return undefined;

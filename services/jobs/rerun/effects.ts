@@ -39,6 +39,7 @@ const DESCRIPTIONS = {
   "adopted-item": "takes the new outcome of a failed item whose child job was already retried",
   "refused-item": "can't retry the child job of a failed item, because that has run undos",
   "unread-item": "repairs a further failed item, whose child job this preview has not read",
+  "skipped-item": "creates the child job of an item that was skipped",
 } as const;
 
 export const RERUN_EFFECTS = Object.keys(DESCRIPTIONS) as (keyof typeof DESCRIPTIONS)[];

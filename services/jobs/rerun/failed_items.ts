@@ -15,8 +15,14 @@ import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { batchOf, outcomesStream } from "../../../actors/job/submitting/child_ids.ts";
+import { countsOfResult } from "../../../actors/job/waits/fan_out_counts.ts";
 import { BY_PARENT, expiryOf } from "../../../actors/job/waits/outbox.ts";
-import { type EndedWait, nextRunOf, type OpenWait } from "../../../actors/job/waits/state.ts";
+import {
+  type EndedWait,
+  nextRunOf,
+  type OpenWait,
+  skippedItemsOf,
+} from "../../../actors/job/waits/state.ts";
 import { whyNoRetry } from "../../../actors/job/waits/undo.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -40,7 +46,8 @@ export type ItemEffect =
   | "recreated-item"
   | "adopted-item"
   | "refused-item"
-  | "unread-item";
+  | "unread-item"
+  | "skipped-item";
 
 /** A fan-out that has ended with failed items. */
 export interface FailedFanOut extends FanOutResult {
@@ -53,6 +60,7 @@ export interface FanOutWithFailures {
   readonly child?: ActorId | undefined;
   /** The items whose outcomes it still waits for. Absent: it has ended. */
   readonly active?: readonly number[];
+  readonly hasSkippedItems: boolean;
 }
 
 export interface PlannedRepair {
@@ -93,13 +101,18 @@ export async function readFanOutsWithFailures(
 ): Promise<FanOutWithFailures[]> {
   if (job.waits?.itemPages === undefined) return [];
   const open = job.waits.open.flatMap(({ name, child, fanOut }) =>
-    fanOut?.failed ? { name, child, active: fanOut.active } : []
+    fanOut?.failed
+      ? { name, child, active: fanOut.active, hasSkippedItems: skippedItemsOf(fanOut) > 0 }
+      : []
   );
   const journal = new Journal(system, { id, job });
   try {
     const ended = await readFailedFanOuts(journal, await journal.outlines());
     return [
-      ...Array.from(ended.values(), ({ wait: { name, child } }) => ({ name, child })),
+      ...Array.from(
+        ended.values(),
+        ({ wait: { name, child }, skipped = 0 }) => ({ name, child, hasSkippedItems: skipped > 0 }),
+      ),
       ...open,
     ];
   } catch (error) {
@@ -140,10 +153,11 @@ export async function readRepair(
   const to = batchOf(wait.child!) + nextRunOf(job).toString(16);
   // The time halfway between the old failures and the new ones allows for the most difference between clocks.
   const sinceMs = Math.ceil((endedAtMs + nowMs) / 2);
+  const { concurrency = 1, delayMs = null, maxFailures, firstSkipped } = options ?? {};
   const fanOut = {
-    ...{ template, delayMs: null, total, concurrency: options?.concurrency ?? 1 },
+    ...{ template, delayMs, total, concurrency, ...(maxFailures !== undefined && { maxFailures }) },
     ...{ created: 0, page: 0, pageStart: 0, active: [], failed: 0 },
-    repair: { from, to, uncopied: total - failed, sinceMs },
+    repair: { from, to, uncopied: total - failed, sinceMs, ...(firstSkipped && { firstSkipped }) },
   };
   return { wait: { ...wait, round: 0, fanOut }, ...found, lacksOptions: options === undefined };
 }
@@ -152,12 +166,14 @@ export async function readRepair(
 async function survey(
   system: Reader,
   id: ActorId,
-  { batch, total, failed }: FanOutResult,
+  result: FanOutResult,
 ): Promise<
   Pick<PlannedRepair, "items" | "revives" | "isNested" | "mayBeNested"> & {
     readonly sample: JobState | undefined;
   }
 > {
+  const { batch } = result;
+  const { total, completed, failed, skipped = 0 } = countsOfResult(result);
   const items = new Map<ItemEffect, number>();
   const add = (effect: ItemEffect, count: number) => {
     if (count > 0) items.set(effect, (items.get(effect) ?? 0) + count);
@@ -192,7 +208,8 @@ async function survey(
     seen += ids.length;
   }
   add("unread-item", failed - seen);
-  add("kept-item", total - failed);
+  add("skipped-item", skipped);
+  add("kept-item", completed);
   return { items, revives, isNested, mayBeNested: histories > HISTORIES_MAX, sample };
 }
 

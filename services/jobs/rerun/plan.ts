@@ -126,6 +126,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     dropped: orAbsent(before.dropped?.filter((id) => kept.has(id))),
     cursors: orAbsent(before.cursors?.filter((use) => kept.has(stepId(use)))),
     checkpointFinal: undefined,
+    hasSkippedItems: outcomes.some(({ options }) => options?.firstSkipped) || undefined,
     failedCalls: staying(before.failedCalls),
     earlierFailedCalls: staying(before.earlierFailedCalls),
     keyedFailedCalls: staying(before.keyedFailedCalls),

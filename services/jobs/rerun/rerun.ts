@@ -176,6 +176,13 @@ export async function readRerun(
     for (const { id } of onlyFailed ? repairableOf(entries, cut, wish) : []) {
       repairs.set(id, await readRepair(system, { ...subject, nowMs }, failed.get(id)!));
     }
+    if (
+      wish.lacksMaxFailures && [...repairs.values()].some(({ wait }) => wait.fanOut!.maxFailures)
+    ) {
+      throw new TemporaryObstacle(
+        "the fan-out has maxFailures: repeat this when all nodes have version 0.10.0",
+      );
+    }
     const history = { job, wish, lines, entries, undos, earlierJobs, cut, renewed, repairs };
     const plan = planOf(history, { step, turn, id: wish.id, onlyFailed, atMs: nowMs });
     if (wish.hasOlderNodes && pagesOf(plan.lines).length > 1) {

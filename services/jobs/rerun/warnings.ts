@@ -62,6 +62,7 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
   const nested = namesOf(all.flatMap(({ isNested, wait }) => isNested ? wait : []));
   const unchecked = namesOf(all.flatMap(({ mayBeNested, wait }) => mayBeNested ? wait : []));
   const older = namesOf(all.flatMap(({ lacksOptions, wait }) => lacksOptions ? wait : []));
+  const limited = namesOf(all.flatMap(({ items, wait }) => items.has("skipped-item") ? wait : []));
   const whole = namesOf(
     entries.filter(({ kind, id }) => kind === "each" && !cut.kept.has(id) && !repairs.has(id)),
   );
@@ -87,6 +88,9 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
     older &&
     `these fan-outs run one item at a time, because a version before 0.8.0 has not stored their options: ${older}. ` +
       "It is faster to retry the failed child jobs first",
+    limited &&
+    `these fan-outs keep the maxFailures with which they began: ${limited}. ` +
+      "If that many of their skipped items fail, they stop again, and need another repair",
     whole && `these fan-outs began later, so they run again with all their items: ${whole}`,
   ];
 }

@@ -30,6 +30,37 @@ export const EMBED = `export default {
   },
 };`;
 
+/** It runs in a sandbox. */
+export const IMPORT = `export default {
+  name: "import",
+  strict: true,
+  async run(ctx, item) {
+    const fail = (message) => Promise.reject(Object.assign(new Error(message), { retryable: false }));
+    if (item !== null) return (item === 1 || item === 2) && ctx.attempt === 1 ? fail("down") : item;
+    const rows = Array.from({ length: 30 }, (_, row) => row);
+    const { failed } = await ctx.callEach("import", rows, { concurrency: 1, maxFailures: 2 });
+    return failed > 0 ? fail("too many rows have failed") : "all imported";
+  },
+};`;
+
+export async function showsSkippedItems({ page, complaints, url, client }: Visit): Promise<void> {
+  await send(client, "POST /job", { name: "import", id: "rows" });
+  await client.reach("rows", "failed");
+  await page.goto(`${url}/#/jobs/rows`);
+  await page.getByText("1 of 30 completed, 2 failed, 27 skipped after too many failures").waitFor();
+  await picture(page, "skipped-row");
+  await page.getByRole("button", { name: "Retry the failed and skipped items…" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByText(/keep the maxFailures with which they began/).waitFor();
+  await dialog.getByText("(27 times) creates the child job of an item that was skipped").waitFor();
+  await picture(page, "skipped-dialog");
+  assert.deepEqual(await faults(page, complaints, { name: "repair of skipped items" }), []);
+  await page.getByRole("button", { name: "Retry the items" }).click();
+  await page.getByLabel("Result", { exact: true }).getByText("all imported").waitFor();
+  await page.getByText("30 of 30 completed, 0 failed.").waitFor();
+  await page.reload();
+}
+
 export async function repairsFanOut({ page, complaints, url, client }: Visit): Promise<void> {
   await send(client, "POST /job", { name: "embed", id: "upload" });
   await client.reach("upload", "failed");

@@ -114,6 +114,7 @@ export const REASONS: Readonly<Record<string, Reason>> = {
         queue: QUEUE,
         delay: "1h",
         concurrency: 1,
+        maxFailures: 1,
         retry: { attempts: 1 },
       }),
     excludes: ["child"],

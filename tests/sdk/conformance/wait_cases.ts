@@ -199,6 +199,41 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
     ]);
   },
 
+  async "maxFailures skips the items without a child, and a repair runs them"(scene) {
+    const failing = { do: [{ ...FAIL_FIRST, retryable: false }, value("b")] };
+    const items = [{ do: [value("a")] }, failing, { do: [value("c")] }, { do: [value("d")] }];
+    const id = await scene.script([
+      each(scene, "script", items, { as: "embed", concurrency: 1, maxFailures: 1 }),
+      each(scene, "echo", [1], { maxFailures: 1 }),
+      each(scene, "echo", [], { as: "none", maxFailures: 1 }),
+    ]);
+    const whole = (...results: unknown[]) => {
+      const total = results.length;
+      return { total, completed: total, failed: 0, skipped: 0, indexes: [], results };
+    };
+    const results = [["a"], "Flaky", "ItemSkipped", "ItemSkipped"];
+    assert.deepEqual((await scene.ends(id)).result, [
+      { total: 4, completed: 1, failed: 1, skipped: 2, indexes: [2, 3], results },
+      whole(1),
+      whole(),
+    ]);
+    await scene.api("POST", `/job/${id}/retry`, { fromStep: "embed", onlyFailed: true });
+    assert.deepEqual((await scene.ends(id)).result, [
+      whole(["a"], ["b"], ["c"], ["d"]),
+      whole(1),
+      whole(),
+    ]);
+  },
+
+  async "a maxFailures that is out of range fails the job"(scene) {
+    for (const maxFailures of [-1, 1_000_001]) {
+      const id = await scene.script([each(scene, "echo", [1], { maxFailures })]);
+      const job = await scene.ends(id, "failed");
+      assert.equal(job.error?.name, "WaitRefusedError");
+      assert.match(job.error!.message, /max_?failures must be .*from 1 to 1000000/i);
+    }
+  },
+
   async "a step's error that was caught before a wait is replayed, also in a retry"(scene, worker) {
     const id = await scene.script([
       rescued(step("pay", say("pay"), FAIL)),

@@ -39,6 +39,7 @@ type action struct {
 	Detached         bool
 	Items            []json.RawMessage
 	Concurrency      int
+	MaxFailures      int
 	Of               []action
 }
 

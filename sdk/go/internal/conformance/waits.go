@@ -34,15 +34,18 @@ func start(ctx context.Context, a action) begun {
 		future := anyJob{Name: a.Name}.StartCall(ctx, a.Payload, options)
 		return begun{future, func() (any, error) { return future.Get(ctx) }}
 	case "each":
-		options := &orrery.CallEachOptions{Name: a.As, Key: a.key(), Concurrency: a.Concurrency, Job: job}
+		options := &orrery.CallEachOptions{Name: a.As, Key: a.key(), Concurrency: a.Concurrency, MaxFailures: a.MaxFailures, Job: job}
 		future := anyJob{Name: a.Name}.StartCallEach(ctx, orrery.Items(a.Items), options)
 		return begun{future, func() (any, error) {
 			batch, err := future.Get(ctx)
 			if err != nil {
 				return nil, err
 			}
-			results := []any{}
+			results, indexes := []any{}, []int{}
 			for child, err := range batch.Children(ctx) {
+				if child.Skipped() {
+					indexes = append(indexes, child.Index)
+				}
 				if err != nil {
 					return nil, err
 				} else if child.Err != nil {
@@ -51,7 +54,11 @@ func start(ctx context.Context, a action) begun {
 					results = append(results, child.Result)
 				}
 			}
-			return map[string]any{"total": batch.Total, "failed": batch.Failed, "results": results}, nil
+			given := map[string]any{"total": batch.Total, "failed": batch.Failed, "results": results}
+			if a.MaxFailures != 0 {
+				given["completed"], given["skipped"], given["indexes"] = batch.Completed, batch.Skipped, indexes
+			}
+			return given, nil
 		}}
 	}
 	var future *orrery.Future[struct{}]

@@ -68,6 +68,7 @@ interface Action extends Submission {
   readonly detached?: boolean;
   readonly items: readonly unknown[];
   readonly concurrency?: number;
+  readonly maxFailures?: number;
   readonly of: readonly Action[];
   readonly undo?: { readonly name: string; readonly queue: string; readonly payload: unknown };
 }
@@ -141,6 +142,7 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
   const { as, queue, timeoutMs, untilMs, detached = false, concurrency = 100 } = action;
   const named = { ...(as !== undefined && { name: as }), ...(action.key && { key: action.key }) };
   const child = { ...named, ...(queue !== undefined && { queue }) };
+  const limit = action.maxFailures !== undefined && { maxFailures: action.maxFailures };
   switch (action.kind) {
     case "signal":
       return ctx.waitFor(action.signal, { ...named, ...(timeoutMs && { timeout: timeoutMs }) })
@@ -150,13 +152,15 @@ function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
       return ctx.call(action.name, action.payload, { ...child, detached, undo });
     }
     case "each":
-      return ctx.callEach(action.name, action.items, { ...child, concurrency }).then(
+      return ctx.callEach(action.name, action.items, { ...child, concurrency, ...limit }).then(
         async (batch) => {
-          const results = [];
+          const [results, indexes]: [unknown[], number[]] = [[], []];
           for await (const one of batch) {
+            if (one.state !== "completed" && one.skipped) indexes.push(one.index);
             results.push(one.state === "completed" ? one.result : one.error?.name);
           }
-          return { total: batch.total, failed: batch.failed, results };
+          const { total, completed, failed, skipped } = batch;
+          return { total, failed, results, ...(limit && { completed, skipped, indexes }) };
         },
       );
     default:

@@ -13,7 +13,7 @@ from ._jobs import derived_id, outcome_of
 from ._lists import has_list
 from ._stored_job import StoredJob
 
-_REVISION = 6
+_REVISION = 7
 _OUTCOMES_PER_PAGE = 250
 
 

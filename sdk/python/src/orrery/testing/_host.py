@@ -213,6 +213,8 @@ class Host:
         if report["begin"] and self.job.history.size + len(report["begin"]) > _HISTORY_MAX:
             raise Refusal(422, _TOO_MANY)
         for terms in report["begin"]:
+            if "maxFailures" in terms:
+                raise Refusal(422, str(not_modelled("max_failures of ctx.call_each")))
             if "request" in terms:
                 _check_child(terms)
             if "undo" in terms:

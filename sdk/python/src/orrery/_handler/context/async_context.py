@@ -296,6 +296,7 @@ class AsyncContext(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[R]]: ...
     @overload
@@ -307,6 +308,7 @@ class AsyncContext(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[Any]]: ...
     def call_each(
@@ -317,9 +319,14 @@ class AsyncContext(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Coroutine[Any, Any, AsyncFanOut[Any]]:
-        """Runs a child job for each item, and returns when all have ended."""
+        """Runs a child job for each item, and returns when all have ended.
+
+        When `max_failures` children have failed or were cancelled, the items that have no child
+        yet are skipped.
+        """
         wait, call = self._begin_wait(
             "ctx.call_each",
             key,
@@ -328,6 +335,7 @@ class AsyncContext(BaseContext):
                 items,
                 name,
                 concurrency,
+                max_failures,
                 options,
                 lambda outcome: AsyncFanOut(job, outcome, self._ask),
             ),

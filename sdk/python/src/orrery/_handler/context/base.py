@@ -28,6 +28,7 @@ R = TypeVar("R")
 
 _LINE_MAX = 4_096
 _STATUS_CHARS_MAX = 1_024
+_MAX_FAILURES_REVISION = 7
 
 
 class HandlerSubmitOptions(JobOptions, total=False):
@@ -249,6 +250,9 @@ class BaseContext:
                 raise attempt.refuse_wait(f"{title}: {call.refusal}")
             if wait.is_new and "undo" in call.terms and not attempt.has_revision_3:
                 attempt.postpone_until_upgrade(f'the undo of the call "{call.name}"', "0.5.0")
+            lacks_max_failures = attempt.revision < _MAX_FAILURES_REVISION and not attempt.is_trial
+            if wait.is_new and "maxFailures" in call.terms and lacks_max_failures:
+                attempt.postpone_until_upgrade("max_failures", "0.10.0")
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
             elif wait.is_new and attempt.is_before("emptyBelow"):

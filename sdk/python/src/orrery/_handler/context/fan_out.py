@@ -46,7 +46,7 @@ _TOO_MANY = f"it takes {_ITEMS_MAX} items at most, with {_CHARS_MAX} characters 
 
 @dataclass(frozen=True)
 class Child(Generic[R]):
-    """How the child job for one item ended."""
+    """How the child job for one item ended. A skipped item is `cancelled`."""
 
     index: int
     job_id: str
@@ -54,8 +54,13 @@ class Child(Generic[R]):
     error: ChildError | None
     _result: Callable[[], R]
 
+    @property
+    def skipped(self) -> bool:
+        """The item has no child because of `max_failures`, so its `job_id` is empty."""
+        return not self.job_id
+
     def result(self) -> R:
-        """Its result. Raises `error` if it failed or was cancelled."""
+        """Its result. Raises `error` if it failed, was cancelled or was skipped."""
         if self.error is not None:
             raise self.error
         return self._result()
@@ -113,17 +118,26 @@ class _BaseFanOut(Generic[R]):
             raise ChildError(outcome["error"])
         ended = json.loads(outcome.get("result", "{}"))
         self.total: int = ended.get("total", 0)
-        self.failed: int = ended.get("failed", 0)
+        self.skipped: int = ended.get("skipped", 0)
+        """How many items have got no child, because of `max_failures`."""
+        self.failed: int = ended.get("failed", 0) - self.skipped
         """How many children failed or were cancelled."""
-        self.completed = self.total - self.failed
+        self.completed = self.total - self.failed - self.skipped
         self._job = job
         self._batch = ended.get("batch")
 
     def _pages(self) -> Iterator[tuple[dict[str, Any], _Page]]:
         """Each page, with the request for it."""
-        for page, first in enumerate(range(0, self.total, _OUTCOMES_PER_PAGE)):
-            count = min(_OUTCOMES_PER_PAGE, self.total - first)
+        children = self.total - self.skipped
+        for page, first in enumerate(range(0, children, _OUTCOMES_PER_PAGE)):
+            count = min(_OUTCOMES_PER_PAGE, children - first)
             yield {"kind": "outcomes", "batch": self._batch, "page": page}, _Page(first, count)
+
+    def _skipped_items(self) -> Iterator[Child[R]]:
+        for index in range(self.total - self.skipped, self.total):
+            message = f"item {index} was skipped, because its fan-out had reached max_failures"
+            error = {"name": "ItemSkipped", "message": message}
+            yield self._child({"index": index, "jobId": "", "state": "cancelled", "error": error})
 
     def _child(self, outcome: Mapping[str, Any]) -> Child[R]:
         job_id, state = outcome["jobId"], outcome["state"]
@@ -151,6 +165,7 @@ class FanOut(_BaseFanOut[R]):
                 while (after := page.wanted()) is not None:
                     page.add(self._ask(request | {"after": after}), after)
                 yield self._child(page.take())
+        yield from self._skipped_items()
 
 
 class AsyncFanOut(_BaseFanOut[R]):
@@ -171,6 +186,8 @@ class AsyncFanOut(_BaseFanOut[R]):
                 while (after := page.wanted()) is not None:
                     page.add(await self._ask(request | {"after": after}), after)
                 yield self._child(page.take())
+        for item in self._skipped_items():
+            yield item
 
 
 def call_each(
@@ -178,17 +195,24 @@ def call_each(
     items: object,
     name: str | None,
     concurrency: int,
+    max_failures: int | None,
     options: ChildOptions,
     value_of: Callable[[Mapping[str, Any]], Any],
 ) -> WaitCall:
     if type(concurrency) is not int or not 1 <= concurrency <= _CONCURRENCY_MAX:
         raise ValueError(f"concurrency must be a whole number from 1 to {_CONCURRENCY_MAX}")
+    if max_failures is not None and (
+        type(max_failures) is not int or not 1 <= max_failures <= _ITEMS_MAX
+    ):
+        raise ValueError(f"max_failures must be a whole number from 1 to {_ITEMS_MAX}")
     if isinstance(items, str | bytes) or not isinstance(items, Iterable | AsyncIterable):
         raise ValueError("the items must be a list or another iterable")
     if isinstance(items, Sized) and len(items) > _ITEMS_MAX:
         raise ValueError(_TOO_MANY)
     handler, request = child_request(job, options)
     terms = {"request": request, "concurrency": concurrency}
+    if max_failures is not None:
+        terms["maxFailures"] = max_failures
     check = Check(hash_of(handler))
     return WaitCall("each", handler if name is None else name, check, terms, value_of)
 

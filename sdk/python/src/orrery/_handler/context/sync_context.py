@@ -273,6 +273,7 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> FanOut[R]: ...
     @overload
@@ -284,6 +285,7 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> FanOut[Any]: ...
     def call_each(
@@ -294,11 +296,22 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> FanOut[Any]:
-        """Runs a child job for each item, and returns when all have ended."""
+        """Runs a child job for each item, and returns when all have ended.
+
+        When `max_failures` children have failed or were cancelled, the items that have no child
+        yet are skipped.
+        """
         return self.start_call_each(
-            job, items, name=name, key=key, concurrency=concurrency, **options
+            job,
+            items,
+            name=name,
+            key=key,
+            concurrency=concurrency,
+            max_failures=max_failures,
+            **options,
         ).result()
 
     def start_sleep(
@@ -377,6 +390,7 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[R]]: ...
     @overload
@@ -388,6 +402,7 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[Any]]: ...
     def start_call_each(
@@ -398,6 +413,7 @@ class Context(BaseContext):
         name: str | None = None,
         key: Key | None = None,
         concurrency: int = 100,
+        max_failures: int | None = None,
         **options: Unpack[ChildOptions],
     ) -> Pending[FanOut[Any]]:
         """Starts a `call_each` without waiting for it."""
@@ -409,6 +425,7 @@ class Context(BaseContext):
                 items,
                 name,
                 concurrency,
+                max_failures,
                 options,
                 lambda outcome: FanOut(job, outcome, self._ask),
             ),
