@@ -92,6 +92,8 @@ export interface JobOptions {
     readonly startWithin?: DurationLike;
     readonly finishWithin?: DurationLike;
     readonly succeedWithin?: DurationLike;
+    /** It is cancelled if it has not ended this long after its due time, whatever it is doing. */
+    readonly cancelAfter?: DurationLike;
   };
   readonly delivery?: "at-least-once" | "at-most-once";
   readonly tags?: readonly string[];

@@ -111,6 +111,9 @@ export class NodeAlerts {
         if (rule.on.some(isScheduleProblem)) {
           await requireFeature({ versions, clock }, "schedule-problems");
         }
+        if (rule.on.includes("sla.cancel")) {
+          await requireFeature({ versions, clock }, "cancel-alert");
+        }
       },
       prepare: () => this.#readInstallation(),
       changed: () => {

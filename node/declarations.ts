@@ -62,7 +62,7 @@ export class NodeDeclarations {
         this.#isRunning && versions.allows("declarations") &&
         this.#peers?.hasHeardAll() !== false,
       mayStoreOptions: () => versions.allows("handler-options"),
-      refusalOfRequiredKey: () => versions.refusal("require-key"),
+      refusalOf: (feature) => versions.refusal(feature),
       isAlone: () => nodes.isOnlyNode,
     });
     this.#monitor = new ScheduleMonitor({
@@ -162,7 +162,8 @@ export class NodeDeclarations {
     );
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`);
     return read.value.map(({ id, spec, paused }) => {
-      const refusal = paused && versions.refusal("declared-pause");
+      const refusal = paused && versions.refusal("declared-pause") ||
+        spec.job.sla.cancelAfterMs !== undefined && versions.refusal("cancel-after");
       if (refusal) return refusal.message;
       const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
       if (missing !== undefined) {

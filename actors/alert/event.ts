@@ -19,6 +19,8 @@ export const ALERT_KINDS = [
   "sla.start",
   /** A job did not end, or not succeed, in time; resolved when it has. */
   "sla.finish",
+  /** A job was cancelled by its `sla.cancelAfter`; closed when it is retried or purged. */
+  "sla.cancel",
   /** Fires of a schedule were missed, or its job did not succeed in time. */
   "schedule.missed",
   /** So many runs of a schedule failed in a row that it paused itself; resolved when it is resumed or deleted. */

@@ -9,6 +9,7 @@
  * @module
  */
 import { decoded, ifReadable } from "../../runtime/unreadable.ts";
+import { isCancelledByDeadline } from "../job/deadlines/cancel_time.ts";
 import type { JobEvent } from "../job/events.ts";
 import { hasHold } from "../job/failure/hold.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
@@ -85,6 +86,11 @@ export function alertEventsOf(
       add(kind, "resolved", `${spec.name} has ${level === "start" ? "started" : "finished"} late`);
     }
   }
+  const isCancelled = !after.purged && isCancelledByDeadline(after);
+  if (isCancelled !== isCancelledByDeadline(before)) {
+    if (isCancelled) add("sla.cancel", "firing", cancelText(after));
+    else add("sla.cancel", "closed", `${spec.name} ${why}`);
+  }
   const hasSucceeded = after.state === "completed" && before.state !== "completed";
   // A flow reports the success of its run itself.
   if (hasSucceeded && spec.scheduleId !== undefined && spec.flowId === undefined) {
@@ -139,6 +145,10 @@ function failureText(job: JobState): string {
   // Attempts that were lost with their worker aren't counted.
   if (counted === 0) return `${spec.name} failed${why}`;
   return `${spec.name} failed after ${counted} ${counted === 1 ? "attempt" : "attempts"}${why}`;
+}
+
+function cancelText({ spec: { name, sla } }: JobState): string {
+  return `${name} did not end within ${(sla.cancelAfterMs ?? 0) / 1_000} s, and was cancelled`;
 }
 
 function missText(level: ServiceLevel, { spec, state }: JobState): string {

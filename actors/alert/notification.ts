@@ -58,6 +58,7 @@ export function linkOf(
     case "job.failed":
     case "sla.start":
     case "sla.finish":
+    case "sla.cancel":
       return of("jobs/", last.subject);
     case "schedule.missed":
     case "schedule.paused":
@@ -87,6 +88,7 @@ const SEVERITIES: Readonly<Record<AlertKind, Severity>> = {
   "job.failed": "error",
   "sla.start": "warning",
   "sla.finish": "warning",
+  "sla.cancel": "error",
   "schedule.missed": "error",
   "schedule.paused": "error",
   "schedule.failing": "error",
@@ -117,6 +119,7 @@ const HEADLINES: Readonly<Record<AlertKind, string>> = {
   "job.failed": "A job failed",
   "sla.start": "A job did not start on time",
   "sla.finish": "A job did not finish on time",
+  "sla.cancel": "A job was cancelled at its deadline",
   "schedule.missed": "A scheduled run was missed",
   "schedule.paused": "A schedule was paused",
   "schedule.failing": "A schedule keeps failing",

@@ -53,6 +53,7 @@ const GROUPED_BY: Readonly<Record<AlertKind, readonly LabelName[]>> = {
   "job.failed": BY_JOB,
   "sla.start": BY_JOB,
   "sla.finish": BY_JOB,
+  "sla.cancel": BY_JOB,
   "schedule.missed": ["schedule"],
   "schedule.paused": ["schedule"],
   "schedule.failing": ["schedule"],

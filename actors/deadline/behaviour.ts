@@ -15,6 +15,7 @@
  *       earlier job is still there.
  * @module
  */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
@@ -59,10 +60,29 @@ export function draftOfDeadline(
   if (!hasSla(spec) && spec.expiry === undefined && !spec.keepsPlace) return undefined;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   const dueMs = spec.keepsPlace && spec.runAtMs > nowMs ? spec.runAtMs : null;
-  const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec), dueMs]
+  const { cancelAfterMs } = spec.sla;
+  const cancelMs = cancelAfterMs === undefined ? null : spec.runAtMs + cancelAfterMs;
+  const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec), dueMs, cancelMs]
     .filter((ms) => ms !== null);
   if (moments.length === 0) return undefined;
-  const hash = (fnv1a(`${nowMs} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
+  return draftOfMoments(spec, moments, { id, nowMs, origin: `${nowMs}` });
+}
+
+/** A further deadline, for one moment that the job's spec doesn't tell, or that has to be told again. */
+export function draftOfMoment(
+  spec: JobSpec,
+  atMs: number,
+  { id, nowMs, nextVersion }: Pick<ReducerContext, "id" | "nowMs" | "nextVersion">,
+): Omit<Draft, "shard"> {
+  return draftOfMoments(spec, [atMs], { id, nowMs, origin: `${nowMs} ${nextVersion}` });
+}
+
+function draftOfMoments(
+  spec: Pick<JobSpec, "payload" | "parents">,
+  moments: readonly number[],
+  { id, nowMs, origin }: { readonly id: ActorId; readonly nowMs: number; readonly origin: string },
+): Omit<Draft, "shard"> {
+  const hash = (fnv1a(`${origin} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
   return draftOfEntry(DEADLINES, {
     id: actorId(`${id}${DEADLINE_MARK}-${hash}`),
     content: largeInputChars(spec) > 0 ? "large" : null,

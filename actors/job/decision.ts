@@ -11,6 +11,7 @@ import { holdBesideItems } from "../order/beside_items.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
+import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
@@ -34,6 +35,7 @@ const STAGES: readonly Stage[] = [
   keepRerunOrder,
   // This follows `keepRerunOrder`, which can mark the job as one to be parked.
   parkOrRelease,
+  keepCancelTime,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
   // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.

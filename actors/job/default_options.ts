@@ -24,8 +24,9 @@ export const DEFAULT_OPTIONS = [
 
 /** A handler's {@link DEFAULT_OPTIONS}, as JSON in the form of a request. */
 export type DefaultOptions = { readonly [Name in DefaultOptionName]?: unknown } & {
-  /** Only {@link sharedFormOf} sets it. */
+  /** Only {@link sharedFormOf} sets these. */
   readonly requireKey?: true;
+  readonly cancelAfter?: unknown;
 };
 
 export type DefaultOptionName = typeof DEFAULT_OPTIONS[number];
@@ -39,21 +40,38 @@ export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undef
 }
 
 /**
- * The options as nodes store and exchange them. Versions before 0.10.0 fail every submission if `collect` has a field
- * that they don't know, but pass over an unknown option. So `collect.requireKey` stands beside `collect`.
+ * The options as nodes store and exchange them. Versions before 0.10.0 fail every submission if `collect` or `sla` has
+ * a field that they don't know, but pass over an unknown option. So `collect.requireKey` stands beside `collect`, and
+ * `sla.cancelAfter` beside `sla`.
  */
 export function sharedFormOf(options: DefaultOptions | undefined): DefaultOptions | undefined {
   const { requireKey, ...collect } = Object(options?.collect);
-  if (requireKey === undefined) return options;
-  return { ...options, collect, ...(requireKey && { requireKey }) };
+  const { cancelAfter, ...sla } = Object(options?.sla);
+  return options && {
+    ...options,
+    ...(requireKey !== undefined && { collect }),
+    ...(requireKey && { requireKey }),
+    ...(cancelAfter !== undefined && { sla, cancelAfter }),
+  };
 }
 
 /** The options as their handler has declared them, from either form. */
-export function declaredFormOf({ requireKey, ...options }: DefaultOptions): DefaultOptions {
-  return requireKey ? { ...options, collect: { ...Object(options.collect), requireKey } } : options;
+export function declaredFormOf(
+  { requireKey, cancelAfter, ...options }: DefaultOptions,
+): DefaultOptions {
+  return {
+    ...options,
+    ...(requireKey && { collect: { ...Object(options.collect), requireKey } }),
+    ...(cancelAfter !== undefined && { sla: { ...Object(options.sla), cancelAfter } }),
+  };
 }
 
 /** For options in the form of {@link sharedFormOf}. */
 export function declaresRequireKey(options: DefaultOptions | undefined): boolean {
   return options?.requireKey === true;
+}
+
+/** Likewise. */
+export function declaresCancelAfter(options: DefaultOptions | undefined): boolean {
+  return options?.cancelAfter !== undefined;
 }

@@ -15,6 +15,7 @@ import { retry } from "./commands/retry.ts";
 import { keyFree, observe, outdatedRetry } from "./commands/shared_key.ts";
 import { update } from "./commands/update.ts";
 import { dropJournals } from "./continuing.ts";
+import { cancelLate, isPastCancelTime } from "./deadlines/cancel_after.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
@@ -174,6 +175,11 @@ function startOrResume(
     return parkInsteadOfStart(job, context, terms.armAheadMs);
   }
   const startsAtMs = Math.max(context.nowMs, job.runAtMs);
+  if (isWaiting(job.state) && isPastCancelTime(job, startsAtMs)) { // (job.CA2)
+    return isPastCancelTime(job, context.nowMs)
+      ? cancelLate(job, context)
+      : refused(job, "it is cancelled before it is due");
+  }
   if (isExpired(job, startsAtMs)) return expire(job, context.nowMs);
   if (isRefusedRetry(job, refusedRetries)) return refused(job, "its worker is on probation");
   const slot = { lane, executor, worker, beginByMs: beginDeadlineOf(job, startsAtMs) };

@@ -6,6 +6,7 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
+import { cancelLate, isPastCancelTime, withReminder } from "./deadlines/cancel_after.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
 import { keepsPlace, resumesInPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
@@ -79,14 +80,20 @@ export function checkpoint(
   return { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };
 }
 
-/** `deadline`: records missed service levels at once, whatever the job's state; an expired job ends, and a due one takes its kept place. */
+/** `deadline`: records missed service levels at once, whatever the job's state; an expired or late job ends, and a due one takes its kept place. */
 export function deadline(
   job: JobState,
   { atMs }: Report<"deadline">,
   context: ReducerContext,
 ): JobStep {
+  if (isPastCancelTime(job, context.nowMs)) return cancelLate(job, context); // (job.CA1)
   // The clock may have been set back since the deadline passed.
   const nowMs = Math.max(context.nowMs, atMs + 1);
+  const step = passed(job, nowMs);
+  return isPastCancelTime(job, nowMs) ? withReminder(step, context) : step;
+}
+
+function passed(job: JobState, nowMs: number): JobStep {
   if (isExpired(job, nowMs)) return expire(job, nowMs);
   const isDue = job.state === "scheduled" && job.runAtMs < nowMs && !waitsForOthers(job);
   if (isDue && (keepsPlace(job) || resumesInPlace(job, job.runAtMs))) {

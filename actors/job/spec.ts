@@ -54,6 +54,8 @@ export interface SlaSpec {
   readonly finishWithinMs: number | null;
   /** Until it has completed: a failure or a cancellation does not count. */
   readonly succeedWithinMs?: number;
+  /** Until it is cancelled, unless it has ended (deadlines/cancel_after.ts). */
+  readonly cancelAfterMs?: number;
 }
 
 /** Until when a job may begin: a time after it is due, or an absolute time (ms, wall clock). */

@@ -151,6 +151,8 @@ export interface JobState {
   readonly attempts: readonly AttemptRecord[];
   /** The missed service levels. */
   readonly breached: readonly ServiceLevel[];
+  /** From when `sla.cancelAfter` counts since it was run again, ms; `NEVER_MS`: from its parents' end. Absent: from its spec's time. */
+  readonly cancelFromMs?: number;
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;
   /** The version of its last event, if later ones have made none, as those for chunks and cursors don't. */

@@ -15,6 +15,7 @@ const MATCHABLE: Readonly<Record<AlertKind, readonly Matchable[]>> = {
   "job.failed": OF_JOB,
   "sla.start": OF_JOB,
   "sla.finish": OF_JOB,
+  "sla.cancel": OF_JOB,
   "schedule.missed": OF_JOB,
   "schedule.paused": OF_SCHEDULE,
   "schedule.failing": OF_SCHEDULE,

@@ -59,6 +59,8 @@ export function copyOf(job) {
     const within = job.sla[`${what}Within`] ?? spanUntil(job.sla[`${what}By`], job);
     if (within !== undefined) copy.sla = { ...copy.sla, [`${what}Within`]: within };
   }
+  const { cancelAfter } = job.sla;
+  if (cancelAfter !== undefined) copy.sla = { ...copy.sla, cancelAfter };
   return copy;
 }
 

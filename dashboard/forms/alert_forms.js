@@ -59,6 +59,7 @@ const USUAL_EVENTS = [
   "job.failed",
   "sla.start",
   "sla.finish",
+  "sla.cancel",
   "schedule.missed",
   "schedule.failing",
   "schedule.paused",
@@ -68,7 +69,9 @@ const USUAL_EVENTS = [
   "store.down",
 ];
 /** The usual events that older nodes don't know, by release, the latest first. */
-const NEWER_EVENTS = [["schedule.blocked", "schedule.undeclared"], ["schedule.failing"]];
+const NEWER_EVENTS = [["sla.cancel"], ["schedule.blocked", "schedule.undeclared"], [
+  "schedule.failing",
+]];
 /** @type {api.AlertRule["on"]} */
 const EVENTS = [
   ...USUAL_EVENTS,

@@ -117,6 +117,9 @@ export function jobFields(names, ...more) {
         durationField("Expires after", "expires", {
           hint: "The job is cancelled if it has not started by then.",
         }),
+        durationField("Cancel after", "sla.cancelAfter", {
+          hint: "The job is cancelled if it has not ended by then.",
+        }),
       ),
       more,
     ),

@@ -62,6 +62,11 @@ export const scheduledCollectOption = z.literal(
   `can only be false, because a schedule's job can't be collected: ${AS_LIST}`,
 ).optional();
 
+/** Why neither an item nor a handler that collects can have `sla.cancelAfter`. */
+export const NO_CANCEL_AFTER_RULE =
+  "can't be used with collect: it would cancel the list's later items before their time. Use " +
+  "expires and timeout instead";
+
 /** What a job of this request has as its `collect`. `takesItems`: as in `JobDefaults`. */
 export function collectOf(
   { name, collect, payload }: {

@@ -96,10 +96,15 @@ export const jobOptionsShape = {
       about: "Alert if the job has not succeeded this long after it is due",
     })
       .optional(),
+    cancelAfter: duration({
+      minMs: 1,
+      about: "Cancel the job if it has not ended this long after it is due",
+    }).optional(),
   }).optional().meta({
     description:
       "Deadlines for the job to start, finish (in any state) and succeed, measured from when " +
-      "it is due. A missed deadline is recorded immediately and raises an alert.",
+      "it is due. A missed deadline is recorded immediately and raises an alert. Only " +
+      "`cancelAfter` stops the job.",
   }),
   delivery: z.enum(["at-least-once", "at-most-once"], "must be at-least-once or at-most-once")
     .optional().meta({

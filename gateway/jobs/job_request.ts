@@ -22,7 +22,7 @@ import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, given, refused } from "../schemas/validate.ts";
 import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
-import { collectOf } from "./collect_request.ts";
+import { collectOf, NO_CANCEL_AFTER_RULE } from "./collect_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import { inheritingByDefault } from "./inherited_retry.ts";
 
@@ -312,6 +312,9 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     ? undefined
     : collectOf({ name: request.name, collect: request.collect, payload }, defaults);
   if (collect?.ok === false) return collect;
+  if (collect?.value && request.sla?.cancelAfter !== undefined) {
+    return refused("sla.cancelAfter", NO_CANCEL_AFTER_RULE, "not-for-items");
+  }
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
   const rules = own.retry && defaults.inheritsRetry
     ? inheritingByDefault(own.retry, own.metadata)
@@ -332,6 +335,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
       ...(request.sla?.succeedWithin !== undefined && {
         succeedWithinMs: request.sla.succeedWithin,
       }),
+      ...(request.sla?.cancelAfter !== undefined && { cancelAfterMs: request.sla.cancelAfter }),
     },
     delivery: (asksForRetries(retry) ? own : request).delivery ?? "at-least-once", // (job.DD1)
     ...(hasOwnDelivery && { hasOwnDelivery }),
@@ -352,7 +356,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
 
 /** The problem of a request that has passed its schema, and of which no job can be made. */
 export function templateProblem(errors: readonly FieldError[]): Problem {
-  const isSize = !errors.some(({ path }) => path.split(".").includes("collect"));
+  const isSize = !errors.some(({ path }) => /(^|\.)(collect|sla)(\.|$)/.test(path));
   return isSize ? invalid(errors, "too-large") : invalid(errors);
 }
 

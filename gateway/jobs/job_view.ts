@@ -15,6 +15,7 @@ import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { firstStartOf } from "../../actors/job/first_start.ts";
+import { cancelAtMs } from "../../actors/job/deadlines/cancel_time.ts";
 import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type ItemList, type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
@@ -150,6 +151,7 @@ export const slaTermsShape = {
   startWithin: ms.optional(),
   finishWithin: ms.optional(),
   succeedWithin: ms.optional(),
+  cancelAfter: ms.optional(),
 };
 
 /** The option `sla` of `job`, without the deadlines that it doesn't have. */
@@ -158,6 +160,7 @@ export function slaTermsView({ sla }: JobTemplate): z.output<z.ZodObject<typeof 
     ...(sla.startWithinMs !== null && { startWithin: sla.startWithinMs }),
     ...(sla.finishWithinMs !== null && { finishWithin: sla.finishWithinMs }),
     ...(sla.succeedWithinMs !== undefined && { succeedWithin: sla.succeedWithinMs }),
+    ...(sla.cancelAfterMs !== undefined && { cancelAfter: sla.cancelAfterMs }),
   };
 }
 
@@ -215,6 +218,10 @@ export const jobResponseSchema = z.strictObject({
     startBy: moment.nullable(),
     finishBy: moment.nullable(),
     succeedBy: moment.nullable(),
+    cancelAt: moment.nullable().optional().meta({
+      description:
+        "When its `cancelAfter` runs out. Null while it waits for its parents in a flow.",
+    }),
     breached: z.array(z.enum(["start", "finish", "success"])),
     ...slaTermsShape,
   }),
@@ -440,12 +447,14 @@ function attemptView(attempt: AttemptRecord) {
   };
 }
 
-function slaView({ spec, breached }: JobState) {
+function slaView(job: JobState) {
+  const { spec, breached } = job;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   return {
     startBy: isoOrNull(startByMs),
     finishBy: isoOrNull(finishByMs),
     succeedBy: isoOrNull(succeedByMs),
+    ...(spec.sla.cancelAfterMs !== undefined && { cancelAt: isoOrNull(cancelAtMs(job)) }),
     breached,
     ...slaTermsView(spec),
   };

@@ -15,6 +15,7 @@ import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import type { DeclaredSchedule } from "../../services/declarations/declaration_writer.ts";
 import { scheduledCollectOption } from "../jobs/collect_request.ts";
+import { NO_CANCEL_AFTER_RULE } from "../jobs/collect_request.ts";
 import { declaredOptionsShape, defaultOptionsSchema } from "../jobs/job_options.ts";
 import { type JobDefaults, jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
@@ -113,6 +114,9 @@ export function declaredScheduleErrors(handler: ScheduledHandler): readonly Fiel
 /** What is wrong with the job options or the schedule of a handler that the node loads itself. */
 export function declarationProblems(handler: ScheduledHandler): readonly string[] {
   const options = check(defaultOptionsSchema, handler.options ?? {});
+  if (options.ok && options.value.collect && options.value.sla?.cancelAfter !== undefined) {
+    return [`sla.cancelAfter: ${NO_CANCEL_AFTER_RULE}`];
+  }
   return (options.ok ? declaredScheduleErrors(handler) : options.errors).map(({ path, message }) =>
     `${path}: ${message}`
   );

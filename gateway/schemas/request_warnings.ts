@@ -125,6 +125,7 @@ export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly str
     ...long("sla.startWithin", sla?.startWithin),
     ...long("sla.finishWithin", sla?.finishWithin),
     ...long("sla.succeedWithin", sla?.succeedWithin),
+    ...long("sla.cancelAfter", sla?.cancelAfter),
     ...long("unique.window", unique?.window),
     ...long("schedule.every", schedule?.every),
     ...short("debounce.wait", debounce?.wait),

@@ -60,6 +60,7 @@ import { covers, type Principal } from "../../services/access/permissions.ts";
 import type { WorkerService } from "../../services/workers/worker_service.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { invalid, Problem } from "../http/problem.ts";
+import { NO_CANCEL_AFTER_RULE } from "../jobs/collect_request.ts";
 import { declaredOptionsShape } from "../jobs/job_options.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
@@ -96,7 +97,11 @@ const handlerSchema = z.strictObject({
     (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
     `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
   ),
-}).superRefine(({ name, schedule, retry, collect }, context) => {
+}).superRefine(({ name, schedule, retry, collect, sla }, context) => {
+  if (collect && sla?.cancelAfter !== undefined) {
+    const path = ["sla", "cancelAfter"];
+    context.addIssue({ code: "custom", path, message: NO_CANCEL_AFTER_RULE });
+  }
   if (retry?.inherit !== undefined) {
     context.addIssue({ code: "custom", path: ["retry", "inherit"], message: "is only for jobs" });
   }

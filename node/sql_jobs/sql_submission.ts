@@ -58,15 +58,20 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The part after the `@` of the id of a unique job. */
 const UNIQUE_NAME = /@(s[0-9a-f]{27})$/;
 
-/** See runtime/store/postgres/sql/queue_one.sql and collect.sql. */
-const QUEUE_ONE_MARK = "queue-one needs 0.7.0";
-const COLLECT_MARK = "collect needs 0.9.0";
+/** See runtime/store/postgres/sql/cancel_after.sql. */
+const VERSION_MARKS = [
+  "queue-one needs 0.7.0",
+  "collect needs 0.9.0",
+  "sla.cancelAfter needs 0.10.0",
+];
 
 /** Never throws. */
 export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   const request = parseJson(row.request, JSON_DEPTH_MAX);
-  const { [QUEUE_ONE_MARK]: _, [COLLECT_MARK]: _mark, ...fields }: Fields =
-    request instanceof Problem ? {} : { ...request.value as Fields };
+  const asked = request instanceof Problem ? {} : { ...request.value as Fields };
+  const fields: Fields = Object.fromEntries(
+    Object.entries(asked).filter(([name]) => !VERSION_MARKS.includes(name)),
+  );
   const refused = (why: string) => refusal(row, { fields, why, ...context });
   const payload = parseJson(row.payload, JSON_DEPTH_MAX - 1, (text) => new JsonPart(text));
   if (payload instanceof Problem) return refused(reasonOf(payload, "payload"));

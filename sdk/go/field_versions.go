@@ -23,6 +23,7 @@ var fieldVersions = map[string][]int{
 	"maxPostponements":   {0, 8, 0},
 	"collect":            {0, 9, 0},
 	"collect.requireKey": {0, 10, 0},
+	"sla.cancelAfter":    {0, 10, 0},
 }
 
 var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?([\w.]+)$`)
@@ -50,6 +51,7 @@ func withUpgradeAdvice(err error) error {
 	if needed == nil {
 		return err
 	}
+	option = strings.Replace(option, "Sla.cancelAfter", "SLA.CancelAfter", 1)
 	place := "JobType.Defaults and Schedule.Options"
 	if strings.HasPrefix(option, "Collect") {
 		option, place = strings.Replace(option, ".requireKey", ".RequireKey", 1), "a JobType"

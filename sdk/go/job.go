@@ -102,6 +102,7 @@ type JobSLA struct {
 	StartWithin   Milliseconds `json:"startWithin"`
 	FinishWithin  Milliseconds `json:"finishWithin"`
 	SucceedWithin Milliseconds `json:"succeedWithin"`
+	CancelAfter   Milliseconds `json:"cancelAfter,omitempty"`
 }
 
 // JobRetention is the [Retention] of a [Job].

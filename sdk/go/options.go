@@ -69,6 +69,8 @@ type SLA struct {
 	StartWithin   time.Duration
 	FinishWithin  time.Duration // in any state
 	SucceedWithin time.Duration
+	// CancelAfter cancels the job if it has not ended by then, whatever it is doing.
+	CancelAfter time.Duration
 }
 
 // Retention says how long a job is kept after its end. Zero means the default.
@@ -147,6 +149,7 @@ func (o SubmitOptions) fields() object {
 		set(sla, "startWithin", millis(o.SLA.StartWithin))
 		set(sla, "finishWithin", millis(o.SLA.FinishWithin))
 		set(sla, "succeedWithin", millis(o.SLA.SucceedWithin))
+		set(sla, "cancelAfter", millis(o.SLA.CancelAfter))
 		fields["sla"] = sla
 	}
 	if o.Retention != nil {
@@ -192,6 +195,7 @@ func (o SubmitOptions) withDefaults(defaults SubmitOptions) SubmitOptions {
 			StartWithin:   cmp.Or(own.StartWithin, other.StartWithin),
 			FinishWithin:  cmp.Or(own.FinishWithin, other.FinishWithin),
 			SucceedWithin: cmp.Or(own.SucceedWithin, other.SucceedWithin),
+			CancelAfter:   cmp.Or(own.CancelAfter, other.CancelAfter),
 		}
 	}
 	if own, other := o.Retention, defaults.Retention; own != nil && other != nil {

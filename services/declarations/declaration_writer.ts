@@ -34,10 +34,10 @@ import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
-import type { VersionRefusal } from "../versions/version_gate.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
 import { watchForMixedCollect } from "./mixed_collect.ts";
-import { watchForIgnoredKeys } from "./required_keys.ts";
+import { watchForIgnoredOptions } from "./ignored_options.ts";
 
 /** The pause after a write that failed or had to wait, ms. */
 const RETRY_AFTER_MS = 1_000;
@@ -62,8 +62,8 @@ export interface DeclarationWriterDeps {
   readonly mayWrite: () => boolean;
   /** False while a node would take a version with job options for another one. */
   readonly mayStoreOptions: () => boolean;
-  /** Null while every node knows `collect.requireKey`. */
-  readonly refusalOfRequiredKey: () => VersionRefusal | null;
+  /** Null while every node knows that feature. */
+  readonly refusalOf: VersionGate["refusal"];
   /** True while there are no other nodes. */
   readonly isAlone: () => boolean;
 }
@@ -72,7 +72,7 @@ export interface DeclarationWriterDeps {
 export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
   readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
-  readonly #checkKeys: ReturnType<typeof watchForIgnoredKeys>;
+  readonly #checkOptions: ReturnType<typeof watchForIgnoredOptions>;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
   /** Since when something has been gone (monotonic, ms), in the last pass and in this one. */
@@ -85,7 +85,7 @@ export class DeclarationWriter {
   constructor(deps: DeclarationWriterDeps) {
     this.#deps = deps;
     this.#checkCollect = watchForMixedCollect(deps.log);
-    this.#checkKeys = watchForIgnoredKeys(deps.log);
+    this.#checkOptions = watchForIgnoredOptions(deps.log, deps.refusalOf);
   }
 
   get isBusy(): boolean {
@@ -125,7 +125,7 @@ export class DeclarationWriter {
     if (!mayWrite()) return this.#writeIn(RETRY_AFTER_MS);
     const live = [...declarations.live()];
     this.#checkCollect(live);
-    this.#checkKeys(declarations.requiringKeys(), this.#deps.refusalOfRequiredKey());
+    this.#checkOptions(declarations);
     this.#notes = new Map(live.map(ownerKey).map((key) => [key, this.#notes.get(key) ?? {}]));
     for (const one of live) {
       try {

@@ -31,7 +31,7 @@ import {
   type LiveDeclaration,
   liveDeclarations,
 } from "../../actors/declaration/live.ts";
-import { declaresRequireKey, type DefaultOptions } from "../../actors/job/default_options.ts";
+import type { DefaultOptions } from "../../actors/job/default_options.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { HandlerRetry } from "../../handler/define.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
@@ -123,10 +123,10 @@ export class Declarations {
     return owner && live.get(ownerKey({ ...owner, handler: name }))?.versions[0]?.handler.retry;
   }
 
-  /** The names of the handlers whose declaration in force has `collect.requireKey`. */
-  requiringKeys(): string[] {
+  /** The names of the handlers whose declaration in force has such options. */
+  handlersWith(has: (options: DefaultOptions | undefined) => boolean): string[] {
     return [...this.#current().byHandler]
-      .filter(([, all]) => all.some(({ options }) => declaresRequireKey(options)))
+      .filter(([, all]) => all.some(({ options }) => has(options)))
       .map(([name]) => name);
   }
 

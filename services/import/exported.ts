@@ -175,12 +175,22 @@ function expiryOf({ runAt, expires, expiresAt }: Document): unknown {
   return typeof expires === "number" && expires >= leftMs ? `${expires}ms` : expiresAt;
 }
 
+/** The fields of the option `sla`, and those in which a job shows their moments. */
+const SLA_MOMENTS = {
+  startWithin: "startBy",
+  finishWithin: "finishBy",
+  succeedWithin: "succeedBy",
+  cancelAfter: "cancelAt",
+};
+
 /** The option `sla`, with no deadline before the original's. Nodes before 0.10.0 show only the moments. */
 function spansOf(sla: Document, fromMs: number): Document {
-  return Object.fromEntries(["start", "finish", "succeed"].flatMap((what) => {
-    const moment = sla[`${what}By`];
-    if (typeof moment !== "string") return [];
-    const ms = Math.max(Number(sla[`${what}Within`] ?? 0), Date.parse(moment) - fromMs);
-    return [[`${what}Within`, `${ms}ms`]];
-  }));
+  return Object.fromEntries(
+    Object.entries(SLA_MOMENTS).flatMap(([span, name]) => {
+      const moment = sla[name];
+      if (typeof moment !== "string" && sla[span] === undefined) return [];
+      const leftMs = Date.parse(String(moment)) - fromMs || 0;
+      return [[span, `${Math.max(Number(sla[span] ?? 0), leftMs)}ms`]];
+    }),
+  );
 }

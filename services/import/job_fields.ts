@@ -23,6 +23,7 @@ export const JOB_FIELDS = {
   "sla.startWithin": "text",
   "sla.finishWithin": "text",
   "sla.succeedWithin": "text",
+  "sla.cancelAfter": "text",
   "delivery": "text",
   "tags": "list",
   "retention": "json",
@@ -161,6 +162,13 @@ export const JOB_FIELD_OPTIONS = {
     takes: "10m",
     what: "alert if the job has not succeeded this long after it is due",
     field: "sla.succeedWithin",
+    form: "text",
+  },
+  "cancel-after": {
+    type: "string",
+    takes: "10m",
+    what: "cancel the job if it has not ended this long after it is due",
+    field: "sla.cancelAfter",
     form: "text",
   },
   "delivery": {

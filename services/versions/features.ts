@@ -21,7 +21,7 @@ import { FLOW_OUTBOX } from "../../actors/flow/upfront/news.ts";
 import { type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
 import { decodeJob, JOB_KIND, label, levelOfLane } from "../../actors/job/codec.ts";
 import { isOpen } from "../../actors/job/collect/list.ts";
-import { declaresRequireKey } from "../../actors/job/default_options.ts";
+import { declaresCancelAfter, declaresRequireKey } from "../../actors/job/default_options.ts";
 import { keepsPlace } from "../../actors/job/kept_place.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -403,6 +403,24 @@ const TABLE = {
       [DECLARATION_KIND]: (snapshot) => declaresRequireKey(decodeDeclaration(snapshot).options),
     },
   },
+  "cancel-after": {
+    since: "0.10.0",
+    title: "sla.cancelAfter",
+    job: hasCancelAfter,
+    stored: {
+      [FLOW_KIND]: storedJobsWith(hasCancelAfter)[FLOW_KIND]!,
+      // Earlier versions give its jobs no such deadline.
+      [DECLARATION_KIND]: (snapshot) => declaresCancelAfter(decodeDeclaration(snapshot).options),
+    },
+  },
+  "cancel-alert": {
+    since: "0.10.0",
+    title: "an alert rule for sla.cancel",
+    stored: {
+      [SETTINGS_KIND]: (snapshot) =>
+        decodeSettings(snapshot).rules.some(({ on }) => on.includes("sla.cancel")),
+    },
+  },
   "metadata": {
     since: "0.5.0",
     title: "a job's metadata",
@@ -490,6 +508,10 @@ function usesMaxFailures({ head, index }: Snapshot): boolean {
   if (index.labels.includes(label.state("completed"))) return false;
   const { open = [], hasSkippedItems }: Partial<JobWaits> = JSON.parse(head).y ?? {};
   return hasSkippedItems ?? open.some(({ fanOut }) => fanOut?.maxFailures !== undefined);
+}
+
+function hasCancelAfter({ sla }: Partial<JobSpec>): boolean {
+  return sla?.cancelAfterMs !== undefined;
 }
 
 /** Finds such jobs among those that may still run, and those that flows and schedules will create. */

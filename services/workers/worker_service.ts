@@ -2,7 +2,7 @@
  * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
  * @module
  */
-import { declaresRequireKey } from "../../actors/job/default_options.ts";
+import { declaresCancelAfter, declaresRequireKey } from "../../actors/job/default_options.ts";
 import { groupBy } from "../../runtime/group_by.ts";
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
@@ -440,6 +440,7 @@ function kindsOf({ recent }: Pick<WorkerLoad, "recent">): readonly KindCounts[] 
 
 /** An older node would hand a list over without `isList`, and a handler that collects would take it for one item. */
 function newestFeatureOf({ handlers, fallback }: WorkerInfo): FeatureName {
+  if (handlers.some(({ options }) => declaresCancelAfter(options))) return "cancel-after";
   if (handlers.some(({ options }) => declaresRequireKey(options))) return "require-key";
   if (handlers.some(({ options }) => options?.collect !== undefined)) return "worker-collect";
   return fallback ? "worker-fallback" : "workers";

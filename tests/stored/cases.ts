@@ -153,7 +153,12 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       body: object({ name, queue: name, runAt: instant }, {
         ...JOB_OPTIONS,
         expires: fc.oneof(duration, instant),
-        sla: object({}, { startWithin: duration, finishWithin: duration, succeedWithin: duration }),
+        sla: object({}, {
+          startWithin: duration,
+          finishWithin: duration,
+          succeedWithin: duration,
+          cancelAfter: is("1h"),
+        }),
       }),
       same: JOB_FIELDS,
     },

@@ -45,7 +45,7 @@ const SENT: Json = {
   },
   timeout: 61_000,
   expires: 62_000,
-  sla: { startWithin: 63_000, finishWithin: 64_000, succeedWithin: 65_000 },
+  sla: { startWithin: 63_000, finishWithin: 64_000, succeedWithin: 65_000, cancelAfter: 66_000 },
   delivery: "at-most-once",
   tags: ["a"],
   retention: { completed: 400_000_000, failed: 500_000_000 },
@@ -100,12 +100,15 @@ Deno.test("after an early run, a duplicate has the durations, and an import the 
   await to.pass(600_000);
   await to.ask("POST /job", jobRequestOf({ ...job }));
   await to.pass(1_000);
-  const moments = ({ state, expiresAt, sla: { startBy, finishBy, succeedBy } }: api.Job) => [
+  const moments = (
+    { state, expiresAt, sla: { startBy, finishBy, succeedBy, cancelAt } }: api.Job,
+  ) => [
     state,
     expiresAt,
     startBy,
     finishBy,
     succeedBy,
+    cancelAt,
   ];
   assert.deepEqual(moments(await to.ask<api.Job>("GET /job/original")), moments(job));
 });

@@ -48,6 +48,7 @@ export const RECHECKS: Readonly<Record<AlertKind, Recheck | null>> = {
   "job.failed": null,
   "sla.start": jobStarted,
   "sla.finish": null,
+  "sla.cancel": null,
   "schedule.missed": scheduleSucceeded,
   "schedule.paused": scheduleResumed,
   "schedule.failing": scheduleSucceeded,

@@ -61,7 +61,12 @@ export interface IncidentContext {
 }
 
 /** These report a recovery only for a job that was affected. Schedules and nodes also report that all is well. */
-const ABOUT_JOBS: ReadonlySet<AlertKind> = new Set(["job.failed", "sla.start", "sla.finish"]);
+const ABOUT_JOBS: ReadonlySet<AlertKind> = new Set([
+  "job.failed",
+  "sla.start",
+  "sla.finish",
+  "sla.cancel",
+]);
 
 const NOT_NOTIFIED: ChannelState = { told: null, episode: 0, count: 0, atMs: 0, job: null };
 

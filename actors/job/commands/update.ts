@@ -14,6 +14,7 @@ import { isBlockedBy } from "../blockers.ts";
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { whyNotReplaced } from "../collect/list.ts";
 import { changedPolicy, inheritedValues } from "../retry_policy.ts";
+import { cancelAtMs } from "../deadlines/cancel_time.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";
@@ -46,6 +47,14 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   if (isUntouched(job) && expiresMs !== null && expiresMs <= spec.runAtMs) {
     const moment = new Date(expiresMs).toISOString();
     return refused(job, `the job expires at ${moment}, so it would never run: change expires too`);
+  }
+  const cancelMs = isUntouched(job) ? null : cancelAtMs(job);
+  if (cancelMs !== null && (changes.runAtMs ?? 0) > cancelMs) {
+    return refused(
+      job,
+      `its sla.cancelAfter cancels the job at ${new Date(cancelMs).toISOString()}, so it would ` +
+        "never run again: choose an earlier time, or cancel it and retry it later",
+    );
   }
   const next = { ...job, spec };
   const { runAtMs = job.runAtMs } = changes;

@@ -31,7 +31,7 @@ export function deadlinesOf({ sla, runAtMs }: Pick<JobSpec, "sla" | "runAtMs">):
 /** Tells whether `spec` has any service level. */
 export function hasSla({ sla }: Pick<JobSpec, "sla">): boolean {
   return sla.startWithinMs !== null || sla.finishWithinMs !== null ||
-    sla.succeedWithinMs !== undefined;
+    sla.succeedWithinMs !== undefined || sla.cancelAfterMs !== undefined;
 }
 
 /** `job` with every miss up to `nowMs` in `breached`; the same object when there is no new one. */

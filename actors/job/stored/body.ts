@@ -21,7 +21,7 @@ const WHAT = "job body";
  * n name · q queue · p priority · r first run after creation, ms · y retry · t time-out ms ·
  * s start within ms · z finish within ms · o at most once · g tags · k retention [completed, failed] ms ·
  * c concurrency key · x trace id · f fingerprint · e schedule · d first run after its nominal time, ms ·
- * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms ·
+ * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms · D cancel after ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines, bytes].
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
@@ -30,7 +30,7 @@ const WHAT = "job body";
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
  * q it keeps its place · M the options in which its items have differed · T the tags of its later items.
  */
-const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLO_");
+const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLOD_");
 /**
  * a attempts · b base ms · f factor · m max ms · j jitter · x fixed · o on · n not on · h not the job's own.
  * An empty one is the default, as the job's own.
@@ -62,6 +62,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   if (spec.flowId !== undefined) options.l = spec.flowId;
   if (spec.parents !== undefined) options.a = spec.parents;
   if (sla.succeedWithinMs !== undefined) options.v = sla.succeedWithinMs;
+  if (sla.cancelAfterMs !== undefined) options.D = sla.cancelAfterMs;
   if (spec.parentSpanId !== undefined) options.i = spec.parentSpanId;
   if (spec.expiry !== undefined) Object.assign(options, encodeExpiry(spec.expiry));
   if (spec.submittedBy !== undefined) options.b = spec.submittedBy;
@@ -252,11 +253,13 @@ function isEmpty(value: unknown): boolean {
 
 function decodeSla(fields: Fields): JobSpec["sla"] {
   const succeedWithinMs = fields.number("v", undefined);
+  const cancelAfterMs = fields.number("D", undefined);
   const startWithinMs = fields.number("s", null);
   const finishWithinMs = fields.number("z", null);
-  return succeedWithinMs === undefined
+  const sla = succeedWithinMs === undefined
     ? { startWithinMs, finishWithinMs }
     : { startWithinMs, finishWithinMs, succeedWithinMs };
+  return cancelAfterMs === undefined ? sla : { ...sla, cancelAfterMs };
 }
 
 function decodeLimits(fields: Fields): JobLimits | undefined {

@@ -59,7 +59,8 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
- * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts].
+ * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
+ * D from when its sla.cancelAfter counts.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -102,6 +103,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (attempts.some(workerOf)) notes.w = attempts.map(workerOf);
   if (job.lastJoin !== undefined) notes.j = job.lastJoin;
   if (job.afterParentsMs !== undefined) notes.P = job.afterParentsMs;
+  if (job.cancelFromMs !== undefined) notes.D = job.cancelFromMs;
   if (job.followers !== undefined) notes.F = job.followers;
   if (job.checkpointNote !== undefined) notes.k = job.checkpointNote;
   if (suspicion) notes.l = suspicion.level;
@@ -204,6 +206,7 @@ export function decodeHead(
       : createdAtMs + annotations.number("g", 0);
   }
   if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
+  if (annotations.raw("D") !== undefined) job.cancelFromMs = annotations.number("D", 0);
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);

@@ -15,6 +15,7 @@ import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { isBlockedBy } from "../blockers.ts";
+import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
@@ -189,9 +190,9 @@ export function keysAfterDeletionOf(
   return incarnation === undefined ? {} : { incarnation };
 }
 
-/** A cancelled job that never started may have expired. Otherwise its error is that of an earlier attempt. */
-export function expiryOf({ startedAtMs, error }: JobState): ErrorReport | null {
-  return startedAtMs === null ? error : null;
+/** The error of a job that its expiry or its deadline has cancelled. That of another cancelled job is from an earlier attempt. */
+export function expiryOf(job: JobState): ErrorReport | null {
+  return job.startedAtMs === null || isCancelledByDeadline(job) ? job.error : null;
 }
 
 export function cancelledError(jobId: string, how = "cancelled"): ErrorReport {

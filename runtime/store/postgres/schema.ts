@@ -12,6 +12,7 @@ import { Fault } from "../../fault.ts";
 import { MIGRATION_MS } from "./limits.ts";
 import type { Link } from "./link/link.ts";
 import type { Server, ServerFacts } from "./link/server.ts";
+import CANCEL_AFTER from "./sql/cancel_after.sql" with { type: "text" };
 import COLLECT from "./sql/collect.sql" with { type: "text" };
 import CONTACTS from "./sql/contacts.sql" with { type: "text" };
 import CREATE from "./sql/create.sql" with { type: "text" };
@@ -62,6 +63,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [KEYED, LOAD_SMALL], isRequired: false },
   { parts: [POSTPONEMENTS, TAKEN_ROWS], isRequired: false },
   { parts: [COLLECT], isRequired: false },
+  { parts: [CANCEL_AFTER], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

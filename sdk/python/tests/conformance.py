@@ -424,7 +424,7 @@ async def work(settings: dict[str, Any]) -> None:
             queue=queue,
             priority=7,
             expires="1h",
-            sla={"finish_within": "2h"},
+            sla={"finish_within": "2h", "cancel_after": "3h"},
             delivery="at-most-once",
             tags=["declared"],
             retention={"failed": "5d"},

@@ -103,3 +103,15 @@ def test_max_failures_fails_its_handler(items: list[None]) -> None:
 def test_a_misspelled_option_is_still_a_mistake() -> None:
     with TestNode() as node, pytest.raises(orrery.RefusedError, match="no such option"):
         node.client.request("POST", "/job", {"name": "idle", "priorty": 1})
+
+
+def test_cancel_after_is_refused() -> None:
+    with TestNode() as node, pytest.raises(NotImplementedError, match="cancel_after in sla"):
+        node.client.submit(idle, None, sla={"cancel_after": "1h"})
+
+    @orrery.handler(sla={"cancel_after": "1h"})
+    def limited(_ctx: orrery.Context, _: None) -> None:
+        pass
+
+    with pytest.raises(NotImplementedError, match="cancel_after in sla"), TestNode() as node:
+        node.client.submit(limited, None).result()

@@ -2163,6 +2163,8 @@ export interface components {
                 readonly startBy: string | null;
                 readonly finishBy: string | null;
                 readonly succeedBy: string | null;
+                /** @description When its `cancelAfter` runs out. Null while it waits for its parents in a flow. */
+                readonly cancelAt?: string | null;
                 readonly breached: readonly ("start" | "finish" | "success")[];
                 /**
                  * Format: int64
@@ -2179,6 +2181,11 @@ export interface components {
                  * @description Milliseconds.
                  */
                 readonly succeedWithin?: number;
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly cancelAfter?: number;
             };
             readonly tags: readonly string[];
             /** @description Its `unique.key`. Null also for jobs that were submitted before 0.6.0. */
@@ -2559,6 +2566,11 @@ export interface components {
                  * @description Milliseconds.
                  */
                 readonly succeedWithin?: number;
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly cancelAfter?: number;
             };
         };
         readonly JobRequest: {
@@ -2578,7 +2590,7 @@ export interface components {
             readonly timeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
             readonly sla?: {
                 /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
@@ -2586,6 +2598,8 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                readonly cancelAfter?: number | string;
             };
             /**
              * @description Whether to run the job again if an attempt is lost in a crash.
@@ -3691,7 +3705,7 @@ export interface components {
             readonly timeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
             readonly sla?: {
                 /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
@@ -3699,6 +3713,8 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                readonly cancelAfter?: number | string;
             };
             /**
              * @description Whether to run the job again if an attempt is lost in a crash.
@@ -4051,7 +4067,7 @@ export interface components {
             readonly timeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
-            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
+            /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
             readonly sla?: {
                 /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly startWithin?: number | string;
@@ -4059,6 +4075,8 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                readonly cancelAfter?: number | string;
             };
             /**
              * @description Whether to run the job again if an attempt is lost in a crash.
@@ -4235,7 +4253,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "file" | "api";
-            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
+            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "sla.cancel" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
             readonly match: {
                 readonly [key: string]: readonly string[];
             };
@@ -4285,7 +4303,7 @@ export interface components {
             /** @description The rule's name, by default built from `on` and `channels`. Changing it starts new incidents. */
             readonly name?: string;
             /** @description The events that trigger the rule. */
-            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
+            readonly on: readonly ("job.failed" | "sla.start" | "sla.finish" | "sla.cancel" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog")[];
             /**
              * @description Only for events that match all the labels given here: `queue`, `name`, `schedule`, `node`, `webhook`, `connection` or `tag`. Each is a pattern with `*`, or a list of which one pattern must match.
              * @default {}
@@ -4401,7 +4419,7 @@ export interface components {
             /** @enum {string} */
             readonly status: "firing" | "resolved";
             /** @enum {string} */
-            readonly kind: "job.failed" | "sla.start" | "sla.finish" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog";
+            readonly kind: "job.failed" | "sla.start" | "sla.finish" | "sla.cancel" | "schedule.missed" | "schedule.paused" | "schedule.failing" | "schedule.blocked" | "schedule.undeclared" | "queue.backlog" | "failure-rate" | "node.lost" | "shard.quarantined" | "webhook.paused" | "store.down" | "connection.down" | "source.backlog";
             /** @enum {string} */
             readonly severity: "critical" | "error" | "warning";
             readonly rule: string;
@@ -4458,6 +4476,7 @@ export interface components {
                 readonly "job.failed"?: number;
                 readonly "sla.start"?: number;
                 readonly "sla.finish"?: number;
+                readonly "sla.cancel"?: number;
                 readonly "schedule.missed"?: number;
                 readonly "schedule.paused"?: number;
                 readonly "schedule.failing"?: number;
@@ -5114,7 +5133,7 @@ export interface components {
                 readonly timeout?: number | string;
                 /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
                 readonly expires?: number | string;
-                /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. */
+                /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
                 readonly sla?: {
                     /** @description Alert if the job has not started this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                     readonly startWithin?: number | string;
@@ -5122,6 +5141,8 @@ export interface components {
                     readonly finishWithin?: number | string;
                     /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                     readonly succeedWithin?: number | string;
+                    /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    readonly cancelAfter?: number | string;
                 };
                 /**
                  * @description Whether to run the job again if an attempt is lost in a crash.

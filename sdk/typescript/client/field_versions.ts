@@ -32,9 +32,13 @@ const FIELD_VERSIONS: Readonly<Record<string, string>> = {
   maxPostponements: "0.8.0",
   collect: "0.9.0",
   "collect.requireKey": "0.10.0",
+  "sla.cancelAfter": "0.10.0",
   ids: "0.9.0",
   asOf: "0.9.0",
-} satisfies Record<DeclaredOption | "collect.requireKey" | "fallback" | "ids" | "asOf", string>;
+} satisfies Record<
+  DeclaredOption | "collect.requireKey" | "sla.cancelAfter" | "fallback" | "ids" | "asOf",
+  string
+>;
 
 /** The places of these fields: in a count's query, or in a worker, one of its handlers or that handler's schedule. */
 const FIELD_PATH = /^(?:worker\.(?:handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?)?)?([\w.]+)$/;

@@ -78,11 +78,17 @@ export function drawCase(seed: number): Case {
       { length: commands.length + 1 },
       (_, at) => places.includes(at) ? random.pick(FAULTS) : undefined,
     ),
-    job: Object.assign({}, ...some(OPTIONS)),
+    job: withCancelAfter(Object.assign({}, ...some(OPTIONS)), random.fork("cancelAfter")),
     async rest(ctx, payload) {
       for (const call of calls) await call(ctx, payload);
     },
   };
+}
+
+/** In some cases, the subject has a deadline that passes among the commands, or while its reasons are lifted. */
+function withCancelAfter(job: Json, random: Random): Json {
+  if (random.chance(0.75)) return job;
+  return { ...job, sla: { ...job["sla"] as Json, cancelAfter: random.pick(["3m", "40m", "2d"]) } };
 }
 
 /** In some cases, items for lists of the subject's key come between the commands. */

@@ -28,6 +28,8 @@ export class Promises {
   /** The jobs' places in their ordered keys. Those of one interval are equal. */
   readonly #places = new Map<string, { readonly key: string; readonly place: number }>();
   #intervals = 0;
+  /** When the last check ended, ms. */
+  #readAtMs = 0;
   #pausesBefore = new Map<string, number>();
 
   constructor(private readonly scene: Scene) {}
@@ -55,6 +57,7 @@ export class Promises {
       !subject.upfront?.waiting;
     scene.check(!isFree || !scene.hasParent, "parents", "subject no longer waits for its parent");
     this.#pausesBefore = new Map(scene.pauses);
+    this.#readAtMs = scene.site.nowMs;
     return interval;
   }
 
@@ -160,6 +163,27 @@ export class Promises {
     }
   }
 
+  #checkCancelAfter(job: Job, old: Job | undefined): void {
+    const { scene } = this;
+    const { cancelAfter = Infinity, cancelAt } = job.sla ?? {};
+    const atMs = Date.parse(cancelAt ?? "") || Infinity;
+    const check = (holds: boolean, what: string) =>
+      scene.check(holds, "deadline", `${job.id} ${what}`);
+    if (job["finishedAt"] === null) {
+      check(atMs > scene.site.nowMs - SETTLE_MS, "has outlived its cancelAfter");
+      const hasNoTime = cancelAfter < Infinity && atMs === Infinity;
+      check(
+        !hasNoTime || job.waiting?.reason === "flow-parents",
+        "has no time for its cancelAfter",
+      );
+      const isRetried = old !== undefined && !isOpen(old);
+      check(!isRetried || atMs >= this.#readAtMs + cancelAfter, "has not got its time again");
+    } else if (isOpen(old) && job.state === "cancelled" && job["cancelledBy"] === "(deadline)") {
+      check(Date.parse(String(job["finishedAt"])) > atMs, "was cancelled before its time");
+      check(job.error?.name === "JobDeadlineExceeded", "doesn't name its deadline");
+    }
+  }
+
   #checkJob(job: Job, old: Job | undefined, may: readonly Licence[]): void {
     const { id, state, error } = job;
     if (job.upfront?.waiting && job.startedAt === null) {
@@ -174,6 +198,7 @@ export class Promises {
         Date.parse(job.runAt ?? "") > this.scene.site.nowMs - SETTLE_MS;
       this.scene.check(isExplained, "unexplained", `${id} waits, and doesn't say why`);
     }
+    this.#checkCancelAfter(job, old);
     if (state === old?.state) return;
     if (state === "completed") {
       this.scene.check(
@@ -187,7 +212,7 @@ export class Promises {
         "expired",
         `${id} expired while it waited for its parent`,
       );
-    } else if (state === "cancelled") {
+    } else if (state === "cancelled" && job["cancelledBy"] !== "(deadline)") {
       // A callback that is to run again gives way to that of its flow's next run.
       const isReplaced = id.includes("/~callback") &&
         (may.includes("repeat") || old?.waiting?.reason === "flow-parents");

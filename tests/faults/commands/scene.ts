@@ -28,7 +28,11 @@ export interface Job extends Json {
   readonly upfront: { readonly waiting: boolean } | null;
   readonly waiting: { readonly reason: string } | null;
   readonly waitingFor: readonly { readonly kind: string }[];
-  readonly sla: { readonly breached: readonly string[] } | null;
+  readonly sla: {
+    readonly breached: readonly string[];
+    readonly cancelAfter?: number;
+    readonly cancelAt?: string | null;
+  } | null;
 }
 
 /** A call of a handler. */

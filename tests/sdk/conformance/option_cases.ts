@@ -37,7 +37,7 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       queue: scene.queue,
       priority: 8,
       expires: HOUR_MS,
-      sla: { finishWithin: 2 * HOUR_MS },
+      sla: { finishWithin: 2 * HOUR_MS, cancelAfter: 3 * HOUR_MS },
       delivery: "at-most-once",
       tags: ["declared"],
       concurrencyKey: "acme",

@@ -90,7 +90,7 @@ func runWorker(client *orrery.Client, s settings) error {
 		handlers = append(handlers, scriptJob{
 			Name: s.Prefix + "options", Queue: queue,
 			Defaults: &orrery.SubmitOptions{
-				Priority: 7, Expires: time.Hour, SLA: &orrery.SLA{FinishWithin: 2 * time.Hour}, AtMostOnce: true,
+				Priority: 7, Expires: time.Hour, SLA: &orrery.SLA{FinishWithin: 2 * time.Hour, CancelAfter: 3 * time.Hour}, AtMostOnce: true,
 				Tags: []string{"declared"}, Retention: &orrery.Retention{Failed: 5 * 24 * time.Hour},
 				ConcurrencyKey: "acme", Metadata: map[string]string{"origin": "handler"},
 			},

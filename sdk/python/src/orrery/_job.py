@@ -14,7 +14,7 @@ _OPTIONS = (
     *("queue", "priority", "keepPlace", "retry", "timeout", "expires", "sla", "delivery", "tags"),
     *("retention", "concurrencyKey", "metadata", "maxPostponements", "collect"),
 )
-_DEADLINES = ("startWithin", "finishWithin", "succeedWithin")
+_DEADLINES = ("startWithin", "finishWithin", "succeedWithin", "cancelAfter")
 _DURATIONS = ("timeout", "expires", "base", "max", "completed", "failed", *_DEADLINES)
 
 

@@ -357,7 +357,7 @@ async function work(settings: Settings): Promise<void> {
       queue,
       priority: 7,
       expires: "1h",
-      sla: { finishWithin: "2h" },
+      sla: { finishWithin: "2h", cancelAfter: "3h" },
       delivery: "at-most-once",
       tags: ["declared"],
       retention: { failed: "5d" },

@@ -95,6 +95,8 @@ class Sla(TypedDict, total=False):
     start_within: Duration
     finish_within: Duration
     succeed_within: Duration
+    cancel_after: Duration
+    """Cancels the job if it has not ended this long after it is due, whatever it is doing."""
 
 
 class Retention(TypedDict, total=False):

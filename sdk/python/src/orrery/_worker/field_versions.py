@@ -17,6 +17,7 @@ FIELD_VERSIONS: Final = {
     "maxPostponements": (0, 8, 0),
     "collect": (0, 9, 0),
     "collect.requireKey": (0, 10, 0),
+    "sla.cancelAfter": (0, 10, 0),
 }
 
 

@@ -1,0 +1,74 @@
+/**
+ * CancelAfter: cancels a job that has not ended in time.
+ *
+ * Intuition: the job's deadline actor wakes it without a slot (actors/deadline), and it is then cancelled as by a user.
+ * That message is only a reason to look: it may be for an earlier time of the job, or come from a clock that is ahead.
+ *
+ * Invariants: job.CA1. A job is cancelled for this only when the clock of its own node is past its present time
+ * (cancel_time.ts). job.CA2. No attempt is ordered for after that time. job.CA3. An unfinished job that has such a time,
+ * and is not being cancelled, has a deadline actor that will tell it so.
+ * @module
+ */
+import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
+import { cancel } from "../commands/commands.ts";
+import type { JobState } from "../state.ts";
+import { DONE, type JobChange, type JobStep, unchanged, withInserts, withState } from "../step.ts";
+import { NEVER_MS } from "../waits/state.ts";
+import { BY_DEADLINE, cancelAtMs } from "./cancel_time.ts";
+import { expire, isExpired } from "./expiry.ts";
+
+/** The error of a job that has not ended in time. */
+export const DEADLINE_ERROR_NAME = "JobDeadlineExceeded";
+
+/** Tells whether the job has to be cancelled if it is still as it is at `atMs`. */
+export function isPastCancelTime(job: JobState, atMs: number): boolean {
+  return atMs > (cancelAtMs(job) ?? Infinity) && job.finishedAtMs === null &&
+    !job.running?.cancelling;
+}
+
+/** Cancels a job that is past its time. A running one has the error already while its attempt is being stopped. */
+export function cancelLate(job: JobState, context: ReducerContext): JobStep {
+  const atMs = cancelAtMs(job)!;
+  if (isExpired(job, atMs)) return expire(job, context.nowMs);
+  const error = {
+    name: DEADLINE_ERROR_NAME,
+    message: `the job ${context.id} was cancelled, because its sla.cancelAfter of ` +
+      `${job.spec.sla.cancelAfterMs! / 1_000} s ran out at ${new Date(atMs).toISOString()}`,
+  };
+  const step = cancel(job, context);
+  return { ...withState(step, { ...step.state, error, cancelledBy: BY_DEADLINE }), reply: DONE };
+}
+
+/** `step`, for a job that was told of its time before its own clock has passed it: it is told again (job.CA1, job.CA3). */
+export function withReminder(step: JobStep, context: ReducerContext): JobStep {
+  const job = step.state;
+  if (job.finishedAtMs !== null) return step;
+  // Only another state object is committed (job.J2).
+  const committed = step.effects.length === 0 ? unchanged({ ...job }) : step;
+  return withInserts(committed, [draftOfMoment(job.spec, cancelAtMs(job)!, context)]);
+}
+
+/** Lets the time count anew for a job that runs again, and arranges for any new time to be told (job.CA3). */
+export function keepCancelTime(step: JobStep, { before, message, context }: JobChange): JobStep {
+  const { spec, finishedAtMs } = step.state;
+  if (spec.sla.cancelAfterMs === undefined || finishedAtMs !== null) return step;
+  const isAgain = before.finishedAtMs !== null || message.kind === "rerun";
+  const countsAnew = isAgain || before.cancelFromMs === NEVER_MS;
+  if (!countsAnew && spec.runAtMs === before.spec.runAtMs && spec.sla === before.spec.sla) {
+    const hasBegunToCount = cancelAtMs(before) === null && cancelAtMs(step.state) !== null;
+    if (!hasBegunToCount) return step;
+  }
+  const { cancelFromMs: _, cancelledBy, ...rest } = step.state;
+  const job: JobState = {
+    ...rest,
+    ...(countsAnew && rest.runAtMs !== spec.runAtMs && { cancelFromMs: rest.runAtMs }),
+    // Otherwise a later cancellation could pass for one by the deadline.
+    ...(cancelledBy !== undefined && cancelledBy !== BY_DEADLINE && { cancelledBy }),
+  };
+  const atMs = cancelAtMs(job);
+  const isTold = job.cancelFromMs === undefined &&
+    step.carries?.inserts?.some(({ id }) => isDeadlineId(id));
+  const timed = withState(step, job);
+  return atMs === null || isTold ? timed : withInserts(timed, [draftOfMoment(spec, atMs, context)]);
+}

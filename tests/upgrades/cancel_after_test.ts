@@ -1,0 +1,93 @@
+/** `sla.cancelAfter` beside a node of 0.9.0, and once that is upgraded. */
+import assert from "node:assert/strict";
+import { examine } from "../../node/doctor/examine.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
+import { hasRedis } from "../../tools/redis.ts";
+import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
+import { eventually } from "../support/eventually.ts";
+import { startsRelease } from "../support/live_releases.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
+import { Workspace } from "../support/workspace.ts";
+
+const sla = { cancelAfter: "1h" };
+const NEEDS = /cancelAfter.*0\.10\.0/;
+const LIMITED = `export default { name: "limited", sla: { cancelAfter: "1h" },
+  schedule: { cron: "0 3 1 1 *" }, run() {} };`;
+
+Deno.test("cancelAfter beside 0.9.0", {
+  ignore: !await startsRelease("0.9.0") || !await hasRedis(),
+}, async (test) => {
+  let source: string | undefined = await folderOfRelease("0.9.0");
+  await using folder = await Workspace.create();
+  await folder.writeHandler("limited", LIMITED);
+  await using rig = await ClusterRig.start(["old"], {
+    sourceOf: (name) => name === "old" ? source : undefined,
+  });
+  const old = rig.nodes[0] as RigNode;
+
+  await test.step("a worker that uses it at the older node learns the version", async () => {
+    const once = { retry: { attempts: 1 } };
+    const handlers = [
+      defineJob({ name: "calls", ...once, run: (ctx) => ctx.call("echo", 1, { sla }) }),
+      defineJob({ name: "submits", ...once, run: (ctx) => ctx.submit("echo", 1, { sla }) }),
+    ];
+    const worker = createWorker({ url: old.process.url, handlers });
+    await using _ = { [Symbol.asyncDispose]: () => worker.stop() };
+    await worker.start();
+    for (const { name } of handlers) {
+      const { id } = await old.client.submit({ name });
+      assert.match(JSON.stringify((await old.client.reach(id, "failed")).error), NEEDS);
+    }
+  });
+
+  const newer = await rig.add("new", { args: ["--handlers", folder.path("handlers")] });
+  await rig.untilBalanced();
+
+  await test.step("jobs, schedules, flows, alert rules and workers are refused", async () => {
+    const job = { name: "echo", sla };
+    const requests: [string, object][] = [
+      ["POST /job", job],
+      ["POST /job", { name: "limited" }],
+      ["PUT /schedule/s", { every: "1h", job }],
+      ["POST /flow", { jobs: [{ key: "a", job }] }],
+      ["PUT /alerts/rules/late", { on: ["sla.cancel"], channels: ["ops"] }],
+    ];
+    const channel = { type: "webhook", url: `${newer.process.url}/none`, allowPrivate: true };
+    await newer.client.send("PUT /alerts/channels/ops", channel);
+    for (const request of requests) {
+      const { body } = await newer.client.send(...request);
+      assert.match(JSON.stringify(body), /sla\.cancel(After)? needs version 0\.10\.0/);
+    }
+    const declaration = { worker: { id: "w", handlers: [{ name: "w", sla }] } };
+    assert.match(JSON.stringify((await newer.client.send("POST /work", declaration)).body), NEEDS);
+    const handlers = [defineJob({ name: "w", sla, run() {} })];
+    await assert.rejects(createWorker({ url: old.process.url, handlers }).start(), NEEDS);
+  });
+
+  await test.step("a node's handler that declares it is announced", async () => {
+    await eventually(
+      () => newer.process.lines.find(({ event }) => event === "declaration.deadline-ignored"),
+      { what: "the warning" },
+    );
+    assert.equal((await old.client.post({ name: "limited" })).status, 202);
+  });
+
+  await test.step("after the upgrade it works, and the doctor knows it", async () => {
+    await old.process.end();
+    source = undefined;
+    await rig.restart(old);
+    await rig.untilBalanced();
+    const client = createClient({ url: newer.process.url });
+    const late = await client.submit("nobody", null, { sla: { cancelAfter: "100ms" } });
+    assert.equal((await late.ended()).error?.name, "JobDeadlineExceeded");
+    await eventually(async () => {
+      const schedule = await client.schedules.get("limited").catch(() => undefined);
+      return schedule?.job?.sla.cancelAfter;
+    }, { what: "the declared schedule with its deadline" });
+    const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
+    const sources = { args, env: {}, readFile: () => undefined };
+    const findings = await Array.fromAsync(examine(sources, { rollback: "0.9.0" }));
+    assert.match(JSON.stringify(findings), /sla\.cancelAfter/);
+  });
+});
