@@ -59,3 +59,12 @@ func withUpgradeAdvice(err error) error {
 	return fmt.Errorf("%w; in %s, %s needs nodes of %d.%d.%d or later",
 		err, place, option, needed[0], needed[1], needed[2])
 }
+
+// withVersionAdvice adds the version that is needed to the verdict of a node that doesn't know
+// SLA.CancelAfter in the options of a child or of a submission.
+func withVersionAdvice(v verdict) verdict {
+	if strings.Contains(v.Message, "sla.cancelAfter: unknown field") {
+		v.Message += ". It needs version 0.10.0 on all nodes"
+	}
+	return v
+}

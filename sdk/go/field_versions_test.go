@@ -14,3 +14,12 @@ func TestAdviceNamesTheNewestVersionThatAnOptionNeeds(t *testing.T) {
 	contains(t, err.Error(), "MaxPostponements needs nodes of 0.8.0 or later")
 	equal(t, errors.Is(err, refusal), true)
 }
+
+func TestAnOlderNodesRefusalOfCancelAfterNamesTheVersion(t *testing.T) {
+	field := FieldError{Path: "worker.handlers[0].sla.cancelAfter", Message: "unknown field"}
+	declared := withUpgradeAdvice(&RefusedError{Status: 400, Fields: []FieldError{field}}).Error()
+	used := withVersionAdvice(verdict{Message: "sla.cancelAfter: unknown field"}).Message
+	if !strings.Contains(declared, "SLA.CancelAfter needs nodes of 0.10.0") || !strings.Contains(used, "0.10.0") {
+		t.Fatal(declared, used)
+	}
+}

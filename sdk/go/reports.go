@@ -369,7 +369,7 @@ func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
 	retryAt := time.Now().Add(reportRetryDelay)
 	for i, r := range batch {
 		if verdicts[i].Verdict != verdictRetry {
-			w.decide(r, verdicts[i])
+			w.decide(r, withVersionAdvice(verdicts[i]))
 		} else if r.body.Kind != "begun" { // That list goes with the attempt's next report.
 			r.attempt.retryAt = retryAt
 			again = append(again, r)

@@ -214,7 +214,10 @@ export class DeclarationWriter {
       const owner = ownerOfSchedule(there.spec);
       if (owner === undefined) return "taken";
       if (ownerKey(owner) === ownerKey(live)) {
-        if ((revisionOf(there) ?? 0) >= revision) return "done";
+        const stored = revisionOf(there) ?? 0;
+        // A node before 0.10.0 writes the schedule without its handler's `sla.cancelAfter`.
+        const isWhole = there.spec.job.sla.cancelAfterMs === spec.job.sla.cancelAfterMs;
+        if (stored > revision || stored === revision && isWhole) return "done";
       } else if (declarations.isDeclared(id, there.spec)) return "taken";
       // Its handler was renamed, or has got another key.
       else if (!this.#hasBeenGone(`${id}@schedule`, live)) return "waiting";

@@ -45,6 +45,10 @@ Deno.test("cancelAfter beside 0.9.0", {
   await rig.untilBalanced();
 
   await test.step("jobs, schedules, flows, alert rules and workers are refused", async () => {
+    const send = async (line: string, json: object) => {
+      const [method = "", path = ""] = line.split(" ");
+      return JSON.stringify((await newer.client.send(path, { method, json })).body);
+    };
     const job = { name: "echo", sla };
     const requests: [string, object][] = [
       ["POST /job", job],
@@ -54,13 +58,12 @@ Deno.test("cancelAfter beside 0.9.0", {
       ["PUT /alerts/rules/late", { on: ["sla.cancel"], channels: ["ops"] }],
     ];
     const channel = { type: "webhook", url: `${newer.process.url}/none`, allowPrivate: true };
-    await newer.client.send("PUT /alerts/channels/ops", channel);
+    await send("PUT /alerts/channels/ops", channel);
     for (const request of requests) {
-      const { body } = await newer.client.send(...request);
-      assert.match(JSON.stringify(body), /sla\.cancel(After)? needs version 0\.10\.0/);
+      assert.match(await send(...request), /sla\.cancel(After)? needs version 0\.10\.0/);
     }
     const declaration = { worker: { id: "w", handlers: [{ name: "w", sla }] } };
-    assert.match(JSON.stringify((await newer.client.send("POST /work", declaration)).body), NEEDS);
+    assert.match(await send("POST /work", declaration), NEEDS);
     const handlers = [defineJob({ name: "w", sla, run() {} })];
     await assert.rejects(createWorker({ url: old.process.url, handlers }).start(), NEEDS);
   });

@@ -57,13 +57,16 @@ Deno.test("of expires and cancelAfter the earlier one counts, and the other dead
 Deno.test("a job that cancelAfter has ended is kept like a failed one, and frees its keys", async () => {
   const { add, ask, cancelsAt, job, pass, refusal } = await deadlineNode();
   await ask("PUT /queue/default", { perKey: { ordered: true } });
-  const unique = { key: "k", window: "1h" };
+  const unique = { key: "k", window: "1h", onConflict: "keep" };
   const retention = { failed: "30s" };
   const atMs = endOf(await add("a", "waits", { unique, concurrencyKey: "ann", retention }));
   await ask("POST /job", { id: "next", name: "quick", concurrencyKey: "ann" });
   await pass(5_000);
   // A repetition keeps the job as it is.
-  assert.equal((await add("twin", "waits", { unique, sla: { cancelAfter: "1h" } })).id, "a");
+  assert.equal(
+    (await ask<Job>("POST /job", { name: "waits", unique, sla: { cancelAfter: "1h" } })).id,
+    "a",
+  );
   await cancelsAt("a", atMs);
   assert.equal((await job("next")).state, "completed");
   assert.equal((await add("b", "quick", { unique })).id, "b");
@@ -144,8 +147,8 @@ for (const upfront of [false, true]) {
     await followsFirst();
     await pass(5_000);
     if (!upfront) assert.notEqual((await ask<Json>("GET /flow/f"))["state"], "running");
-    await ask(`POST /job/${encodeURIComponent(idOf("first"))}/retry`, { fromStart: true });
-    await ask(`POST /job/${encodeURIComponent(idOf("second"))}/retry`);
+    const ids = ["first", "second"].map(idOf);
+    await ask("POST /jobs/retry", { ids, fromStart: true });
     assert.equal((await job(idOf("second"))).sla.cancelAt, null);
     await followsFirst();
   });

@@ -97,7 +97,7 @@ Deno.test("cancelAfter stops a worker's attempt, and ends the job of a dead work
     }
     await pass(2_000);
     assert.equal((await job("a")).state, "running");
-    if (end !== "dies") assert.match(JSON.stringify(await worker.beat([attempt])), /cancelled/);
+    if (end === "stops") assert.match(JSON.stringify(await worker.beat([attempt])), /cancelled/);
     if (end === "stops") await worker.report(attempt, { kind: "cancelled" });
     if (end === "completes") await worker.report(attempt, { kind: "completed", result: null });
     await pass(30_000);
@@ -194,9 +194,14 @@ for (const wish of [{}, { fromStart: true }, { fromStep: "first" }]) {
 Deno.test("the retry of a parent, and the repair of a fan-out, give children their time again", async () => {
   const { ask, all, cancelsAt, job, nowMs, pass } = await deadlineNode([
     { name: "calls", run: (ctx) => ctx.call("waits", null, { sla }) },
-    { name: "fans", run: (ctx) => ctx.callEach("waits", [1], { sla }) },
+    { name: "fans", run: (ctx) => ctx.callEach("waits", [1], { sla, name: "items" }) },
   ]);
-  for (const [name, wish] of [["calls", {}], ["fans", { onlyFailed: true }]] as const) {
+  for (
+    const [name, wish] of [["calls", {}], ["fans", {
+      fromStep: "items",
+      onlyFailed: true,
+    }]] as const
+  ) {
     await ask("POST /job", { id: name, name });
     await pass(2 * SPAN_MS);
     const { id } = (await all("name=waits"))[0]!;

@@ -36,7 +36,16 @@ import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
-import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
+import {
+  type Attempt,
+  type Call,
+  type End,
+  type Report,
+  type Step,
+  type StopOrder,
+  type Verdict,
+  withVersionAdvice,
+} from "./protocol.ts";
 import { inSentryScope } from "./sentry.ts";
 import type { Settings } from "./settings.ts";
 import { APPLICATION_SPANS } from "./spans.ts";
@@ -342,7 +351,7 @@ export class Attempts {
     this.#parts.begun.sendBefore(attempt);
     this.#parts.outbox.add(attempt, report, (verdict) => {
       if (verdict.verdict === "stale") this.#lose(attempt);
-      settle?.(verdict);
+      settle?.(withVersionAdvice(verdict));
     });
   }
 

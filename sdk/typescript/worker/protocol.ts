@@ -161,3 +161,9 @@ export interface Answer {
   /** The digest to send in place of the declaration; absent: send all of it. */
   readonly declaration?: string;
 }
+
+/** The verdict, whose message names the version that is needed if the node doesn't know a job's `sla.cancelAfter`. */
+export function withVersionAdvice(verdict: Verdict): Verdict {
+  if (!verdict.message?.includes("sla.cancelAfter: unknown field")) return verdict;
+  return { ...verdict, message: `${verdict.message}. It needs version 0.10.0 on all nodes` };
+}

@@ -24,3 +24,10 @@ FIELD_VERSIONS: Final = {
 def version_for(fields: Iterable[str]) -> str:
     """The first version that knows all of these fields."""
     return ".".join(map(str, max(FIELD_VERSIONS[name] for name in fields)))
+
+
+def with_version_advice(message: str) -> str:
+    """A verdict's message, with the version that is needed if the node doesn't know an option."""
+    if "sla.cancelAfter: unknown field" not in message:
+        return message
+    return f"{message}. It needs version {version_for(['sla.cancelAfter'])} on all nodes"
