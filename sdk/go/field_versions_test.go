@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 

@@ -102,7 +102,7 @@ type JobSLA struct {
 	StartWithin   Milliseconds `json:"startWithin"`
 	FinishWithin  Milliseconds `json:"finishWithin"`
 	SucceedWithin Milliseconds `json:"succeedWithin"`
-	CancelAfter   Milliseconds `json:"cancelAfter,omitempty"`
+	CancelAfter   Milliseconds `json:"cancelAfter"`
 }
 
 // JobRetention is the [Retention] of a [Job].

@@ -102,11 +102,11 @@ Deno.test("cancelAfter stops a worker's attempt, and ends the job of a dead work
     if (end === "completes") await worker.report(attempt, { kind: "completed", result: null });
     await pass(30_000);
     const { state, error, attempts } = await job("a");
-    assert.deepEqual(
-      [state, error?.name, attempts.length],
-      // As after any cancellation, work that is done counts.
-      end === "completes" ? ["completed", undefined, 1] : ["cancelled", "JobDeadlineExceeded", 1],
-    );
+    assert.deepEqual([state, error?.name, attempts.length], [
+      "cancelled",
+      "JobDeadlineExceeded",
+      1,
+    ]);
   }
 });
 
