@@ -169,6 +169,27 @@ Deno.test("ctx.submit gives cancelAfter only to the jobs that ask for it", async
   assert.equal(only(await all("tag=plain")).state, "scheduled");
 });
 
+Deno.test("an item that cancelAfter has ended counts for maxFailures", async () => {
+  const { all, ask, pass } = await deadlineNode([{
+    name: "own",
+    run: (ctx) => ctx.callEach("waits", [1, 2, 3], { sla, concurrency: 1, maxFailures: 1 }),
+  }]);
+  await ask("POST /job", { name: "own" });
+  await pass(4 * SPAN_MS);
+  assert.equal(only(await all("name=waits")).error?.name, "JobDeadlineExceeded");
+});
+
+Deno.test("a flow's callback has its own cancelAfter, from the flow's end", async () => {
+  const { all, ask, cancelsAt, pass } = await deadlineNode([
+    { name: "slow", run: (ctx) => ctx.sleep("1m") },
+  ]);
+  const jobs = [{ key: "a", job: { name: "slow" } }];
+  await ask("POST /flow", { jobs, callback: { name: "waits", sla } });
+  await pass(62_000);
+  const { id, createdAt } = only(await all("name=waits"));
+  await cancelsAt(id, Date.parse(createdAt) + SPAN_MS);
+});
+
 Deno.test("cancelAfter is refused for items of a list, and as 0", async () => {
   const { add, cancelsAt, refusal } = await deadlineNode();
   const rule = /sla.cancelAfter.*can't be used with collect/;

@@ -99,14 +99,14 @@ Deno.test("cancelAfter stops a worker's attempt, and ends the job of a dead work
     assert.equal((await job("a")).state, "running");
     if (end === "stops") assert.match(JSON.stringify(await worker.beat([attempt])), /cancelled/);
     if (end === "stops") await worker.report(attempt, { kind: "cancelled" });
-    if (end === "completes") await worker.report(attempt, { kind: "completed", result: null });
+    if (end === "completes") await worker.report(attempt, { kind: "completed", result: "null" });
     await pass(30_000);
     const { state, error, attempts } = await job("a");
-    assert.deepEqual([state, error?.name, attempts.length], [
-      "cancelled",
-      "JobDeadlineExceeded",
-      1,
-    ]);
+    assert.deepEqual(
+      [state, error?.name, attempts.length],
+      // As after any cancellation, work that is done counts.
+      end === "completes" ? ["completed", undefined, 1] : ["cancelled", "JobDeadlineExceeded", 1],
+    );
   }
 });
 
