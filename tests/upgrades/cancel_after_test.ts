@@ -34,10 +34,12 @@ Deno.test("cancelAfter beside 0.9.0", {
     ];
     const worker = createWorker({ url: old.process.url, handlers });
     await using _ = { [Symbol.asyncDispose]: () => worker.stop() };
+    const errors = new Map<string, string>();
+    worker.on("failed", ({ ctx, error }) => void errors.set(ctx.name, error.message));
     await worker.start();
     for (const { name } of handlers) {
-      const { id } = await old.client.submit({ name });
-      assert.match(JSON.stringify((await old.client.reach(id, "failed")).error), NEEDS);
+      await old.client.submit({ name });
+      assert.match(await eventually(() => errors.get(name), { what: "the failure" }), NEEDS);
     }
   });
 

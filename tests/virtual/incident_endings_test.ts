@@ -57,6 +57,7 @@ const heldJob = inTurn(
   send("PUT /queue/q", { paused: true }),
   send("POST /job", { id: "j", name: "other", queue: "q", sla: { startWithin: "1s" } }),
 );
+const lateJob = send("POST /job", { id: "j", name: "unknown", sla: { cancelAfter: "1s" } });
 const outage: Act = ({ world: { clock, system } }) => {
   clock.skipTo(clock.wallMs() + 20 * 60_000);
   return Promise.resolve(system.capacityFreed());
@@ -94,6 +95,10 @@ const CASES: Readonly<Record<AlertKind, Readonly<Record<string, Case>>>> = {
       "1s",
     ],
     "the job is purged": [failedJob, purge, "1s"],
+  },
+  "sla.cancel": {
+    "the job is purged": [lateJob, purge, "1s"],
+    "nothing more happens": [lateJob, nothing, "61m"],
   },
   "schedule.missed": {
     "a run without a deadline succeeds": [inTurn(schedule(), wait("1s"), outage), trigger, "1s"],

@@ -162,8 +162,14 @@ export interface Answer {
   readonly declaration?: string;
 }
 
-/** The verdict, whose message names the version that is needed if the node doesn't know a job's `sla.cancelAfter`. */
+/** The verdict, whose messages name the version that is needed if the node doesn't know a job's `sla.cancelAfter`. */
 export function withVersionAdvice(verdict: Verdict): Verdict {
-  if (!verdict.message?.includes("sla.cancelAfter: unknown field")) return verdict;
-  return { ...verdict, message: `${verdict.message}. It needs version 0.10.0 on all nodes` };
+  const { message, error } = verdict;
+  if (!(message ?? error?.message)?.includes("sla.cancelAfter: unknown field")) return verdict;
+  const advice = ". It needs version 0.10.0 on all nodes";
+  return {
+    ...verdict,
+    ...(message && { message: message + advice }),
+    ...(error && { error: { ...error, message: error.message + advice } }),
+  };
 }

@@ -1,7 +1,7 @@
 """The first version of the nodes that know each option in a handler's declaration."""
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Any, Final
 
 FIELD_VERSIONS: Final = {
     "priority": (0, 6, 0),
@@ -26,8 +26,8 @@ def version_for(fields: Iterable[str]) -> str:
     return ".".join(map(str, max(FIELD_VERSIONS[name] for name in fields)))
 
 
-def with_version_advice(message: str) -> str:
-    """A verdict's message, with the version that is needed if the node doesn't know an option."""
-    if "sla.cancelAfter: unknown field" not in message:
-        return message
-    return f"{message}. It needs version {version_for(['sla.cancelAfter'])} on all nodes"
+def add_version_advice(verdict: dict[str, Any]) -> None:
+    """Names the version that is needed, if the node doesn't know a job's `cancel_after`."""
+    told = verdict.get("error") or verdict
+    if "sla.cancelAfter: unknown field" in told.get("message", ""):
+        told["message"] += f". It needs version {version_for(['sla.cancelAfter'])} on all nodes"

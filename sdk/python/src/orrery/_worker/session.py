@@ -28,7 +28,7 @@ from .._protocol.step_starts import begun_report
 from .._protocol.task_results import unsent_result
 from .._values.json_text import to_bytes, to_text
 from .connection import Connection, Endpoint, OnVerdicts, RateLimitedError
-from .field_versions import with_version_advice
+from .field_versions import add_version_advice
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
 from .time_limits import RESPONSE_SECONDS
@@ -540,8 +540,7 @@ class Session:
                 if kind == "retry":
                     again.append(report)
                     continue
-                if kind == "refused" and "message" in verdict:
-                    verdict["message"] = with_version_advice(verdict["message"])
+                add_version_advice(verdict)
                 if kind == "stale" or (report.is_end and kind == "ok"):
                     self._forget(report.token, verdict)
                 elif "instead" in verdict and report.token in self._held:
