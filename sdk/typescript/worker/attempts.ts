@@ -330,7 +330,7 @@ export class Attempts {
           this.#parts.settings.warn(`the end of job ${attempt.jobId} was refused: ${message}`);
         }
         this.#forget(attempt);
-        return this.#parts.events.ended(attempt.call, end, answer);
+        return this.#parts.events.ended(attempt.call, end, withVersionAdvice(answer));
       }
       const error = { name: "ReportRefused", message: `the job's end was refused: ${message}` };
       this.#sendEnd(attempt, { kind: "failed", error, retryable: false }, true);
