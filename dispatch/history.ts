@@ -141,5 +141,6 @@ export function restoresStatus({ staleStatus }: AttemptOrder, { steps }: History
 
 export function outcomeOf(wait: EndedWait): WaitOutcome {
   const strict = wait.strict && { signalKey: keyOf(wait.name) ?? "" };
-  return { ...refOf(wait), ...strict, result: wait.result, error: wait.error };
+  const byKey = wait.byKey && { byKey: wait.byKey };
+  return { ...refOf(wait), ...strict, ...byKey, result: wait.result, error: wait.error };
 }

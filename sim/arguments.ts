@@ -50,6 +50,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       places: { type: "boolean" },
       probation: { type: "boolean" },
       sick: { type: "boolean" },
+      signals: { type: "boolean" },
       streams: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },

@@ -8,6 +8,7 @@ import { collectPlanOf } from "./collect_plan.ts";
 import { placesPlanOf, textOfPlacesPlan } from "./places/plan.ts";
 import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
+import { signalPlanOf, textOfSignalPlan } from "./signals/plan.ts";
 import { streamPlanOf, textOfStreamPlan } from "./streams/plan.ts";
 import { type ScenarioName, type Verdict, verdictOf } from "./verdict.ts";
 
@@ -44,6 +45,10 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   sick: {
     characterOf: (seed) => textOfPlan(sickPlanOf(seed)),
     run: async (seed, lines) => (await import("./sick/run.ts")).runSick(seed, lines),
+  },
+  signals: {
+    characterOf: (seed) => textOfSignalPlan(signalPlanOf(seed)),
+    run: async (seed, lines) => (await import("./signals/run.ts")).runSignals(seed, lines),
   },
   streams: {
     characterOf: (seed) => textOfStreamPlan(streamPlanOf(seed)),

@@ -12,6 +12,7 @@ export const SCENARIO_NAMES = [
   "places",
   "probation",
   "sick",
+  "signals",
   "streams",
 ] as const;
 

@@ -9,6 +9,7 @@ import { hasSla } from "../job/deadlines/sla.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { Place } from "../job/state.ts";
 import { draftOfDeadline } from "./behaviour.ts";
+import { type FirstSignals, withFirstSignals } from "../job/waits/key_signal_state.ts";
 
 /** How many actors {@link draftsOfJob} makes of such a job. */
 export function draftCountOf(job: Pick<JobSpec, "sla" | "expiry">): 1 | 2 {
@@ -18,16 +19,17 @@ export function draftCountOf(job: Pick<JobSpec, "sla" | "expiry">): 1 | 2 {
 /** The deadline first, if the job has any (deadline.DL2), then the job. */
 export function draftsOfJob(
   spec: JobSpec,
-  { id, nowMs, waiting = null, place }: {
+  { id, nowMs, waiting = null, place, signals }: {
     readonly id: ActorId;
     readonly nowMs: number;
     /** Another job has its key. */
     readonly waiting?: "key" | null;
     readonly place?: Place | undefined;
+    readonly signals?: FirstSignals | undefined;
   },
 ): readonly Omit<Draft, "shard">[] {
   const deadline = draftOfDeadline(spec, { id, nowMs });
-  const fresh = newJob(spec, nowMs);
+  const fresh = withFirstSignals(newJob(spec, nowMs), signals);
   const state = place === undefined ? fresh : { ...fresh, place };
   const job = draftOfState(waiting === null ? state : { ...state, waiting }, id);
   return deadline === undefined ? [job] : [deadline, job];

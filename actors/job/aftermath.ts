@@ -9,6 +9,7 @@ import { type JobChange, type JobStep, withState } from "./step.ts";
 import { withChildNews } from "./waits/outbox.ts";
 import { withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
+import { whatIsLeft } from "./waits/key_signals.ts";
 
 /** Ends the job's hold, except at a rerun: after that, it takes an attempt to show that the hold is over. */
 export function endHold(step: JobStep, { before }: JobChange): JobStep {
@@ -28,7 +29,7 @@ export function tellRelatives(step: JobStep, { before, context }: JobChange): Jo
 export function logUnreadSignals(step: JobStep, { before }: JobChange): JobStep {
   const { finishedAtMs } = step.state;
   if (finishedAtMs === null || !endsOrBeginsAgain(step.state, before)) return step;
-  return withUnreadLogged(step, finishedAtMs);
+  return withUnreadLogged(step, finishedAtMs, step.state.keySignals && whatIsLeft(step.state));
 }
 
 /** Deletes the journals of the earlier run when another begins. */

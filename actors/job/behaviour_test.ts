@@ -86,6 +86,14 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "undo-next": { kind: "undo-next", run: undefined, line: 1, child: UNDO, history: undefined },
   "signal": { kind: "signal", name: "go", body: "null" },
   "drop-signals": { kind: "drop-signals", name: "go" },
+  "key-signals": {
+    kind: "key-signals",
+    signals: [{ name: "go", body: "null", receipt: undefined }],
+    since: 0,
+    submission: '[4,null,{"n":"work"}]',
+    submittedAtMs: 0,
+  },
+  "passed-on": { kind: "passed-on", successor: actorId("other") },
 };
 const IGNORED = "= · done ·";
 const REFUSED = "= · refused ·";
@@ -138,6 +146,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "copy-history": "scheduled · done ·",
     "signal": "scheduled · done ·",
     "drop-signals": "= · done ·",
+    "key-signals": "scheduled · done ·",
+    "passed-on": IGNORED,
   },
   pending: {
     "start": "running · done · run changed",
@@ -186,6 +196,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "copy-history": "pending · done ·",
     "signal": "pending · done ·",
     "drop-signals": "= · done ·",
+    "key-signals": "pending · done ·",
+    "passed-on": IGNORED,
   },
   running: {
     "start": DECLINED,
@@ -234,6 +246,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "copy-history": REFUSED,
     "signal": "running · done ·",
     "drop-signals": "= · done ·",
+    "key-signals": "running · done ·",
+    "passed-on": IGNORED,
   },
   retrying: {
     "start": DECLINED,
@@ -282,6 +296,8 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "copy-history": "retrying · done ·",
     "signal": "retrying · done ·",
     "drop-signals": "= · done ·",
+    "key-signals": "retrying · done ·",
+    "passed-on": IGNORED,
   },
   completed: finishedRow("completed", REFUSED),
   failed: finishedRow("failed", "pending · done · changed"),
@@ -336,6 +352,8 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "copy-history": `${state} · done ·`,
     "signal": REFUSED,
     "drop-signals": "= · done ·",
+    "key-signals": REFUSED,
+    "passed-on": IGNORED,
   };
 }
 

@@ -17,7 +17,7 @@ import { resetPostponements } from "./postponements.ts";
 import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";
-import { mailboxWith } from "./waits/signals.ts";
+import { withSignalsReturned } from "./waits/signals.ts";
 import { type JobRun, nextRunOf, NO_WAITS, undoStream } from "./waits/state.ts";
 
 /** Idempotency keys of signals that a run passes on to the next, the latest ones (job.J25). */
@@ -49,7 +49,7 @@ export function nextRun(
     checkpointNote: undefined,
     waits: {
       ...NO_WAITS,
-      mailbox: mailboxWith(waits, unread, nowMs), // (job.J24)
+      ...withSignalsReturned(waits, unread, nowMs), // (job.J24)
       keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
       ...(waits.warnedOfFill && { warnedOfFill: true }),
       continuedAtMs: nowMs,

@@ -23,6 +23,7 @@ import { warnOfResumedStream } from "./stream/resuming.ts";
 import { logKeyWarning, passOnKey } from "./submitting/inherited_keys.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
+import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_PARENT } from "./waits/outbox.ts";
 import { logSignalWarning } from "./waits/signal_keys.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
@@ -44,6 +45,8 @@ const STAGES: readonly Stage[] = [
   // This comes before `tellRelatives`, because a parent hears who has cancelled its child.
   recordUser,
   endHold,
+  // This comes before `tellRelatives`, which has the successor created, and before `logUnreadSignals`.
+  decideSuccessor,
   tellRelatives,
   logUnreadSignals,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.

@@ -36,7 +36,7 @@ import { submittedAfterRerun } from "./submitting/after_rerun.ts";
 import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
-import { whyNoRoomFor } from "./waits/signals.ts";
+import { whyNoRoomFor, withSignalsReturned } from "./waits/signals.ts";
 import { backoffErrorOf } from "./waits/step_backoff.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
@@ -321,6 +321,15 @@ function conclude(given: Ending, outcome: AttemptOutcome): JobStep {
 
 function completed(ending: Ending, outcome: End<"ok">): JobStep {
   const { job, nowMs } = ending;
+  if (outcome.unread !== undefined && job.waits !== undefined) {
+    const { unread, ...read } = outcome;
+    const message = whyNoRoomFor(unread, job.waits, "complete");
+    if (message !== null) {
+      return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
+    }
+    const waits = { ...job.waits, ...withSignalsReturned(job.waits, unread, nowMs) };
+    return completed({ ...ending, job: { ...job, waits } }, read);
+  }
   return submitting(ending, outcome, {
     running: null,
     ...recorded(ending, "ok"),
@@ -336,7 +345,7 @@ function continued(ending: Ending, outcome: End<"ok">, unread: readonly TakenSig
   const { id: jobId, job, terms: { beginTrace, collects } } = ending;
   // A retry gets the unread signals from their waits again, so they stay out of the mailbox.
   if (ending.running.cancelling) return cancelled(ending, { kind: "cancelled" });
-  const message = whyNoRoomFor(unread, job.waits ?? NO_WAITS);
+  const message = whyNoRoomFor(unread, job.waits ?? NO_WAITS, "continue as new");
   if (message !== null) {
     return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
   }

@@ -7,6 +7,7 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import type { Feature } from "../feature.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { kindOfObserver } from "../schedule/ids.ts";
+import { passOnSignals } from "../unique/successor_driver.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
 import { ITEMS_STREAM } from "./collect/additions.ts";
 import { isOpen } from "./collect/list.ts";
@@ -33,8 +34,13 @@ export const jobFeature = {
     { has: (id) => id.includes(CHILD_NEWS_MARK), rule: `must not contain ${CHILD_NEWS_MARK}` },
   ],
   install({ host, quotas }) {
-    const { system } = host;
-    host.outbox(new ChildNewsDriver({ system, quotas }).route, NEWS_AWAKE_MAX);
+    const { system, clock } = host;
+    const news = new ChildNewsDriver({
+      system,
+      quotas,
+      passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
+    });
+    host.outbox(news.route, NEWS_AWAKE_MAX);
     host.register({ behaviour: receiptBehaviour });
     host.events.subscribe(
       endsOfRelays((id, message) => system.ref(RECEIPT_KIND, id).tell(message)),

@@ -11,8 +11,22 @@ import type { EmitReport } from "./attempt/chunks.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
-import type { AssignedWorker, JobNews, JobState, JobStateName, Place } from "./state.ts";
-import type { ChildEnd, JobWaits, RepairedItems, UndoneHistory, Vacancy } from "./waits/state.ts";
+import type {
+  AssignedWorker,
+  JobNews,
+  JobState,
+  JobStateName,
+  KeySignals,
+  Place,
+} from "./state.ts";
+import type {
+  ChildEnd,
+  JobWaits,
+  RepairedItems,
+  Signal,
+  UndoneHistory,
+  Vacancy,
+} from "./waits/state.ts";
 
 /** An instance that runs attempts. */
 export interface ExecutorPlace {
@@ -170,6 +184,17 @@ type JobOrder =
     readonly strict?: true;
     readonly idempotency?: { readonly key: string; readonly request: string };
   }
+  /** Signals for its unique key. Their sender has looked for their receipts when its `KeySignals.count` was `since`. */
+  | Pick<KeySignals, "submission" | "submittedAtMs"> & {
+    readonly kind: "key-signals";
+    readonly signals: readonly (
+      & Pick<Signal, "name" | "body" | "strict">
+      & { readonly receipt: Omit<Draft, "shard"> | undefined }
+    )[];
+    readonly since: number;
+  }
+  /** This successor has its unread signals, or, if it `isLost`, will never exist. */
+  | { readonly kind: "passed-on"; readonly successor: ActorId; readonly isLost?: true }
   /** A user drops the unread signals of this name: all, or those with this key, or of at least this age. */
   | {
     readonly kind: "drop-signals";
@@ -355,6 +380,8 @@ export type JobReply =
     readonly lookIn?: string;
     /** To `signal`: the warning that the mailbox is filling up. */
     readonly crowded?: string;
+    /** To `key-signals`: how many of the first ones it has taken. */
+    readonly taken?: number;
     /** To `drop-signals`: how many there were. */
     readonly dropped?: number;
     /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */

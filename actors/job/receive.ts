@@ -32,6 +32,7 @@ import type { JobTerms } from "./terms.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
+import { passedOn, receiveKeySignals } from "./waits/key_signals.ts";
 import { repairItems } from "./waits/repair.ts";
 import { dropSignals, receiveSignal } from "./waits/signals.ts";
 import { beginUndo, storeUndo } from "./waits/undo.ts";
@@ -94,6 +95,10 @@ export function receive(
       return dropJournals(job, message.streams);
     case "signal":
       return receiveSignal(job, message, context);
+    case "key-signals":
+      return receiveKeySignals(job, message, context);
+    case "passed-on":
+      return passedOn(job, message, context);
     case "drop-signals":
       return dropSignals(job, message, context);
     case "adopted":

@@ -83,6 +83,20 @@ export interface Place {
   readonly starts: number;
 }
 
+/** What a job keeps once it has got a signal by its unique key (waits/key_signals.ts). */
+export interface KeySignals {
+  /** Grows with each such signal, and when the job is retried. */
+  readonly count: number;
+  /** A short mark for each of the latest ones. */
+  readonly recent: string;
+  /** The job that the latest one would have created, as a stored body for `submittedAtMs`. Its successor is made of this. */
+  readonly submission: string;
+  readonly submittedAtMs: number;
+  /** The job that has left it signals, and the one that gets those which it has left itself. */
+  readonly predecessor?: ActorId;
+  readonly successor?: ActorId;
+}
+
 /** A job: its immutable spec and all that changes. */
 export interface JobState {
   readonly spec: JobSpec;
@@ -171,6 +185,7 @@ export interface JobState {
   readonly submittedTraits?: readonly (Traits | null)[] | undefined;
   /** Its waits and its mailbox; absent: it has had neither waits nor signals. */
   readonly waits?: JobWaits;
+  readonly keySignals?: KeySignals;
   /** Absent: no step of its run has emitted. */
   readonly stream?: JobStream;
   /** Who changed it last, or ran it again or at once, as in `JobSpec.submitter`; absent: unknown. */

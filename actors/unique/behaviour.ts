@@ -25,6 +25,7 @@ import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
+import type { FirstSignals } from "../job/waits/key_signal_state.ts";
 import type { KeyHolder } from "./dedup_rule.ts";
 
 /** `Snapshot.kind` of a unique key. */
@@ -70,7 +71,8 @@ export type UniqueKeyMessage =
     readonly spec: JobSpec;
     /** No earlier try can have created the job. */
     readonly hasNewId?: boolean;
-    /** Of the items that a collected job begins with (job/collect/). */
+    readonly signals?: FirstSignals;
+    /** Of the items or signals that the job begins with (job/collect/). */
     readonly receipts?: readonly Omit<Draft, "shard">[];
   }
   /** The same without creating a job: it exists and is about to be retried, or the key is reserved for it. */
@@ -140,8 +142,18 @@ export function uniqueKeyId(hash: string): ActorId {
   return actorId(`${hash}${UNIQUE_KEY_ID_SUFFIX}`);
 }
 
-/** Changes when the job of a reservation is stored, so that nobody who has missed that job takes its place. */
-export function claimOf(holder: KeyHolder | null): string | null {
+/** What a message says of the holder that its sender has read. */
+export function readHolderOf(holder: KeyHolder | null): ReadHolder {
+  return {
+    instead: holder?.jobId ?? null,
+    insteadRetried: holder?.retriedVersion ?? null,
+    insteadClaim: claimOf(holder),
+  };
+}
+
+/** Changes when the job of a reservation is stored, or begins to take signals, so that nobody who has missed that takes its place. */
+function claimOf(holder: KeyHolder | null): string | null {
+  if (holder?.takesSignals) return "signals";
   if (holder?.claim === undefined) return null;
   return holder.stage === "reserved" ? `${holder.claim} reserved` : holder.claim;
 }
@@ -213,7 +225,8 @@ function admit(
   };
   if (message.kind === "readmit") return step;
   const waiting = after === undefined ? null : "key";
-  const inserts = draftsOfJob(message.spec, { id: actorId(holder.jobId), nowMs, waiting });
+  const { spec, signals } = message;
+  const inserts = draftsOfJob(spec, { id: actorId(holder.jobId), nowMs, waiting, signals });
   return { ...step, carries: { inserts: [...inserts, ...message.receipts ?? []] } };
 }
 

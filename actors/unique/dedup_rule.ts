@@ -15,6 +15,8 @@
  * Invariants: unique.Q1. At most one job of a unique key holds it, and at most one waits for it. unique.Q2. Of
  * submissions that a debounce or a throttle takes together, the last one's spec is what runs. unique.Q3. A throttle
  * has at most one job that has not started, and it is due `every` after the start of the one before, or later.
+ * unique.Q9. A job that takes signals by its key holds that key until it has ended and passed them on. Nothing replaces,
+ * displaces or follows it meanwhile.
  * Not here: simultaneous submissions (behaviour.ts), reads and writes
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
@@ -24,6 +26,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
 import type { DedupRule } from "./spec.ts";
+import { isPassingOn } from "../job/waits/key_signal_state.ts";
 
 /** How long the first job of a throttle is given to start before a later submission replaces it, ms. */
 export const THROTTLE_START_WAIT_MS = 500;
@@ -54,6 +57,8 @@ export interface KeyHolder {
   /** Such a job may not exist yet (`reserved`), or waits to be released (`stored`); absent: neither. */
   readonly stage?: "reserved" | "stored";
   readonly reservedAtMs?: number;
+  /** Set before its job gets the first signal by the key (unique.Q9). */
+  readonly takesSignals?: true;
   /** For a list of an ordered key: that key's `PageMark` from before the list began (order/standing_driver.ts). */
   readonly pageMark?: readonly [series: string, nextPage: number];
 }
@@ -64,7 +69,7 @@ export type HolderJob =
     JobState,
     "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
   >
-  & Partial<Pick<JobState, "runAtMs" | "waiting" | "waits">>;
+  & Partial<Pick<JobState, "runAtMs" | "waiting" | "waits" | "keySignals">>;
 
 /** A key as read. `job` is null when it is missing, and so had ended; both are null for a new key. */
 export interface KeyLookup {
@@ -114,6 +119,7 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
   if (holder === null || job === null || !(holds(found, nowMs) || holdsFailed)) {
     return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow } };
   }
+  if (holder.takesSignals) return besideSignals(gate);
   const isFollower = isBlockedBy(job, "unique-key") && holder.after !== undefined;
   // A handler that waits has done half of its work.
   const isSuspended = job.finishedAtMs === null && isBlockedBy(job, "waits");
@@ -148,6 +154,22 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
   }
 }
 
+/** (unique.Q9) */
+function besideSignals({ onConflict, ifDelayed, ifRunning }: Of<"unique">): DedupDecision {
+  if (onConflict === "reject") return { kind: "refuse", why: "another job has this key" };
+  if (onConflict === "keep" && (ifDelayed ?? ifRunning) === undefined) return { kind: "keep" };
+  const why = "the job that has this key gets signals by it, so no job can replace or follow it";
+  return { kind: "refuse", why };
+}
+
+/** The holder for a job that is created for signals. */
+export function holderOfSignals(
+  jobId: string,
+  { dueAtMs, nowMs }: { readonly dueAtMs: number; readonly nowMs: number },
+): KeyHolder {
+  return { jobId, dueAtMs, untilMs: null, keptToMs: nowMs, takesSignals: true };
+}
+
 /** With `ifDelayed`, a window as long as the delay ends with it: a submission in between would be dropped. */
 function windowEndMs({ windowMs, ifDelayed }: Of<"unique">, { nowMs, runAtMs }: Time) {
   if (windowMs === null) return null;
@@ -166,6 +188,7 @@ function isDelayed(job: HolderJob, { dueAtMs }: KeyHolder, nowMs: number): boole
 /** A job that failed or was cancelled releases its key at once (unique.Q1). */
 export function holds({ holder, job }: KeyLookup, nowMs: number): boolean {
   if (holder === null || job === null) return false;
+  if (isPassingOn(job)) return true; // (unique.Q9)
   const { untilMs } = holder;
   if (untilMs !== null && nowMs >= untilMs) return false;
   return job.finishedAtMs === null || (untilMs !== null && job.state === "completed");

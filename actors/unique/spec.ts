@@ -3,6 +3,15 @@
  * @module
  */
 
+/** A signal for the job of a unique key. */
+export interface KeySignal {
+  readonly name: string;
+  /** JSON text. */
+  readonly body: string;
+  /** The same in all tries to send it, such as its Idempotency-Key; absent: each try counts. */
+  readonly id?: string;
+}
+
 /** The key that a submission shares, and the rule for it. Keys of different modes are independent. */
 export type DedupRule =
   | {
@@ -18,6 +27,8 @@ export type DedupRule =
     readonly ifFailed?: "keep";
     /** Each submission begins the window again. */
     readonly extend?: boolean;
+    /** The key's job gets it, or else a new job. The other rules then don't apply. */
+    readonly signal?: KeySignal;
   }
   | {
     readonly mode: "debounce";
@@ -27,3 +38,9 @@ export type DedupRule =
     readonly maxWaitMs: number | null;
   }
   | { readonly mode: "throttle"; readonly key: string; readonly everyMs: number };
+
+export type SignalRule = Extract<DedupRule, { mode: "unique" }> & { readonly signal: KeySignal };
+
+export function hasSignal(rule: DedupRule | null | undefined): rule is SignalRule {
+  return rule?.mode === "unique" && rule.signal !== undefined;
+}

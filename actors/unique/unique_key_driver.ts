@@ -12,6 +12,7 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
+import { isPassingOn } from "../job/waits/key_signal_state.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
 import { isNamedAfterKey, isOfKey } from "./names_driver.ts";
@@ -48,10 +49,12 @@ export function performUniqueKeys(
     switch (effect.kind) {
       case "look":
         return void readOwn(job, hash).then((found) => {
-          const startedAtMs = found && firstStartMs(decodeJob(found));
+          const state = found && decodeJob(found);
+          const startedAtMs = state && firstStartMs(state);
+          const over = isOver(found) && !(state && isPassingOn(state)); // (unique.Q9)
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
-          send(id, { kind: "looked", jobId, over: isOver(found), ...started, ...deleted });
+          send(id, { kind: "looked", jobId, over, ...started, ...deleted });
         }).catch(reportIfBug);
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {

@@ -34,6 +34,7 @@ const REQUEST_FIELDS = {
   delay: "left out",
   schedule: "left out",
   unique: "left out",
+  signal: "left out",
   debounce: "left out",
   throttle: "left out",
   traceContext: "left out",

@@ -386,6 +386,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
   if (!isRecord(value) || !isCount(value.runMs ?? 0)) return false;
   if (value.kind === "ok") {
     return isValueText(value.result) && value.submissions === undefined &&
+      (value.unread === undefined || isHistoryList(value.unread, isTakenSignal)) &&
       (value.continues === undefined ||
         isRecord(value.continues) && isHistoryList(value.continues.unread, isTakenSignal));
   }
@@ -412,6 +413,7 @@ function isOutcome(value: unknown): value is AttemptOutcome {
 function isTakenSignal(value: unknown): boolean {
   return isRecord(value) && typeof value.name === "string" && SIGNAL_NAME.test(value.name) &&
     isText(value.body, SMALL_VALUE_BYTES_MAX) &&
+    (value.byKey === undefined || value.byKey === true) &&
     (value.signalKey === undefined ||
       typeof value.signalKey === "string" && value.signalKey.length <= WAIT_NAME_CHARS_MAX);
 }

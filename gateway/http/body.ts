@@ -9,7 +9,7 @@
  * time limit, with a problem if need be. http.Y3. Nothing here throws or rejects.
  * @module
  */
-import { parseWithParts } from "../../runtime/json/part.ts";
+import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { JSON_DEPTH_MAX, JSON_VALUES_MAX, VALUE_COUNTED_BYTES } from "../limits.ts";
@@ -224,7 +224,21 @@ export function parseScanned(
 }
 
 function parseKeepingPayloads(text: string): unknown {
-  return parseWithParts(text, "payload");
+  if (!text.includes('"signal"')) return parseWithParts(text, "payload");
+  const value = parseWithParts(text, "payload", "body");
+  parseOtherBodies(value, "");
+  return value;
+}
+
+/** Only the body of a signal is kept like a payload. A member of that name elsewhere, as in metadata, is a plain value. */
+function parseOtherBodies(holder: unknown, holderName: string): void {
+  if (typeof holder !== "object" || holder === null || holder instanceof JsonPart) return;
+  const members = holder as Record<string, unknown>;
+  for (const [name, value] of Object.entries(members)) {
+    if (name === "body" && holderName !== "signal" && value instanceof JsonPart) {
+      members[name] = parseWithParts(value.text, "payload");
+    } else parseOtherBodies(value, name);
+  }
 }
 
 /** The refusal of text that a parser of JSON threw `error` for. */

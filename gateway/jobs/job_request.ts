@@ -24,6 +24,7 @@ import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts
 import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { collectOf, NO_CANCEL_AFTER_RULE } from "./collect_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
+import { checkSignal, signalOption } from "./signal_request.ts";
 import { inheritingByDefault } from "./inherited_retry.ts";
 
 /** Said of both. */
@@ -50,7 +51,7 @@ export const sharedKey = z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHAR
 
 const CONFLICT_RULE = "must be reject, keep, replace or queue-one";
 
-/** The fields of a job request; at most one of them is given. */
+/** The fields of a job request; at most one of them is given, but for `signal` beside `unique`. */
 export const dedupShape = {
   unique: z.strictObject({
     key: sharedKey,
@@ -79,6 +80,7 @@ export const dedupShape = {
         "With keep: each submission begins the window again; with ifDelayed, each new job.",
     }),
   }).optional().meta({ description: "Allows only one unfinished job with this key." }),
+  signal: signalOption,
   debounce: z.strictObject({
     key: sharedKey,
     wait: duration({ minMs: 1 }),
@@ -154,6 +156,7 @@ function checkDedup(
   request: DedupRequest & Beside,
   refuse: (path: string, message: string) => void,
 ): void {
+  if (request.signal !== undefined) checkSignal(request, refuse);
   if ((request.unique ?? request.debounce ?? request.throttle) === undefined) return;
   const [first, second] = (["unique", "debounce", "throttle"] as const)
     .filter((mode) => request[mode] !== undefined);

@@ -69,7 +69,8 @@ export const batchResponseSchema = z.strictObject({
   outcomes: z.array(z.strictObject({
     status: z.int().meta({ description: "The status that `POST /job` would return." }),
     id: jobId.optional().meta({ description: "The job, with status 200 or 202." }),
-    deduplicated: z.enum(["kept", "replaced", "debounced", "throttled", "collected"]).optional(),
+    deduplicated: z.enum(["kept", "replaced", "debounced", "throttled", "collected", "signalled"])
+      .optional(),
     warnings,
     problem: problemResponseSchema.optional(),
     retryAfterS: z.int().optional().meta({ description: "As the header `Retry-After`." }),

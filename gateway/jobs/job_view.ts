@@ -4,7 +4,7 @@
  * Intuition: payload, result, checkpoint and status are JSON text in the store and are spliced into the
  * answer as they are: they are never parsed on the way out, however large.
  *
- * Invariants: gateway.V1. Every documented field is always present, except `collected`, `stream`, and the options that
+ * Invariants: gateway.V1. Every documented field is always present, except `collected`, `signals`, `stream`, and the options that
  * the schema marks as optional, if the job has none.
  * gateway.V2. The text is valid JSON if the stored texts are.
  * gateway.V3. A scheduled job whose time has come shows as pending.
@@ -20,6 +20,7 @@ import { deadlinesOf } from "../../actors/job/deadlines/sla.ts";
 import { type ItemList, type JobTemplate, RETRY_RULES } from "../../actors/job/spec.ts";
 import type { AttemptRecord, JobState, JobStateName } from "../../actors/job/state.ts";
 import { awaitedFanOuts, FAN_OUTS_PER_EVENT_MAX } from "../../actors/job/waits/fan_out_counts.ts";
+import { leftByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { lagMsOf } from "../../services/events/buffered_feed.ts";
 import type { JobRecord } from "../../services/jobs/requests.ts";
@@ -237,6 +238,18 @@ export const jobResponseSchema = z.strictObject({
   }).optional().meta({
     description: "Only for a job of collected items. The answer to an item has a null payload.",
   }),
+  signals: z.strictObject({
+    unread: z.int().meta({ description: "How many are in its mailbox, and go to no successor." }),
+    interrupted: z.string().nullable().meta({
+      description: "The name of the one that it had just taken when it failed or was cancelled.",
+    }),
+    predecessor: z.string().nullable().meta({
+      description: "The job whose unread signals it was created for.",
+    }),
+    successor: z.string().nullable().meta({
+      description: "The job that gets the signals which it has left unread.",
+    }),
+  }).optional().meta({ description: "Only for a job that has got signals by its unique key." }),
   stream: z.strictObject({ bytes: z.int() }).optional().meta({
     description: "Only for a job whose steps have emitted: the stored size of its stream.",
   }),
@@ -395,6 +408,7 @@ function remainder(record: JobRecord) {
     tags: spec.tags,
     uniqueKey: shownUniqueKey(spec),
     collected: spec.collect ? listView(spec.collect) : undefined,
+    signals: job.keySignals && signalsView(job),
     stream: job.stream && { bytes: job.stream.bytes },
     scheduleId: spec.scheduleId ?? null,
     flowId: spec.flowId ?? job.upfront?.flows[0]?.id ?? null,
@@ -419,6 +433,12 @@ function remainder(record: JobRecord) {
     ...termsView(spec),
     version: record.version,
   };
+}
+
+function signalsView(job: JobState): JobView["signals"] {
+  const { unread, interrupted = null } = leftByKey(job);
+  const { predecessor = null, successor = null } = job.keySignals ?? {};
+  return { unread: unread.length, interrupted, predecessor, successor };
 }
 
 function listView({ key, count, size, open }: ItemList): JobView["collected"] {

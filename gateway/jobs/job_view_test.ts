@@ -37,7 +37,7 @@ function view(...parts: Parameters<typeof record>) {
 
 Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerprint to itself", () => {
   // Warnings are of answers, not of jobs.
-  const optional = ["warnings", "maxPostponements", "collect", "collected", "stream"];
+  const optional = ["warnings", "maxPostponements", "collect", "collected", "signals", "stream"];
   // tests/virtual/read_back_test.ts finds these in a job that has them.
   optional.push("keepPlace", "expires", "traceContext");
   const fields = [...Object.keys(view()), ...optional];

@@ -17,10 +17,8 @@ import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
 import { durationText, jobId } from "../schemas/fields.ts";
 import { warnings } from "../schemas/responses.ts";
+import { SIGNAL_BYTES_MAX } from "./signal_request.ts";
 import { timelineSchema, timelineText } from "./timeline_view.ts";
-
-/** A signal waits in its job's head, which is written at every change. */
-const SIGNAL_BYTES_MAX = 64 * 1024;
 
 const receiptSchema = z.strictObject({ id: jobId, signal: z.string(), warnings }).meta({
   id: "SignalReceipt",

@@ -56,6 +56,7 @@ const jobTemplateSchema = z.strictObject({
   delay: ofEachFire,
   schedule: ofEachFire,
   unique: ofNoFire,
+  signal: ofNoFire,
   debounce: ofNoFire,
   throttle: ofNoFire,
 }).meta({ id: "JobTemplateRequest" });

@@ -303,6 +303,13 @@ function report<Kind extends string, Shape extends z.ZodRawShape>(kind: Kind, sh
   return z.strictObject({ token, kind: z.literal(kind), seq: counter(0).optional(), ...shape });
 }
 
+const unreadSchema = z.array(z.strictObject({
+  name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE),
+  body: jsonText(SMALL_VALUE_BYTES_MAX),
+  signalKey: z.string().max(WAIT_NAME_CHARS_MAX).optional(),
+  byKey: z.literal(true).optional(),
+})).max(JOURNAL_LINES_MAX).optional();
+
 const reportSchema = z.discriminatedUnion(
   "kind",
   [
@@ -362,15 +369,16 @@ const reportSchema = z.discriminatedUnion(
     }),
     report("waiting", waitsShape),
     report("submit", { call: callSchema }),
-    report("completed", { result: result.optional(), submitted: submittedSchema, runMs }),
+    report("completed", {
+      result: result.optional(),
+      submitted: submittedSchema,
+      unread: unreadSchema,
+      runMs,
+    }),
     report("continued", {
       payload: childShape.payload,
       submitted: submittedSchema,
-      unread: z.array(z.strictObject({
-        name: z.string().regex(SIGNAL_NAME, SIGNAL_NAME_RULE),
-        body: jsonText(SMALL_VALUE_BYTES_MAX),
-        signalKey: z.string().max(WAIT_NAME_CHARS_MAX).optional(),
-      })).max(JOURNAL_LINES_MAX).optional(),
+      unread: unreadSchema,
     }),
     report("failed", {
       error: errorSchema,
@@ -657,7 +665,13 @@ export function readReport(
       return { kind: "submit", token, call: callOf(report.call), number: report.call.number ?? 0 };
     case "completed": {
       const { result = "null", runMs } = report;
-      const outcome = { kind: "ok", result: inOneLine(result), runMs } as const;
+      const unread = report.unread?.map((one) => ({ ...one, body: inOneLine(one.body) }));
+      const outcome = {
+        kind: "ok",
+        result: inOneLine(result),
+        runMs,
+        ...(unread && { unread }),
+      } as const;
       return { kind: "end", token, outcome, submitted: report.submitted?.map(callOf) ?? [] };
     }
     case "continued": {

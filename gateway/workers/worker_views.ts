@@ -41,7 +41,12 @@ const waitShape = {
 };
 const useShape = { name: z.string(), turn: z.int() };
 const endShape = { result: jsonText.optional(), error: errorReport.optional() };
-const outcomeShape = { ...waitShape, ...endShape, signalKey: z.string().optional() };
+const outcomeShape = {
+  ...waitShape,
+  ...endShape,
+  signalKey: z.string().optional(),
+  byKey: z.literal(true).optional(),
+};
 
 export const workAnswerSchema = z.object({
   attempts: z.array(z.object({

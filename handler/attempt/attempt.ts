@@ -526,13 +526,17 @@ export class Attempt implements StepHost, CheckpointHost {
     if (this.#next === undefined) {
       if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);
       const result = encode(this.#write);
-      if (unread.length > 0) {
-        const names = [...new Set(unread.map(({ name }) => JSON.stringify(name)))].join(", ");
+      const [byKey, others] = [
+        unread.filter((one) => one.byKey),
+        unread.filter((one) => !one.byKey),
+      ];
+      if (others.length > 0) {
+        const names = [...new Set(others.map(({ name }) => JSON.stringify(name)))].join(", ");
         this.#write(
           `the job ends with unread signals, which a waitFor took that nobody awaited: ${names}`,
         );
       }
-      return { kind: "ok", result };
+      return byKey.length === 0 ? { kind: "ok", result } : { kind: "ok", result, unread: byKey };
     }
     if (value !== CONTINUES && value !== undefined) {
       throw this.#refuseToContinue(`the handler then returned another value: ${RETURN_IT}`);

@@ -23,6 +23,7 @@ export interface SignalWait {
     readonly body: string;
     readonly position: number;
     readonly signalKey?: string | undefined;
+    readonly byKey?: true | undefined;
   };
   /** Set by the delivery: `count` of its listeners if nobody awaited it, otherwise null. */
   unheardAt?: number | null;

@@ -275,9 +275,14 @@ export class Waits {
     resolve: () => void,
   ): void {
     const { deliveries } = this.#parts;
-    const { result: body, position, signalKey } = outcome;
+    const { result: body, position, signalKey, byKey } = outcome;
     if (wait !== undefined && body !== undefined) {
-      wait.taken = { body, position, ...(signalKey !== undefined && { signalKey }) };
+      wait.taken = {
+        body,
+        position,
+        ...(signalKey !== undefined && { signalKey }),
+        ...(byKey && { byKey }),
+      };
     }
     void deliveries.turnOf(position, outcome.id).then(() => {
       if (this.#finished !== undefined && wait !== undefined) return;
@@ -300,6 +305,7 @@ export class Waits {
         result: spare.body,
         position: spare.position,
         signalKey: spare.signalKey,
+        byKey: spare.byKey,
       });
     }
   }

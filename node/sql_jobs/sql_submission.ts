@@ -106,6 +106,7 @@ export function readSqlRow(row: InboxRow, context: Context): SqlSubmission {
   if (naming.kind !== "gated" || naming.gate.mode !== "unique" || name === undefined) {
     return refused("debounce and throttle are only supported by POST /job");
   }
+  if (naming.gate.signal !== undefined) return refused("signal is only supported by POST /job");
   const onConflict = naming.gate.onConflict === "queue-one" ? "queue-one" : "keep";
   const gate: DedupRule = { ...naming.gate, onConflict };
   const [id, relayId] = [actorId(`${sharedKeyHash(gate)}@${name}`), actorId(name)];

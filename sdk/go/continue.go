@@ -30,14 +30,19 @@ func (a *attempt) successfulEnd(result string, next *continuation, calls []any) 
 	} else if next != nil {
 		return reportBody{Kind: "continued", Payload: next.payload, Submitted: calls, Unread: unread}
 	}
-	if len(unread) > 0 {
-		names := make([]string, len(unread))
-		for i, signal := range unread {
-			names[i] = fmt.Sprintf("%q", signal.Name)
+	var returned []takenSignal
+	var names []string
+	for _, signal := range unread {
+		if signal.ByKey {
+			returned = append(returned, signal)
+		} else {
+			names = append(names, fmt.Sprintf("%q", signal.Name))
 		}
+	}
+	if len(names) > 0 {
 		a.worker.queueLogLine(a, "the job ends with unread signals, whose waits it started but never awaited: "+strings.Join(names, ", "))
 	}
-	return reportBody{Kind: "completed", Result: result, Submitted: calls}
+	return reportBody{Kind: "completed", Result: result, Submitted: calls, Unread: returned}
 }
 
 // unreadSignals returns the signals that waits have taken, but that the handler never got, oldest first.
@@ -51,7 +56,7 @@ func (a *attempt) unreadSignals() (unread []takenSignal) {
 	}
 	for id, w := range a.waits.undelivered {
 		if outcome := a.waits.ended[id]; outcome != nil && outcome.Result != "" {
-			unread = append(unread, takenSignal{Name: w.signal, Body: outcome.Result, SignalKey: outcome.SignalKey, position: outcome.Position})
+			unread = append(unread, takenSignal{Name: w.signal, Body: outcome.Result, SignalKey: outcome.SignalKey, ByKey: outcome.ByKey, position: outcome.Position})
 		}
 	}
 	slices.SortFunc(unread, func(one, other takenSignal) int { return one.position - other.position })

@@ -173,6 +173,7 @@ type waitOutcome struct {
 	Check        string       `json:"check"`
 	PayloadCheck string       `json:"payloadCheck"` // of a call, unless an older node has stored it
 	SignalKey    *string      `json:"signalKey"`    // goes back to the node with an unread signal
+	ByKey        bool         `json:"byKey"`        // likewise, also if the job completes
 	Result       string       `json:"result"`
 	Error        *ErrorReport `json:"error"`
 	Position     int          `json:"position"`
@@ -244,6 +245,7 @@ type takenSignal struct {
 	Name      string  `json:"name"`
 	Body      string  `json:"body"`
 	SignalKey *string `json:"signalKey,omitempty"`
+	ByKey     bool    `json:"byKey,omitempty"`
 	position  int
 }
 

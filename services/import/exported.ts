@@ -59,6 +59,7 @@ const REQUEST_FIELDS: {
   delay: "not shown",
   // A job shows its unique key, but not the window and the rules that belong to it.
   unique: "not shown",
+  signal: "not shown",
   debounce: "not shown",
   throttle: "not shown",
   schedule: "not shown",
@@ -113,7 +114,7 @@ export const STARTS_OVER =
   "finished steps run again";
 
 /** What is lost when `job` is made again; nothing if it is a request itself. */
-export function lossesOf({ startedAt, flowId, uniqueKey }: Document): Losses {
+export function lossesOf({ startedAt, flowId, uniqueKey, signals }: Document): Losses {
   return {
     hasStarted: startedAt != null,
     warnings: [
@@ -125,6 +126,9 @@ export function lossesOf({ startedAt, flowId, uniqueKey }: Document): Losses {
         "the job is imported without its unique, debounce or throttle key, so another job with " +
         "that key runs as well",
       ],
+      ...(signals as api.Job["signals"])?.unread
+        ? ["the job is imported without the unread signals of its unique key: send them again"]
+        : [],
     ],
   };
 }

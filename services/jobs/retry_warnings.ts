@@ -7,12 +7,15 @@ import { withoutKey } from "../../actors/job/attempt/keys.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids.ts";
+import { unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
 import { stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
+import { storedKey } from "./submit/shared_key.ts";
+import { uniqueHashOf } from "./submit/unique_ids.ts";
 
 /** With less, a child is likely to be deleted before somebody repairs its parent. */
 const SHORT_RETENTION_MS = 3_600_000;
@@ -37,6 +40,7 @@ export class RetryWarnings {
     return [
       ...await this.#asParent(id, job),
       ...await this.#asItem(id, job),
+      ...await this.#asReceiver(id, job),
       ...warnings,
       ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),
     ];
@@ -54,6 +58,16 @@ export class RetryWarnings {
     return [
       `the failed items of the fan-out ${name} stay failed in this retry, even if their child jobs ` +
       `have completed since${skipped}. To repair them, retry the job with ${repairOptionsOf(name)}`,
+    ];
+  }
+
+  async #asReceiver(id: ActorId, job: JobState): Promise<string[]> {
+    if (job.finishedAtMs === null || unreadByKey(job).length === 0) return [];
+    const hash = uniqueHashOf(id, job.spec)!;
+    const { holder } = await storedKey(this.system, { hash, onBehalfOf: {} });
+    return holder?.jobId === id ? [] : [
+      "this job has unread signals for its unique key, and another job may have received later " +
+      "ones since, so they come out of order. If they are outdated, drop them with orrery drop-signals",
     ];
   }
 

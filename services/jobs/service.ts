@@ -55,7 +55,7 @@ export type JobNaming =
     /** For a named job from SQL: the row of the store's inbox that it replaces (store.I1). */
     readonly receipt?: number;
   }
-  /** `id`: the user's own, only with a unique key. `mayBeDeleted` is only for such an id. */
+  /** `id`: the user's own, only with a unique key. `mayBeDeleted` is only for such an id, or for a signal's. */
   | {
     readonly kind: "gated";
     readonly gate: DedupRule;
@@ -117,11 +117,11 @@ export type SubmitOutcome =
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */
   | { readonly kind: "kept"; readonly record: JobRecord; readonly warning?: string }
-  /** The job that had the key, and had not started, is this one now, or has collected it. */
+  /** The job that had the key, and had not started, is this one now; or it has collected it, or got its signal. */
   | {
     readonly kind: "merged";
     readonly record: JobRecord;
-    readonly how: "replaced" | "debounced" | "throttled" | "collected";
+    readonly how: "replaced" | "debounced" | "throttled" | "collected" | "signalled";
     readonly warning?: string;
   }
   /** Another job has the key. */

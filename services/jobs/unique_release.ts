@@ -5,7 +5,7 @@
 import { isBlockedBy } from "../../actors/job/blockers.ts";
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
-import { RELEASED_UNTIL_MS } from "../../actors/unique/dedup_rule.ts";
+import { holds, RELEASED_UNTIL_MS } from "../../actors/unique/dedup_rule.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Unmet } from "./requests.ts";
@@ -27,6 +27,12 @@ export async function releaseUniqueKey(
   // Only the key starts such a job, and it would forget it for the next one.
   if (job !== undefined && isBlockedBy(job, "unique-key")) {
     return { kind: "refused", state: job.state, why: "it still waits for its unique key" };
+  }
+  if (
+    job !== undefined && found.holder.takesSignals && holds({ ...found, job }, deps.clock.wallMs())
+  ) {
+    const why = "it gets signals by its unique key, so it keeps that key until it has ended";
+    return { kind: "refused", state: job.state, why }; // (unique.Q9)
   }
   const holder = { ...found.holder, untilMs: RELEASED_UNTIL_MS };
   const asked = await askForKey(deps, { hash, found }, { kind: "readmit", ...found.read, holder });

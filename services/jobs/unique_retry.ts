@@ -7,6 +7,7 @@ import { refusalOfRetry } from "../../actors/job/commands/retry.ts";
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { isPassingOn } from "../../actors/job/waits/key_signal_state.ts";
 import {
   draftOfUniqueKey,
   UNIQUE_KEY_KIND,
@@ -112,6 +113,9 @@ function whyTaken(
   if (job.finishedAtMs === null) {
     return `its unique key is held by ${who}: wait for that job to finish, or cancel it`;
   }
+  if (isPassingOn(job)) {
+    return `its unique key is going to a new job with the unread signals of ${who}`;
+  }
   return holds({ holder, job }, nowMs)
     ? `its unique key is held by ${who}, which has completed: wait for the end of its window`
     : null;
@@ -120,17 +124,27 @@ function whyTaken(
 /** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
 async function readmit(
   { system, clock }: UniqueRetryDeps,
-  { id: jobId, version: retriedVersion }: Snapshot,
+  job: Snapshot,
   { hash, key: { exists, read, holder: last } }: {
     readonly hash: string;
     readonly key: SharedKeyState;
   },
 ): Promise<boolean> {
   const nowMs = clock.wallMs();
+  const { id: jobId, version: retriedVersion } = job;
   const keeper = uniqueKeyId(hash);
   if (!exists) await system.create(draftOfUniqueKey(keeper, nowMs));
   const untilMs = last?.jobId === jobId && (last.untilMs ?? 0) > nowMs ? last.untilMs : null;
-  const holder = { jobId, dueAtMs: nowMs, untilMs, keptToMs: untilMs ?? nowMs, retriedVersion };
+  const takesSignals = decodeJob(job).keySignals !== undefined ||
+    last?.jobId === jobId && last.takesSignals; // (unique.Q9)
+  const holder = {
+    jobId,
+    dueAtMs: nowMs,
+    untilMs,
+    keptToMs: untilMs ?? nowMs,
+    retriedVersion,
+    ...(takesSignals && { takesSignals }),
+  };
   const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
     .ask({ kind: "readmit", ...read, holder });
   return outcome.kind === "replied" && outcome.reply.kind === "admitted";

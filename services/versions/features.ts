@@ -27,6 +27,7 @@ import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { relayTaskOf } from "../../actors/job/submitting/relay.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
+import { isPassingOn } from "../../actors/job/waits/key_signal_state.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
 import { hasAnyBurst } from "../../actors/limiter/limits.ts";
 import { isQueuePattern } from "../../actors/queue/pauses.ts";
@@ -385,6 +386,15 @@ const TABLE = {
     passing: {
       job: (job) => job.state === "pending" && keepsPlace(job),
       advice: "let these jobs start",
+    },
+  },
+  "key-signals": {
+    since: "0.10.0",
+    title: "a signal for the job of a unique key",
+    // Earlier versions would give such a job no successor.
+    passing: {
+      job: (job) => job.keySignals !== undefined && (job.finishedAtMs === null || isPassingOn(job)),
+      advice: "stop sending signals with unique keys, and let these jobs end, or cancel them",
     },
   },
   "purged-receipts": { since: "0.10.0", title: "deleting the receipts of a purged list" },

@@ -23,6 +23,7 @@ import type { RetryOptions } from "../jobs/requests.ts";
 import type { Submission } from "../jobs/service.ts";
 import { layer, submitOne } from "../jobs/submit/lists.ts";
 import { VersionRefused } from "../refused.ts";
+import { hasSignal } from "../../actors/unique/spec.ts";
 
 /** How long a request waits for the versions of nodes that have just started, and how often it looks, ms. */
 const SETTLE_MS = 3_000;
@@ -114,6 +115,7 @@ export function withVersionGate(
         const hasIdAndKey = naming.kind === "gated" && naming.id !== undefined;
         const isUsed = (feature: Feature) =>
           feature.job?.(spec) === true || queuesOne && feature === FEATURES["queue-one"] ||
+          hasSignal(rule) && feature === FEATURES["key-signals"] ||
           displaces && feature === FEATURES["if-delayed"] ||
           hasIdAndKey && feature === FEATURES["id-with-unique"];
         if (deps.versions.refusalOfAny(isUsed) === null) return submission;

@@ -14,6 +14,7 @@ import { ORDER_MUTATIONS } from "./order_mutations.ts";
 import { PLACE_MUTATIONS } from "./place_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
+import { SIGNAL_MUTATIONS } from "./signal_mutations.ts";
 import { STORE_MUTATIONS, WIRE_MUTATIONS } from "./store_mutations.ts";
 import { STREAM_MUTATIONS } from "./stream_mutations.ts";
 import { WAIT_MUTATIONS } from "./wait_mutations.ts";
@@ -37,4 +38,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...CLUSTER_MUTATIONS,
   ...STREAM_MUTATIONS,
   ...PLACE_MUTATIONS,
+  ...SIGNAL_MUTATIONS,
 ];

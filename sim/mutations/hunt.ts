@@ -27,6 +27,8 @@ export async function hunt(
     const { cluster = false, collects = false } = mutation;
     const { failure } = mutation.streams
       ? await (await import("../streams/run.ts")).runStreams(seed, 0, mutation)
+      : mutation.signals
+      ? await (await import("../signals/run.ts")).runSignals(seed, 0, mutation)
       : mutation.places
       ? await (await import("../places/run.ts")).runPlaces(seed, 0, mutation)
       : await run(seed, { mutation, cluster, collects });

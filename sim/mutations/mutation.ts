@@ -45,6 +45,8 @@ export interface Mutation {
   readonly collects?: boolean;
   /** True: only the runs with streams can reveal it. Those take no other parts than `wire` and these two. */
   readonly streams?: boolean;
+  /** True: only the runs with signals for keys can reveal it. Those take no other parts than `wire` and `relay`. */
+  readonly signals?: boolean;
   /** True: only the runs of places can reveal it. Those take no other part than `behaviour`. */
   readonly places?: boolean;
   /** Breaks the requests that a gateway gets, or its responses. */

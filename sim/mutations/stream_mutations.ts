@@ -69,7 +69,7 @@ function withoutEvents(pattern: RegExp): Relay {
   };
 }
 
-function withRequestText(change: (text: string) => string): Relay {
+export function withRequestText(change: (text: string) => string): Relay {
   return async (request, fetch) =>
     fetch(
       request.body === null

@@ -6,7 +6,7 @@ import type { FaultProfile } from "../plans/planned_action.ts";
 import { Random } from "../world/random.ts";
 
 /** Jobs come once the nodes have their shards, and nothing goes wrong after the healing, ms. */
-const BEGIN_MS = 4_000;
+export const BEGIN_MS = 4_000;
 export const HEAL_MS = 24_000;
 
 export interface PlannedStep {
@@ -82,14 +82,17 @@ export interface PlannedFault {
   readonly victim: number;
 }
 
-export interface StreamPlan {
+export interface WorldPlan {
   readonly nodes: number;
-  /** The handlers are strict, so each step has a key. Otherwise names are used again. */
-  readonly isStrict: boolean;
   /** The share of HTTP requests that are lost or late, and of answers that are lost. */
   readonly loss: number;
-  readonly jobs: readonly PlannedJob[];
   readonly faults: readonly PlannedFault[];
+}
+
+export interface StreamPlan extends WorldPlan {
+  /** The handlers are strict, so each step has a key. Otherwise names are used again. */
+  readonly isStrict: boolean;
+  readonly jobs: readonly PlannedJob[];
 }
 
 export function streamPlanOf(seed: number): StreamPlan {
@@ -98,7 +101,13 @@ export function streamPlanOf(seed: number): StreamPlan {
   const jobs = times(random.int(3, 6), (at) => drawJob(`job-${at}`, random, isStrict));
   // Most faults come while some job is at work.
   const busyMs = jobs.flatMap(({ atMs, commands }) => [atMs, ...commands.map((one) => one.atMs)]);
-  const faults = times(random.int(0, 7), (): PlannedFault => {
+  const faults = drawFaults(random, busyMs);
+  return { nodes: 1 + seed % 3, isStrict, loss: random.pick([0, 0.02, 0.1]), jobs, faults };
+}
+
+/** Faults that begin soon after some of these times. */
+export function drawFaults(random: Random, busyMs: readonly number[]): PlannedFault[] {
+  return times(random.int(0, 7), (): PlannedFault => {
     const atMs = Math.min(random.pick(busyMs) + random.int(0, 1_500), HEAL_MS - 1);
     const kinds = random.pick([NODE_FAULTS, WORKER_FAULTS, STORE_FAULTS]);
     const forMs = Math.min(random.int(20, random.pick([1_000, 12_000])), HEAL_MS - atMs);
@@ -109,7 +118,6 @@ export function streamPlanOf(seed: number): StreamPlan {
       victim: random.int(0, 5),
     };
   });
-  return { nodes: 1 + seed % 3, isStrict, loss: random.pick([0, 0.02, 0.1]), jobs, faults };
 }
 
 export function textOfStreamPlan({ nodes, jobs, faults }: StreamPlan): string {
@@ -195,6 +203,6 @@ function namesOf(part: Part): string[] {
   return [key === undefined ? name : `${name} [key ${key}]`, ...inner.flatMap(namesOf)];
 }
 
-function times<Item>(count: number, make: (at: number) => Item): Item[] {
+export function times<Item>(count: number, make: (at: number) => Item): Item[] {
   return Array.from({ length: count }, (_, at) => make(at));
 }

@@ -4,6 +4,7 @@ import { MUTATIONS } from "../../sim/mutations/all.ts";
 import { hunt } from "../../sim/mutations/hunt.ts";
 import seeds from "../../sim/mutations/seeds.json" with { type: "json" };
 import { PLACE_CHECKERS } from "../../sim/places/checker.ts";
+import { SIGNAL_CHECKER } from "../../sim/signals/run.ts";
 import { STREAM_CHECKER } from "../../sim/streams/run.ts";
 
 /** Every broken build must be caught within so many seeds. */
@@ -15,7 +16,12 @@ for (const mutation of MUTATIONS) {
     const seed = (seeds as Record<string, number>)[mutation.name] ?? 1;
     const { caught } = await hunt(mutation, { seed, seedsMax: SEEDS_MAX });
     assert.ok(caught, `it survived ${SEEDS_MAX} seeds`);
-    const checkers = [...CHECKERS.map(({ name }) => name), STREAM_CHECKER, ...PLACE_CHECKERS];
+    const checkers = [
+      ...CHECKERS.map(({ name }) => name),
+      STREAM_CHECKER,
+      SIGNAL_CHECKER,
+      ...PLACE_CHECKERS,
+    ];
     assert.ok(checkers.includes(caught.failure.checker), caught.failure.checker);
   });
 }

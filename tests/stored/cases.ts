@@ -178,6 +178,7 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       body: fc.oneof(
         object({ unique: object({ key: text }, { window: duration }) }),
         object({ debounce: object({ key: text, wait: is("1d") }) }),
+        object({ unique: object({ key: text }), signal: object({ name: is("add"), body: json }) }),
       ).map((rule) => ({ ...rule, name: "echo", queue: STILL })),
       request: () => "POST /job",
       read: (id) => [`/job/${encodeURIComponent(id)}`],

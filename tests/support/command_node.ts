@@ -7,12 +7,22 @@ import { fakeWorld, type WorldParts } from "../../cli/testing/fake_world.ts";
 import type { JobDefinition } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import type { Run } from "./workflow_node.ts";
 
-export function commandNode(runs: Record<string, Run>, config: Record<string, unknown> = {}) {
+export function commandNode(
+  runs: Record<string, Run>,
+  config: Record<string, unknown> = {},
+  parts: { log?: Log } = {},
+) {
   const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> => ({ name, run }));
-  const world = makeWorld({ handlers, config, startMs: Date.parse("2027-01-10T12:00:00Z") });
+  const world = makeWorld({
+    handlers,
+    config,
+    startMs: Date.parse("2027-01-10T12:00:00Z"),
+    ...parts,
+  });
   const time = new TimeKeeper(world, { patienceMs: 20_000 });
   const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
   const client = createClient({ url: "http://localhost", fetch: send });

@@ -12,6 +12,7 @@ const NOT_SHOWN: Readonly<Record<string, string>> = {
   "delay": "it is spent at submission, and shown as runAt",
   "schedule": "it makes a schedule, and no job",
   "unique": "the key stores its rules, and the job only uniqueKey; an import warns of the loss",
+  "signal": "it is spent at submission, and goes into the mailbox of the key's job",
   "debounce": "it is spent at submission, where it chooses the job and its time",
   "throttle": "it is spent at submission, where it chooses the job and its time",
 };

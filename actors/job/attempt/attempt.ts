@@ -96,6 +96,7 @@ export interface TakenSignal {
   readonly body: string;
   /** As in the wait's outcome. */
   readonly signalKey?: string | undefined;
+  readonly byKey?: true | undefined;
 }
 
 /** Everything that an attempt needs to run. */
@@ -218,6 +219,8 @@ export type AttemptOutcome =
     readonly runMs?: number | undefined;
     readonly result: string;
     readonly continues?: { readonly unread: readonly TakenSignal[] };
+    /** If it doesn't continue: the signals by its key that waits have taken, but that the handler never got. */
+    readonly unread?: readonly TakenSignal[] | undefined;
     readonly submissions?: readonly Submission[];
   }
   /**

@@ -190,6 +190,8 @@ export interface WaitOutcome {
   readonly payloadCheck?: string | undefined;
   /** Of a strict signal: its key, or empty. A library hands it back with the signal if that stays unread. */
   readonly signalKey?: string | undefined;
+  /** Of a signal that was sent to the job's unique key. A library hands that back too, also if the job completes. */
+  readonly byKey?: true | undefined;
   readonly result?: string | undefined;
   readonly error?: ErrorReport | undefined;
 }

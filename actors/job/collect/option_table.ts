@@ -72,6 +72,7 @@ export const ITEM_OPTIONS = {
     "an item has no job of its own. To make it safe to repeat, give it an idempotency key",
   ),
   "unique": refused("to add an item only once, give it an idempotency key"),
+  "signal": refused("to bring events to one job that is under way, use a handler without collect"),
   "debounce": refused("a list has all items, and is due after collect.wait"),
   "throttle": refused("to limit how often lists run, give their queue a rate"),
   "delay": refused(AFTER_WAIT),

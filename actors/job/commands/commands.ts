@@ -106,6 +106,7 @@ export function supersede(job: JobState, spec: JobSpec, context: CommandContext)
       `only a job that has not started can be replaced; this one is ${job.state}`,
     );
   }
+  if (job.keySignals !== undefined) return refused(job, "it has got signals by its key");
   if (isOvertaken(spec, job.spec)) return refused(job, "a later call has replaced it");
   const { nowMs } = context;
   const { createdAtMs, newsVersion, waits, upfront } = job;

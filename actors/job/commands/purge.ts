@@ -17,6 +17,7 @@ import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts
 import type { JobState } from "../state.ts";
 import { indexingOf } from "../stored/indexing.ts";
 import { isUndoing } from "../waits/state.ts";
+import { isPassingOn, PASSING_ON } from "../waits/key_signal_state.ts";
 
 /** `purge`: removes all data of the job, without any notification. */
 export function purge(job: JobState): JobStep {
@@ -27,6 +28,7 @@ export function purge(job: JobState): JobStep {
       `only a finished job can be permanently deleted; this one is ${state}: cancel it first`,
     );
   }
+  if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
   if (isUndoing(job)) {
     return refused(job, "its steps are being undone: delete it when that has ended");
   }

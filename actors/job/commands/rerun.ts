@@ -23,6 +23,7 @@ import { unsuspected } from "../suspicion.ts";
 import { nextRunOf, NO_WAITS } from "../waits/state.ts";
 import { withBody } from "./respec.ts";
 import { newBudget } from "./retry.ts";
+import { isPassingOn } from "../waits/key_signal_state.ts";
 
 /**
  * `copy-history`: adds to the journal of a run that hasn't begun. If the copy breaks off, that run's number is never used,
@@ -48,7 +49,7 @@ function runOf(
   { ifVersion, isLaterPage }: HistoryPage,
   { nextVersion }: Pick<ReducerContext, "nextVersion">,
 ): number | undefined {
-  if (ifVersion + 1 !== nextVersion || job.running !== null) return undefined;
+  if (ifVersion + 1 !== nextVersion || job.running !== null || isPassingOn(job)) return undefined;
   return isLaterPage ? job.waits?.copiedRun : nextRunOf(job);
 }
 

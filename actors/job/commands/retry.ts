@@ -31,6 +31,7 @@ import type { JobState } from "../state.ts";
 import { unsuspected } from "../suspicion.ts";
 import { isUndoing, nextRunOf, NO_WAITS } from "../waits/state.ts";
 import { afterUndo, whyNoRetry } from "../waits/undo.ts";
+import { isPassingOn, PASSING_ON, unreadByKey } from "../waits/key_signal_state.ts";
 
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
 export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
@@ -88,6 +89,7 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
     } job can be retried; this one is ${job.state}${hint}`;
     return refused(job, why);
   }
+  if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
   if (isUndoing(job)) {
     return refused(job, "its steps are being undone: retry it when that has ended");
   }
@@ -100,6 +102,8 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
 /** The state of a new run from scratch. */
 function freshRun(job: JobState): JobPatch {
   const { startedAtMs, submitted, waits, checkpointNote, status, begun } = job;
+  // Signals by its key were promised to some run of some job.
+  const mailbox = unreadByKey(job);
   return {
     ...((status ?? begun) !== undefined && { status: undefined, begun: undefined }),
     ...(job.statusBeforeError && { statusBeforeError: undefined }),
@@ -110,6 +114,6 @@ function freshRun(job: JobState): JobPatch {
     ...(submitted !== undefined && { submitted: [] }),
     // A run that never began left nothing.
     ...(startedAtMs !== null && { run: nextRunOf(job), firstStartedAtMs: null }),
-    ...(startedAtMs !== null && waits !== undefined && { waits: NO_WAITS }),
+    ...(startedAtMs !== null && waits !== undefined && { waits: { ...NO_WAITS, mailbox } }),
   };
 }

@@ -29,6 +29,7 @@ import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { decodeError, encodeDetails, encodeError } from "./error.ts";
 import { corrupt } from "./fields.ts";
+import { readKeySignals } from "../waits/key_signal_state.ts";
 
 const WHAT = "job head";
 
@@ -59,6 +60,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
+ * G signals by its unique key (state.ts) ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * D from when its sla.cancelAfter counts.
  */
@@ -119,6 +121,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.forgivenPostponements !== undefined) notes.Q = job.forgivenPostponements;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
+  if (job.keySignals !== undefined) notes.G = job.keySignals;
   if (job.eventVersion !== undefined) notes.V = job.eventVersion;
   if (job.place !== undefined) notes.K = [job.place.atMs - birthMs, job.place.starts];
   if (firstStartedAtMs !== undefined) {
@@ -212,6 +215,7 @@ export function decodeHead(
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
   if (annotations.raw("Q") !== undefined) job.forgivenPostponements = annotations.number("Q", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
+  if (annotations.raw("G") !== undefined) job.keySignals = readKeySignals(annotations.raw("G"));
   if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
   if (annotations.raw("V") !== undefined) job.eventVersion = annotations.number("V", 0);
   if (annotations.raw("K") !== undefined) {

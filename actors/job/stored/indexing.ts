@@ -24,6 +24,7 @@ import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
+import { isPassingOn } from "../waits/key_signal_state.ts";
 
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
@@ -236,14 +237,15 @@ const SMALL_EXPONENT = 10;
  * A job's size, rounded up to a power of two. Of running jobs only a large payload counts, and the journals, which may
  * grow for hours: the rest is little, and changes soon.
  */
-function sizeExponentOf({ state, spec, result, checkpoint, waits, stream }: JobState): number {
+function sizeExponentOf(job: JobState): number {
+  const { state, spec, result, checkpoint, waits, stream, keySignals } = job;
   const journals = (waits?.journalBytes ?? 0) + (stream?.bytes ?? 0);
   if (state === "running") return exponentOf(journals + largeInputChars(spec));
   const { payload, parents = "" } = spec;
   const signals = waits?.mailbox.reduce((sum, { body }) => sum + utf8Bytes(body), 0) ?? 0;
   const payloadBytes = isOpen(spec) ? spec.collect.open.bytes : utf8Bytes(payload);
   const bytes = signals + payloadBytes + utf8Bytes(parents) + utf8Bytes(result) +
-    utf8Bytes(checkpoint) + bytesOfCaller(spec);
+    utf8Bytes(checkpoint) + bytesOfCaller(spec) + (keySignals?.submission.length ?? 0);
   return exponentOf(bytes + journals);
 }
 
@@ -367,7 +369,7 @@ function wakeAtMs(job: JobState): number | null {
 
 function expireAtMs(job: JobState): number | null {
   const { state, finishedAtMs, spec } = job;
-  if (finishedAtMs === null || isUndoing(job)) return null;
+  if (finishedAtMs === null || isUndoing(job) || isPassingOn(job)) return null;
   const { completedMs, failedMs } = spec.retention;
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }

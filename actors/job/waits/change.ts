@@ -80,7 +80,7 @@ export class WaitsChange {
   /** (waits.W1) */
   end(
     wait: OpenWait,
-    outcome: Pick<EndedWait, "result" | "error" | "options" | "strict"> = {},
+    outcome: Pick<EndedWait, "result" | "error" | "options" | "strict" | "byKey"> = {},
   ): void {
     const { round: _round, fanOut: _fanOut, failure: _failure, dormant, ...kept } = wait;
     const number = this.waits.ended + 1;
@@ -111,7 +111,9 @@ export class WaitsChange {
       if (match !== undefined && match.signal.atMs <= (due?.untilMs ?? Infinity)) { // (waits.W3)
         if (!isUpToDate || this.hasNews) return; // (waits.W2)
         this.set({ mailbox: this.waits.mailbox.filter((signal) => signal !== match.signal) });
-        this.end(match.wait, { result: match.signal.body, strict: match.signal.strict });
+        const { name, body: result, strict, byKey } = match.signal;
+        this.end(match.wait, { result, strict, byKey });
+        if (byKey) this.set({ readByKey: (this.waits.readByKey ?? 0) + 1, handlingByKey: name });
         const twin = this.waits.mailbox.find((one) => addressOf(one) === addressOf(match.signal));
         this.warnOnce(() =>
           whyDoubtful(match.signal, match.wait) ?? (twin && whyStale(twin, this.waits))

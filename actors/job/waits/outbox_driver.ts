@@ -44,6 +44,7 @@ type Item =
     readonly place: Place | undefined;
   }
   | { readonly kind: "fill" | "cancel" | "check" }
+  | { readonly kind: "pass-on" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -55,6 +56,8 @@ const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 export interface ChildNewsOptions {
   readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
   readonly quotas: FanOutQuotas;
+  /** Creates the job's successor. Rejects if that has to be repeated. */
+  readonly passOnSignals: (id: ActorId) => Promise<void>;
 }
 
 export class ChildNewsDriver {
@@ -74,6 +77,7 @@ export class ChildNewsDriver {
     for (const item of items) {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
       else if (item.kind === "retry") await this.#retry(id, item);
+      else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     if (items.some(({ kind }) => kind === "check")) {
@@ -235,7 +239,7 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], retry, drop, check = [], readsLarge }: ChildNews,
+  { ended, fill, cancel = [], retry, drop, check = [], passOn, readsLarge }: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
   const size = readsLarge && { isLarge: true };
@@ -253,6 +257,7 @@ function itemsOf(
     });
   }
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
+  if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });
   }

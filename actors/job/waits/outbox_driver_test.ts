@@ -39,11 +39,15 @@ async function messagesOfRetry(
       },
     },
   };
-  const driver = new OutboxDriver(new ChildNewsDriver({ system, quotas: NO_QUOTAS }).route, {
-    clock: { after: () => assert.fail("no timer is needed") },
-    admission: { begin: () => true, end: () => told.resolve() },
-    system,
-  });
+  const driver = new OutboxDriver(
+    new ChildNewsDriver({ system, quotas: NO_QUOTAS, passOnSignals: () => Promise.resolve() })
+      .route,
+    {
+      clock: { after: () => assert.fail("no timer is needed") },
+      admission: { begin: () => true, end: () => told.resolve() },
+      system,
+    },
+  );
   const content = { retry: { parent: PARENT, children: [CHILD] } };
   driver.perform({ kind: "tell", content, atMs: 0 }, { id: actorId("entry") });
   await told.promise;

@@ -15,10 +15,11 @@ import { type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { DROP_ADVICE, isForAnyKey, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
 import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
+import { isPassingOn, PASSING_ON } from "./key_signal_state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
 const MAILBOX_SIGNALS_MAX = 1_000;
-const MAILBOX_CHARS_MAX = 256 * 1024;
+export const MAILBOX_CHARS_MAX = 256 * 1024;
 /** So many times as much may be passed on to the next run, with the signals that waits have taken in vain. */
 const PASSED_ON_FACTOR = 4;
 /** Names of unread signals in a line of the log. */
@@ -79,11 +80,12 @@ export function receiveSignal(
       ...(warns && { crowded: HALF_FULL }),
     });
   }
-  return refuse(
-    "mailbox-full",
-    `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
-      `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all. ${DROP_ADVICE}`,
-  );
+  return refuse("mailbox-full", whyFull(mailbox));
+}
+
+export function whyFull(mailbox: readonly Signal[]): string {
+  return `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
+    `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all. ${DROP_ADVICE}`;
 }
 
 /** `drop-signals`: takes signals out of the mailbox, also that of a finished job, which a retry would find. */
@@ -92,6 +94,7 @@ export function dropSignals(
   { name, waitKey, olderThanMs }: Extract<JobMessage, { kind: "drop-signals" }>,
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
+  if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
   const { mailbox } = job.waits ?? NO_WAITS;
   const isMeant = (signal: Signal) =>
     signal.name === name && (waitKey === undefined || signal.key === waitKey) &&
@@ -108,47 +111,61 @@ export function dropSignals(
 }
 
 /** 1 for a full mailbox. */
-function fillOf(signals: readonly Omit<Signal, "atMs">[]): number {
+export function fillOf(signals: readonly Pick<Signal, "body" | "key">[]): number {
   const chars = signals.reduce((sum, { body, key = "" }) => sum + body.length + key.length, 0);
   return Math.max(signals.length / MAILBOX_SIGNALS_MAX, chars / MAILBOX_CHARS_MAX);
 }
 
-/** The mailbox with the signals in front that waits have taken, but that the handler never got. */
-export function mailboxWith(
-  { mailbox }: JobWaits,
+/** The mailbox with the signals in front that waits have taken, but that the handler never got. They no longer count as read. */
+export function withSignalsReturned(
+  { mailbox, readByKey }: JobWaits,
   unread: readonly TakenSignal[],
   nowMs: number,
-): readonly Signal[] {
+): Pick<JobWaits, "mailbox" | "readByKey"> {
   const atMs = mailbox[0]?.atMs ?? nowMs;
-  const returned = unread.map(({ name, body, signalKey }): Signal => ({
+  const returned = unread.map(({ name, body, signalKey, byKey }): Signal => ({
     name,
     body,
     atMs,
     ...(signalKey && { key: signalKey }),
     ...(signalKey !== undefined && { strict: true }), // (waits.SK1)
+    ...(byKey && { byKey }),
   }));
-  return [...returned, ...mailbox];
+  const read = (readByKey ?? 0) - unread.filter(({ byKey }) => byKey).length;
+  return {
+    mailbox: [...returned, ...mailbox],
+    ...(readByKey !== undefined && { readByKey: Math.max(read, 0) }),
+  };
 }
 
 /** Why the job can't take `unread` back into its mailbox; null: it can. */
-export function whyNoRoomFor(unread: readonly TakenSignal[], { mailbox }: JobWaits): string | null {
+export function whyNoRoomFor(
+  unread: readonly TakenSignal[],
+  { mailbox }: JobWaits,
+  end: "continue as new" | "complete",
+): string | null {
   if (fillOf([...unread, ...mailbox]) <= PASSED_ON_FACTOR) return null;
-  return `the job can't continue as new: its waits have taken ${unread.length} signals that the ` +
+  return `the job can't ${end}: its waits have taken ${unread.length} signals that the ` +
     "handler never awaited, and its mailbox has no room for them. Await each ctx.waitFor";
 }
 
-/** `step`, which ends its job at `nowMs`, with a line about its unread signals (waits.W13). */
-export function withUnreadLogged(step: JobStep, nowMs: number): JobStep {
-  const mailbox = step.state.waits?.mailbox ?? [];
+/** `step`, which ends its job at `nowMs`, with lines about its unread signals (waits.W13). `leftByKey` is the one for those by its key. */
+export function withUnreadLogged(step: JobStep, nowMs: number, leftByKey?: string): JobStep {
+  const mailbox = step.state.waits?.mailbox.filter(({ byKey }) => !byKey) ?? [];
   const { stream = LOG_STREAM, texts = [] } = step.carries?.lines ?? {};
-  if (mailbox.length === 0 || stream !== LOG_STREAM) return step;
+  if (mailbox.length === 0 && leftByKey === undefined || stream !== LOG_STREAM) return step;
+  const left = mailbox.length > 0 && `the job has ended with ${mailbox.length} unread ` +
+      `${mailbox.length === 1 ? "signal" : "signals"}: ${namesOf(mailbox)}`;
+  const lines = [left, leftByKey].filter(Boolean)
+    .map((text) => `${new Date(nowMs).toISOString()} ${text}`);
+  return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, ...lines] } } };
+}
+
+/** The first of their names, each with the number of its signals. */
+export function namesOf(signals: readonly Signal[]): string {
   const counts = new Map<string, number>();
-  for (const { name } of mailbox) counts.set(name, (counts.get(name) ?? 0) + 1);
+  for (const { name } of signals) counts.set(name, (counts.get(name) ?? 0) + 1);
   const names = Array.from(counts, ([name, count]) => `"${name}" (${count})`);
-  const line = `${new Date(nowMs).toISOString()} the job has ended with ${mailbox.length} unread ` +
-    `${mailbox.length === 1 ? "signal" : "signals"}: ${
-      names.slice(0, NAMES_LOGGED_MAX).join(", ")
-    }` +
+  return names.slice(0, NAMES_LOGGED_MAX).join(", ") +
     (names.length > NAMES_LOGGED_MAX ? " and others" : "");
-  return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, line] } } };
 }

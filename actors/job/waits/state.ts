@@ -162,6 +162,8 @@ export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant"
   readonly options?: RepairOptions | undefined;
   /** The signal that it has taken was {@link Signal.strict}. */
   readonly strict?: true | undefined;
+  /** The same for {@link Signal.byKey}. */
+  readonly byKey?: true | undefined;
   /** JSON text. */
   readonly result?: string | undefined;
   readonly error?: ErrorReport | undefined;
@@ -176,6 +178,8 @@ export interface Signal {
   readonly key?: string;
   /** It was accepted with `jobs.strictSignalKeys`: if it has no key, no wait with a key takes it. */
   readonly strict?: true;
+  /** It was sent to the job's unique key (key_signals.ts). */
+  readonly byKey?: true;
 }
 
 /** What undoes one try of a step, or a call (undo.ts). */
@@ -289,6 +293,10 @@ export interface JobWaits {
   readonly suspended?: true | undefined;
   /** Signals that no wait has taken, oldest first. */
   readonly mailbox: readonly Signal[];
+  /** How many signals by its key its handler has got, also before it continued as new; absent: none. */
+  readonly readByKey?: number | undefined;
+  /** The name of the latest of them, until the handler begins another wait for a signal. */
+  readonly handlingByKey?: string | undefined;
   /** The line for its log about the run's first doubtful signal (signal_keys.ts); empty: it is logged. */
   readonly signalWarning?: string | undefined;
   /** It has warned that its mailbox is half full (signals.ts). */

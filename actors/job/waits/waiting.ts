@@ -207,6 +207,9 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   }
   const backoffs = added.filter(({ failure }) => failure !== undefined).length;
   if (backoffs > 0) change.set({ backoffs: (change.waits.backoffs ?? 0) + backoffs });
+  if (change.waits.handlingByKey && added.some(({ signal }) => signal !== undefined)) {
+    change.set({ handlingByKey: undefined });
+  }
   change.settle(true);
   for (const wait of change.waits.open) {
     if (wait.kind === "each" && wait.fanOut === undefined) {

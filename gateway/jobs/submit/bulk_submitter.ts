@@ -50,15 +50,15 @@ export class BulkSubmitter {
     const places: number[] = [];
     list.forEach((submission, at) => {
       const { spec, naming } = submission;
-      const refusal = refusals[at] ?? this.#stops.refusal(spec);
-      if (refusal !== null) return tell(at, this.#stops.failed(spec, refusal));
+      const refusal = refusals[at] ?? this.#stops.refusal(submission);
+      if (refusal !== null) return tell(at, this.#stops.failed(submission, refusal));
       allowed.push(trace === undefined ? submission : { spec: { ...spec, ...trace }, naming });
       places.push(at);
     });
     caller.jobs.submitAll(allowed, (at, result) => {
       if (result instanceof Error) {
         const problem = failureProblem(result, { where: "POST /jobs", unexpected });
-        tell(places[at]!, this.#stops.failed(allowed[at]!.spec, problem));
+        tell(places[at]!, this.#stops.failed(allowed[at]!, problem));
       } else if ("record" in result) tell(places[at]!, result.record.id, outcomeWarnings(result));
       else tell(places[at]!, submissionProblem(result));
     });

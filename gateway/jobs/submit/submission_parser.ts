@@ -10,6 +10,8 @@ import { errorsOfItem } from "../collect_request.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
+import { signalKeptMs } from "../../../services/jobs/submit/key_signaller.ts";
+import { keySignalOf, payloadErrorsBesideSignal } from "../signal_request.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
 import { mayBeDeleted, UNDER_WAY_MS_MAX, untraceable } from "../../http/retry_age.ts";
@@ -81,7 +83,7 @@ export class SubmissionParser {
       const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
-    if (gate !== null && idempotencyKey !== null) {
+    if (gate !== null && idempotencyKey !== null && request.signal === undefined) {
       const message = `${gate.mode} and an Idempotency-Key can't be used together`;
       return invalid([{ path: gate.mode, message }]);
     }
@@ -119,6 +121,23 @@ export class SubmissionParser {
       return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
         ? { spec, naming: { ...named, mayBeDeleted: true } }
         : { spec, naming: named };
+    }
+    if (gate?.mode === "unique" && request.signal !== undefined) {
+      const signal = keySignalOf(request.signal);
+      const errors = [
+        ...signal.ok ? [] : signal.errors,
+        ...payloadErrorsBesideSignal(spec.payload),
+      ];
+      if (!signal.ok || errors.length > 0) return invalid(errors, "too-large");
+      // No Idempotency-Key has a space.
+      const id = idempotencyKey ?? (token ? `token ${token}` : undefined);
+      const keptMs = signalKeptMs(spec);
+      const isOld = mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS });
+      const signalled = { ...gate, signal: { ...signal.value, ...(id !== undefined && { id }) } };
+      return {
+        spec,
+        naming: { kind: "gated", gate: signalled, ...(isOld && { mayBeDeleted: true }) },
+      };
     }
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {

@@ -8,6 +8,7 @@
  * Not here: the order of batches (batch_order.ts), what a stretch is (stretch.ts).
  * @module
  */
+import { hasSignal } from "../../../actors/unique/spec.ts";
 import { z } from "../../../deps.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
@@ -164,8 +165,14 @@ interface Entry {
   readonly at: number;
   readonly submission: Submission;
   readonly warnings: readonly string[];
-  /** The next one with the same unique, debounce or throttle key. */
-  follower: Entry | undefined;
+  /** Those that are submitted together with it. */
+  readonly group: Entry[];
+  /** Those with the same unique, debounce or throttle key that are submitted when it is answered. */
+  readonly followers: Entry[];
+}
+
+function hasSignalIn({ submission: { naming } }: Entry): boolean {
+  return naming.kind === "gated" && hasSignal(naming.gate);
 }
 
 /** The submissions of one request. */
@@ -229,14 +236,17 @@ class Batch {
     if (submission instanceof Problem) return void this.#outcomes.push(this.#refused(submission));
     const at = this.#outcomes.push(undefined) - 1;
     const warnings = jobWarnings(item.job, this.#sender);
-    const entry = { at, submission, warnings, follower: undefined };
     this.#unanswered++;
     const { naming } = submission;
     // Otherwise any of them could be the last one, whose payload a debounced job gets (submit.SB2).
-    const before = naming.kind === "gated" ? this.#latestOfKey.get(naming.gate.key) : undefined;
-    if (naming.kind === "gated") this.#latestOfKey.set(naming.gate.key, entry);
-    if (before === undefined) this.#leading.push(entry);
-    else before.follower = entry;
+    const gate = naming.kind === "gated" ? naming.gate : undefined;
+    const before = gate && this.#latestOfKey.get(gate.key);
+    // Signals go together, because they keep their order by themselves, and stop at a failure (submit.KL1).
+    const isBeside = hasSignal(gate) && before !== undefined && hasSignalIn(before);
+    const group = isBeside ? before.group : before?.followers ?? this.#leading;
+    const entry = { at, submission, warnings, group, followers: [] };
+    group.push(entry);
+    if (gate) this.#latestOfKey.set(gate.key, entry);
   }
 
   /** Submits what was added, and resolves with the outcome of each item (submit.SB1). */
@@ -251,14 +261,14 @@ class Batch {
 
   #send(entries: readonly Entry[], finish: () => void): void {
     this.asked.caller.jobs.submitAll(entries.map(({ submission }) => submission), (at, result) => {
-      const { at: place, warnings, follower } = entries[at]!;
+      const { at: place, warnings, followers } = entries[at]!;
       this.#outcomes[place] = result instanceof Error
         ? this.#refused(this.#failure(result))
         : "record" in result
         ? this.#accepted(result, outcomeWarnings(result, warnings))
         : this.#refused(submissionProblem(result));
       // Not from within this call: a long chain of refusals would overflow the stack.
-      if (follower !== undefined) void Promise.resolve().then(() => this.#send([follower], finish));
+      if (followers.length > 0) void Promise.resolve().then(() => this.#send(followers, finish));
       if (--this.#unanswered === 0) finish();
     });
   }

@@ -93,7 +93,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       202: {
         description:
           "Accepted and durable. With `Deduplicated`, it was merged into an earlier job with " +
-          "the same key",
+          "the same key, or that job has got its signal",
         schema: submitResponseSchema,
       },
       409: {

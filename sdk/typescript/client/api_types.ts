@@ -2199,6 +2199,17 @@ export interface components {
                 /** @description It still takes items. */
                 readonly open: boolean;
             };
+            /** @description Only for a job that has got signals by its unique key. */
+            readonly signals?: {
+                /** @description How many are in its mailbox, and go to no successor. */
+                readonly unread: number;
+                /** @description The name of the one that it had just taken when it failed or was cancelled. */
+                readonly interrupted: string | null;
+                /** @description The job whose unread signals it was created for. */
+                readonly predecessor: string | null;
+                /** @description The job that gets the signals which it has left unread. */
+                readonly successor: string | null;
+            };
             /** @description Only for a job whose steps have emitted: the stored size of its stream. */
             readonly stream?: {
                 readonly bytes: number;
@@ -2673,6 +2684,13 @@ export interface components {
                 /** @description With keep: each submission begins the window again; with ifDelayed, each new job. */
                 readonly extend?: boolean;
             };
+            /** @description With `unique.key`: sends this signal to the key's job, which is created if there is none. If that job completes without reading it, a new job gets it. */
+            readonly signal?: {
+                /** @example add */
+                readonly name: string;
+                /** @description Any JSON of up to 64 KiB; by default null. */
+                readonly body?: unknown;
+            };
             /** @description Runs only the last submission with this key, after `wait` without a new one. */
             readonly debounce?: {
                 /** @example invoice-7 */
@@ -2870,7 +2888,7 @@ export interface components {
                 /** @description The job, with status 200 or 202. */
                 readonly id?: components["schemas"]["JobId"];
                 /** @enum {string} */
-                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled" | "collected";
+                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled" | "collected" | "signalled";
                 /** @description Warnings about settings that may not behave as you expect. */
                 readonly warnings?: readonly string[];
                 readonly problem?: components["schemas"]["Problem"];
@@ -3755,6 +3773,7 @@ export interface components {
             readonly delay?: never;
             readonly schedule?: never;
             readonly unique?: never;
+            readonly signal?: never;
             readonly debounce?: never;
             readonly throttle?: never;
         };
@@ -5024,6 +5043,8 @@ export interface components {
                         readonly result?: string;
                         readonly error?: components["schemas"]["ErrorReport"];
                         readonly signalKey?: string;
+                        /** @constant */
+                        readonly byKey?: true;
                         readonly position: number;
                     }[];
                     readonly open: readonly {
@@ -5078,6 +5099,8 @@ export interface components {
                     readonly result?: string;
                     readonly error?: components["schemas"]["ErrorReport"];
                     readonly signalKey?: string;
+                    /** @constant */
+                    readonly byKey?: true;
                 }[];
                 readonly signals?: number;
                 readonly askInMs?: number;
@@ -5347,6 +5370,13 @@ export interface components {
             readonly seq?: number;
             readonly result?: string;
             readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+            readonly unread?: readonly {
+                readonly name: string;
+                readonly body: string;
+                readonly signalKey?: string;
+                /** @constant */
+                readonly byKey?: true;
+            }[];
             readonly runMs?: number;
         } | {
             readonly token: string;
@@ -5359,6 +5389,8 @@ export interface components {
                 readonly name: string;
                 readonly body: string;
                 readonly signalKey?: string;
+                /** @constant */
+                readonly byKey?: true;
             }[];
         } | {
             readonly token: string;
@@ -5711,6 +5743,8 @@ export interface components {
                         readonly result?: string;
                         readonly error?: components["schemas"]["ErrorReport"];
                         readonly signalKey?: string;
+                        /** @constant */
+                        readonly byKey?: true;
                         readonly position: number;
                     }[];
                     readonly open: readonly {
@@ -6173,7 +6207,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Schedule"];
                 };
             };
-            /** @description Accepted and durable. With `Deduplicated`, it was merged into an earlier job with the same key */
+            /** @description Accepted and durable. With `Deduplicated`, it was merged into an earlier job with the same key, or that job has got its signal */
             readonly 202: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10317,6 +10351,8 @@ export interface operations {
                             readonly result?: string;
                             readonly error?: components["schemas"]["ErrorReport"];
                             readonly signalKey?: string;
+                            /** @constant */
+                            readonly byKey?: true;
                         }[];
                         readonly signals?: number;
                         readonly askInMs?: number;

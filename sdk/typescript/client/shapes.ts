@@ -74,7 +74,7 @@ export type Duration = number | string;
 export interface SubmitOptions extends
   Omit<
     api.JobRequest,
-    "name" | "payload" | "schedule" | "runAt" | "expires" | "retry" | "sla"
+    "name" | "payload" | "schedule" | "runAt" | "expires" | "retry" | "sla" | "signal"
   > {
   readonly runAt?: string | Date;
   /** It is cancelled unless it has begun by then: a duration from its time on, or a moment. */

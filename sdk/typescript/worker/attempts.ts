@@ -396,7 +396,13 @@ function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {
   switch (outcome.kind) {
     case "ok":
       return outcome.continues === undefined
-        ? { kind: "completed", result: outcome.result, submitted, runMs: outcome.runMs }
+        ? {
+          kind: "completed",
+          result: outcome.result,
+          submitted,
+          unread: outcome.unread,
+          runMs: outcome.runMs,
+        }
         : { kind: "continued", payload: outcome.result, submitted, ...outcome.continues };
     case "error": {
       const { error, retryable, retryAfterMs, rerun, runMs } = outcome;

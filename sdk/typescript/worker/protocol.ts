@@ -92,6 +92,7 @@ export type End =
     readonly runMs?: number | undefined;
     readonly result: string;
     readonly submitted?: readonly Call[] | undefined;
+    readonly unread?: readonly TakenSignal[] | undefined;
   }
   | {
     readonly kind: "continued";

@@ -54,16 +54,15 @@ import { delay } from "../../../runtime/async.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
-import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
-import { Refused } from "../../refused.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
+import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import { closingFor, keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
@@ -73,62 +72,37 @@ import { namedId } from "./submission.ts";
 const ROUND_ITEMS_MAX = SUBMITTED_ACTORS_MAX;
 
 /** An item that waits for its round. */
-interface Request extends Item {
-  readonly deps: SubmissionDeps;
+interface Request extends Item, Waiting {
   readonly spec: OpenSpec;
   readonly naming: JobNaming;
   /** The id of its receipt, if it has an `id`. */
   readonly receipt: ActorId | undefined;
-  readonly answer: PromiseWithResolvers<SubmitOutcome>;
 }
 
 /** It holds nothing for a key without items under way. */
 export class Collector {
-  readonly #waiting = new Map<string, Request[]>();
-  /** Keys that failed a moment ago: calls that were on their way here are behind the failure, too. */
-  readonly #failures = new Map<string, Error>();
-  #items = 0;
+  /** (collect.C3) */
+  readonly #lines = new KeyLines<Request>({
+    plural: "items",
+    whyBehind: "an earlier item of its list could not be submitted; repeat them in their order",
+    roundsOf: (hash, waiting) => new ListsOfKey(hash, waiting),
+  });
 
   /** Rejects with a `Fault`, or with `Refused`. */
   submit(deps: SubmissionDeps, spec: OpenSpec, naming: JobNaming): Promise<SubmitOutcome> {
     const hash = listKeyHash(spec);
-    if (this.#items >= WRITES_PENDING_MAX && !this.#failures.has(hash)) {
-      const message = `${this.#items} items are waiting for the store`;
-      this.#fail(deps, hash, new Fault("store.apply", "overloaded", { message }));
-    }
-    if (this.#failures.has(hash)) return Promise.reject(this.#failures.get(hash));
     const answer = withResolvers<SubmitOutcome>();
     const id = idOf(naming);
     const receipt = id === undefined ? undefined : receiptId(hash, id);
-    const request = { deps, spec, naming, answer, payload: spec.payload, id, receipt };
-    this.#items++;
-    const waiting = this.#waiting.get(hash);
-    if (waiting !== undefined) waiting.push(request);
-    else void this.#work(hash, [request]);
-    return answer.promise.finally(() => this.#items--);
-  }
-
-  async #work(hash: string, waiting: Request[]): Promise<void> {
-    const [{ deps }] = waiting as [Request];
-    this.#waiting.set(hash, waiting);
-    const lists = new ListsOfKey(hash, waiting);
-    try {
-      while (waiting.length > 0) await lists.round();
-    } catch (error) {
-      const message =
-        "an earlier item of its list could not be submitted; repeat them in their order";
-      const behind = error instanceof Refused
-        ? error
-        : new Fault("job.submit", "overloaded", { message, cause: error });
-      waiting.forEach(({ answer }, at) => answer.reject(at < lists.sent ? error : behind)); // (collect.C3)
-      this.#fail(deps, hash, errorOf(behind));
-    }
-    this.#waiting.delete(hash);
-  }
-
-  #fail({ clock }: SubmissionDeps, hash: string, error: Error): void {
-    this.#failures.set(hash, error);
-    clock.after(0, () => this.#failures.delete(hash));
+    return this.#lines.submit(hash, {
+      deps,
+      spec,
+      naming,
+      answer,
+      payload: spec.payload,
+      id,
+      receipt,
+    });
   }
 }
 
@@ -185,9 +159,7 @@ interface Latest {
   readonly pageMark?: PageMark | undefined;
 }
 
-/** The rounds of one key. They take the items that they answer out of `waiting`. */
-class ListsOfKey {
-  /** How many of the waiting items the present round is about. */
+class ListsOfKey implements Rounds {
   sent = 0;
   #latest: Latest | undefined;
   #busyMs = 0;

@@ -6,10 +6,10 @@ import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
 import {
-  claimOf,
   decodeUniqueKey,
   draftOfUniqueKey,
   type ReadHolder,
+  readHolderOf,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
   type UniqueKeyMessage,
@@ -98,11 +98,7 @@ export async function storedKey(
   const snapshot = await system.read(uniqueKeyId(hash));
   const exists = snapshot !== undefined;
   const holder = exists ? decodeUniqueKey(snapshot).holder : null;
-  const read = {
-    instead: holder?.jobId ?? null,
-    insteadRetried: holder?.retriedVersion ?? null,
-    insteadClaim: claimOf(holder),
-  };
+  const read = readHolderOf(holder);
   if (holder === null) return { exists, read, holder, job: null };
   const readJob = async (id: string) => {
     const found = await system.read(actorId(id));

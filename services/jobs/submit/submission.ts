@@ -17,6 +17,7 @@ import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { routed } from "../../../actors/job/worker_lanes.ts";
 import { isRemoteControl } from "../../../actors/queue/own_traffic.ts";
+import { hasSignal } from "../../../actors/unique/spec.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
@@ -27,6 +28,7 @@ import { TAKEN_BY_OTHERS, whyClaimed, whyOfKeys } from "./claimed_ids.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { withOwnId } from "./unique_ids.ts";
 import { KeyReader } from "./key_reader.ts";
+import { signalKey } from "./key_signaller.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
 import { freeId } from "./free_id.ts";
 import type { OwnId } from "./named_admission.ts";
@@ -108,6 +110,9 @@ export class UnorderedSubmissions {
     { gate, id, mayBeDeleted, tried }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
+    if (hasSignal(gate)) {
+      return signalKey(deps, spec, { gate, mayBeDeleted: mayBeDeleted === true });
+    }
     const keys = this.#keys ??= new KeyReader(deps.system);
     if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys, tried });
     const refusal = refusalOfId(id, spec);

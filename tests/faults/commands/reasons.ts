@@ -87,6 +87,10 @@ export const REASONS: Readonly<Record<string, Reason>> = {
   "flow": { job: {}, flow: { upfront: false, parent: { delay: "1h" } }, excludes: ["flow", "id"] },
   "failed flow": { job: {}, flow: { upfront: false, parent: FAILING }, excludes: ["flow", "id"] },
   "turn": { isOrdered: true },
+  "a time, with a signal for its key": {
+    job: { unique: { key: "u" }, signal: { name: "news", body: 1 }, delay: "1h" },
+    excludes: ["id", "time", "flow"],
+  },
   "unique key": {
     job: { unique: UNIQUE },
     prepare: (scene) => add(scene, "holder", { unique: UNIQUE, concurrencyKey: KEY }),

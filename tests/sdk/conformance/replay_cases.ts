@@ -102,6 +102,29 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
   },
 
+  async "a signal for a key goes to a successor if a wait took it that nobody awaited"(scene) {
+    const actions = [signal("add"), { ...signal("add", { name: "left" }), op: "start" }, sleep(1)];
+    const jobs = [1, 2].map((body) => ({
+      name: scene.name("script"),
+      queue: scene.queue,
+      payload: { do: actions },
+      delay: "1h",
+      unique: { key: scene.queue },
+      signal: { name: "add", body },
+    }));
+    const [{ id }] = (await scene.api<{ jobs: [{ id: string }] }>("POST", "/jobs", jobs)).jobs;
+    await scene.api("POST", `/job/${id}/run`);
+    await scene.ends(id);
+    const { signals } = await scene.api<{ signals: { successor: string } }>("GET", `/job/${id}`);
+    const mailbox = await until(async () => {
+      const path = `/job/${signals.successor}/timeline`;
+      return await scene.api<{ signals: { body: unknown }[] }>("GET", path).catch(() =>
+        false as const
+      );
+    }, () => "the successor");
+    assert.deepEqual(mailbox.signals.map(({ body }) => body), [2]);
+  },
+
   async "the key of a failed step can come again after a checkpoint has skipped a wait"(scene) {
     await scene.ends(
       await scene.script([

@@ -711,10 +711,11 @@ class Attempt:
             report["submitted"] = self.calls.with_restored(self.steps.history)
         if "waits" in self.data or self._waits is not None:
             unread = self.waits.unread_signals()
-            if unread and report["kind"] == "continued":
-                report["unread"] = unread
-            elif unread:
-                names = ", ".join(dict.fromkeys(f'"{signal["name"]}"' for signal in unread))
+            continues = report["kind"] == "continued"
+            if returned := [signal for signal in unread if continues or "byKey" in signal]:
+                report["unread"] = returned
+            if left := [signal for signal in unread if not continues and "byKey" not in signal]:
+                names = ", ".join(dict.fromkeys(f'"{signal["name"]}"' for signal in left))
                 self.explain(
                     "the job ends with unread signals, which a wait_for took that nobody awaited:"
                     f" {names}"

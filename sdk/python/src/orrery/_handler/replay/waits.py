@@ -186,11 +186,11 @@ class Waits:
         if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
             self._attempt.step_errors.note_completed_child()
 
-    def unread_signals(self) -> list[dict[str, str]]:
+    def unread_signals(self) -> list[dict[str, Any]]:
         """Those that a wait has taken but the handler never got, oldest first."""
         return [
             {"name": outcome["check"], "body": outcome["result"]}
-            | ({"signalKey": outcome["signalKey"]} if "signalKey" in outcome else {})
+            | {field: outcome[field] for field in ("signalKey", "byKey") if field in outcome}
             for wait_id, outcome in self._ended.items()
             if wait_id.startswith("signal:")
             and "result" in outcome

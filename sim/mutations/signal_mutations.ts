@@ -1,0 +1,86 @@
+/**
+ * Mutations of signals for unique keys.
+ * @module
+ */
+import { decodeJob, encodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import type { Signal } from "../../actors/job/waits/state.ts";
+import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import type { Transition } from "../../runtime/store/port.ts";
+import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
+import type { Mutation } from "./mutation.ts";
+import { withRequestText } from "./stream_mutations.ts";
+
+/** Signals are lost, doubled, reordered, or left without a word. */
+export const SIGNAL_MUTATIONS: readonly Mutation[] = [
+  {
+    name: "unread-signals-dropped",
+    breaks: "a successor gets none of the signals that the job before it left unread",
+    signals: true,
+    wire: withSuccessorsSignals(() => []),
+  },
+  {
+    name: "unread-signal-doubled",
+    breaks: "a successor gets the last unread signal twice",
+    signals: true,
+    wire: withSuccessorsSignals((mailbox) => [...mailbox, mailbox.at(-1)!]),
+  },
+  {
+    name: "unread-signals-reversed",
+    breaks: "a successor gets the unread signals in the wrong order",
+    signals: true,
+    wire: withSuccessorsSignals((mailbox) => mailbox.toReversed()),
+  },
+  {
+    name: "signal-without-receipt",
+    breaks: "a repeated signal for a key is stored again",
+    signals: true,
+    relay: withRequestText((text) => text.replace(/,"idempotencyKey":"[^"]*"/g, "")),
+  },
+  {
+    name: "taken-signal-not-returned",
+    breaks: "a worker keeps a signal that a wait has taken, but that its handler never got",
+    signals: true,
+    relay: withRequestText((text) => text.replace(/"unread":\[[^\]]*\]/g, '"unread":[]')),
+  },
+  {
+    name: "unread-signals-unannounced",
+    breaks: "a job without a successor doesn't log what it leaves",
+    signals: true,
+    wire: withCarried((carries) => {
+      const { lines } = carries;
+      if (lines?.stream !== "log") return carries;
+      const texts = lines.texts.map((text) => text.replace("unread", "other"));
+      return { ...carries, lines: { ...lines, texts } };
+    }),
+  },
+];
+
+type Carried = NonNullable<Transition["carries"]>;
+
+function withCarried(change: (carries: Carried) => Carried): NonNullable<Mutation["wire"]> {
+  return (store) => ({
+    ...wrapStore(store, (_op, work) => work()),
+    apply: (batch) =>
+      store.apply(
+        batch.map((write) =>
+          write.kind === "transition" && write.carries
+            ? { ...write, carries: change(write.carries) }
+            : write
+        ),
+      ),
+  });
+}
+
+function withSuccessorsSignals(
+  change: (mailbox: readonly Signal[]) => readonly Signal[],
+): NonNullable<Mutation["wire"]> {
+  const changed = (draft: Draft): Draft => {
+    const job = draft.kind === JOB_KIND ? decodeJob(draft as Snapshot) : undefined;
+    if (job?.keySignals?.predecessor === undefined) return draft;
+    const waits = { ...job.waits!, mailbox: change(job.waits!.mailbox) };
+    return { ...draft, head: encodeJob({ ...job, waits }).head };
+  };
+  return withCarried((carries) =>
+    carries.inserts ? { ...carries, inserts: carries.inserts.map(changed) } : carries
+  );
+}
