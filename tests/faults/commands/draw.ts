@@ -50,6 +50,7 @@ const SETTINGS: readonly [line: string, body: Json][] = [
   ["POST /handlers/pause", { name: "side", for: "1h" }],
   ["POST /tenants/pause", { name: "eve", for: "1h" }],
   [`PUT /queue/${QUEUE}`, { perKey: { inherit: true } }],
+  [`PUT /queue/${QUEUE}`, { weight: 4 }],
   [`PUT /queue/${QUEUE}`, { keys: { eve: { concurrency: 9 } } }],
   [`PUT /queue/${QUEUE}`, { perKey: { rate: { limit: 100, per: "second", burst: 100 } } }],
 ];
