@@ -5,7 +5,7 @@
  */
 import { z } from "../deps.ts";
 import { isSecureTransport } from "./endpoint.ts";
-import { rateLimit, scope } from "./security/grants.ts";
+import { rateLimit, scopes } from "./security/grants.ts";
 import { oidc } from "./security/oidc.ts";
 import { namespace } from "./teams/namespace.ts";
 import { duration, field, instant, name, secretVariable } from "./values.ts";
@@ -18,7 +18,7 @@ const key = z.strictObject({
   sha256: field(z.string().regex(/^[0-9a-f]{64}$/, "must be 64 lowercase hex digits"), {
     description: "SHA-256 of the key in hex.",
   }),
-  scopes: field(z.array(scope).min(1), {
+  scopes: field(scopes(), {
     description: "The key's permissions; see docs/reference/security.md.",
   }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {

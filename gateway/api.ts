@@ -25,6 +25,7 @@ import type { Deadlines } from "./http/deadlines.ts";
 import type { Lifecycle } from "./http/lifecycle.ts";
 import type { Route } from "./http/route.ts";
 import { BATCH_BODIES_MAX, type GatewayLimits, jobBodyBytesMax } from "./limits.ts";
+import { withObservers } from "./observe/observed_routes.ts";
 import type { GatewayOptions, GatewayServices } from "./options.ts";
 import { unreadableRoute, withRepair } from "./records/unreadable_routes.ts";
 import { backupRoute } from "./routes/backup.ts";
@@ -105,7 +106,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
     graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch, valueBytesMax }),
-  ].map((route) => withRepair(route, services.records));
+  ].map((route) => withObservers(withRepair(route, services.records)));
   if (parts.pages === false) return api;
   const routes = [
     ...api,

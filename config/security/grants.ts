@@ -3,13 +3,19 @@
  *
  * @module
  */
+import { unclearScopes } from "../../actors/api_key/scopes.ts";
 import { z } from "../../deps.ts";
 import { duration, field } from "../values.ts";
 
 const DAY_MS = 86_400_000;
 
 /** The scopes of a key or a group. */
-export const scope = z.enum(["read", "write", "admin", "metrics", "alerts", "work"]);
+export const scopes = () =>
+  z.array(z.enum(["read", "write", "admin", "metrics", "alerts", "work", "observe"])).min(1)
+    .superRefine((given, context) => {
+      const message = unclearScopes(given);
+      if (message !== null) context.addIssue({ code: "custom", message });
+    });
 
 const rate = z.strictObject({
   requests: field(z.int().min(1).max(1_000_000), {

@@ -7,14 +7,14 @@ import { z } from "../../deps.ts";
 import { isSecureTransport } from "../endpoint.ts";
 import { namespace } from "../teams/namespace.ts";
 import { duration, field, secretOf, secretVariable } from "../values.ts";
-import { rateLimit, scope } from "./grants.ts";
+import { rateLimit, scopes } from "./grants.ts";
 
 const MINUTE_MS = 60_000;
 const SAFE_RULE = "must be https://…, or http://… on this machine";
 const text = (charsMax: number) => z.string().min(1).max(charsMax);
 
 const right = z.strictObject({
-  scopes: field(z.array(scope).min(1), { description: "The group's scopes, as for a key." }),
+  scopes: field(scopes(), { description: "The group's scopes, as for a key." }),
   namespaces: field(z.array(namespace).min(1).max(100).nullable().default(null), {
     description: "The group's namespaces, as for a key; null: all.",
   }),

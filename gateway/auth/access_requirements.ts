@@ -5,7 +5,7 @@
  * @module
  */
 import { Problem } from "../http/problem.ts";
-import type { Principal, Scope } from "../../services/access/permissions.ts";
+import { isObserver, type Principal, type Scope } from "../../services/access/permissions.ts";
 import type { KnownHandlers } from "../schemas/request_warnings.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
 import type { RequestRate } from "../../services/rates/token_bucket.ts";
@@ -19,12 +19,14 @@ export type AccessRequirement =
   /**
    * A scope; `queues`: over what belongs to queues, `cluster`: over what belongs to all (access.A2). `or`: a narrower
    * scope that suffices as well. `hasReserves`: the route itself refuses a caller who is {@link OverRate}.
+   * `isObservable`: `observe` suffices too, and gets a view of the answer. Only observe/observed_routes.ts sets it.
    */
   | {
     readonly scope: Scope;
     readonly over: "queues" | "cluster";
     readonly or?: Scope;
     readonly hasReserves?: true;
+    readonly isObservable?: true;
   };
 
 /** A request has found no token in its key's bucket. */
@@ -43,6 +45,9 @@ export interface Caller extends CallerServices, KnownHandlers {
   recheck(): Problem | null | Promise<Problem | null>;
 }
 
+const OF_OBSERVERS =
+  ". The scope observe changes nothing, and shows no values of jobs: those need the scope read";
+
 /** Why `principal` may not use a route; null when it may (access.A1, access.A2). */
 export function authorizationProblem(
   principal: Principal,
@@ -50,16 +55,31 @@ export function authorizationProblem(
 ): Problem | null {
   if (access === "open" || access === "known") return null;
   const { scope, over, or } = access;
-  if (!hasScope(principal, access)) {
+  if (!hasScope(principal, access) && !onlyObserves(principal, access)) {
     const wanted = or === undefined ? scope : `${scope} or ${or}`;
-    return forbidden(`this request needs the scope ${wanted}, which the key does not have`, {
-      scope,
-    });
+    const detail = `this request needs the scope ${wanted}, which the key does not have`;
+    return forbidden(isObserver(principal) ? detail + OF_OBSERVERS : detail, { scope });
   }
   if (over === "cluster" && principal.namespaces !== null) {
     return forbidden("this request needs a key that is not restricted to namespaces", { scope });
   }
   return null;
+}
+
+/** Tells whether it is only the scope `observe` that lets `principal` use a route. */
+export function onlyObserves(
+  principal: Principal,
+  access: Extract<AccessRequirement, { readonly scope: Scope }>,
+): boolean {
+  return access.isObservable === true && !hasScope(principal, access) && isObserver(principal);
+}
+
+/** The refusal of `what`, such as a parameter, to an observer. */
+export function needsRead(what: string): Problem {
+  const detail = `${what} needs the scope read, which the key does not have`;
+  return forbidden(`${detail}. The scope observe can't show values of jobs, or search for them`, {
+    scope: "read",
+  });
 }
 
 /** Tells whether `principal` has a scope that a route asks for. */

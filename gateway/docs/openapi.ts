@@ -70,7 +70,7 @@ export function openApiDocument(
 function securityJson(access: AccessRequirement): Json[] {
   if (access === "open") return [];
   if (access === "known") return [{ bearer: [] }, { apiKey: [] }];
-  return [access.scope, ...access.or === undefined ? [] : [access.or]]
+  return [access.scope, access.or, access.isObservable && "observe"].filter(Boolean)
     .flatMap((scope) => [{ bearer: [scope] }, { apiKey: [scope] }]);
 }
 

@@ -6,6 +6,8 @@
  * @module
  */
 import { z } from "../../deps.ts";
+import { isObserver } from "../../services/access/permissions.ts";
+import { needsRead } from "../auth/access_requirements.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import type { Connection } from "../http/connection.ts";
 import { type Route, route } from "../http/route.ts";
@@ -63,7 +65,8 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
         type: "application/graphql-response+json",
       },
     },
-    handle: async ({ body: { query, variables, operationName }, raw, context, memory }) => {
+    handle: async ({ body: { query, variables, operationName }, raw, context, memory }, caller) => {
+      if (isObserver(caller.principal)) return needsRead("GraphQL");
       // Loaded with the first document: its libraries would make every node start later.
       if (engine === undefined) {
         const { createEngine } = await import("./engine.ts");

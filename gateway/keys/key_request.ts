@@ -8,7 +8,7 @@ import { moment } from "../schemas/responses.ts";
 import { duration, simpleName, userDefinedName, whole } from "../schemas/fields.ts";
 import { parseInstant } from "../../runtime/instant.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
-import { SCOPES } from "../../services/access/permissions.ts";
+import { SCOPES, unclearScopes } from "../../services/access/permissions.ts";
 import type { KeyGrant, KeyRecord } from "../../services/keys/key_service.ts";
 
 const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ -";
@@ -21,7 +21,11 @@ const END_RULE = 'must be a duration like "90d", or a time like 2027-01-01T00:00
 const SCOPE_RULE = `must only contain ${SCOPES.join(", ")}`;
 
 const shape = {
-  scopes: z.array(z.enum(SCOPES, SCOPE_RULE)).min(1, SCOPE_RULE).max(SCOPES.length),
+  scopes: z.array(z.enum(SCOPES, SCOPE_RULE)).min(1, SCOPE_RULE).max(SCOPES.length)
+    .superRefine((scopes, context) => {
+      const message = unclearScopes(scopes);
+      if (message !== null) context.addIssue({ code: "custom", message });
+    }),
   namespaces: z.array(simpleName).min(1).max(100).nullable()
     .meta({
       description:

@@ -13,7 +13,7 @@ import { Problem } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
-import { ANONYMOUS_FULL_ACCESS, SCOPES } from "../../services/access/permissions.ts";
+import { ANONYMOUS_FULL_ACCESS, FULL_SCOPES } from "../../services/access/permissions.ts";
 import {
   keyChangeSchema,
   keyChangesOf,
@@ -39,7 +39,7 @@ const tag = "operations" as const;
 const IN_A_FILE = { 409: { description: "The key is defined in the configuration file" } };
 const FIRST_KEY =
   "the first key must be able to create other keys, and can only grant scopes that it has: " +
-  `give it ${SCOPES.join(", ")}, and no namespaces`;
+  `give it ${FULL_SCOPES.join(", ")}, and no namespaces`;
 /** What a key may do where its request does not say. */
 const DEFAULT: KeyGrant = { scopes: [], namespaces: null, expiresMs: null, rate: null };
 

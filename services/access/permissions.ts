@@ -3,26 +3,30 @@
  *
  * Intuition: a right has two sides. The scope says what may be done: `read`, `write` (jobs, schedules,
  * flows) or `admin` (settings of queues, nodes, keys); `metrics` and `alerts` are small parts of the first two; `work`
- * is for remote workers.
+ * is for remote workers; `observe` is `read` without the values of jobs.
  * The namespaces say to what: a queue belongs to the namespace of its own name and to those that its name begins
  * with at a dot, so `billing` has the queues `billing` and `billing.eu`, not `billings`. Jobs, schedules and flows
  * belong where their queues do.
  *
  * Invariants: access.A1. Of `read`, `write` and `admin` none contains another. access.A2. A caller with namespaces
  * reaches nothing that belongs to the cluster as a whole, the queues of the node's own jobs included, whatever the
- * namespaces' names.
+ * namespaces' names. access.A3. No key, token or group has `observe` beside a scope that can reach a value.
  * @module
  */
+import { unclearScopes } from "../../actors/api_key/scopes.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { RequestRate } from "../rates/token_bucket.ts";
 import { Refused } from "../refused.ts";
 
-export { covers };
+export { covers, unclearScopes };
 
 /** What may be done, in the order in which it is told. */
-export const SCOPES = ["read", "write", "admin", "metrics", "alerts", "work"] as const;
+export const SCOPES = ["read", "write", "admin", "metrics", "alerts", "work", "observe"] as const;
 /** One of {@link SCOPES}. */
 export type Scope = (typeof SCOPES)[number];
+
+/** All that one key can have. */
+export const FULL_SCOPES: readonly Scope[] = SCOPES.filter((scope) => scope !== "observe");
 
 /** Who calls, as far as it was proved. */
 export interface Principal {
@@ -68,7 +72,7 @@ export interface KeyLimits {
 /** Who calls where nobody is asked for a key. */
 export const ANONYMOUS_FULL_ACCESS: Principal = {
   name: "anyone",
-  scopes: new Set(SCOPES),
+  scopes: new Set(FULL_SCOPES),
   namespaces: null,
   untilMs: null,
   rate: null,
@@ -81,6 +85,11 @@ export const ANONYMOUS_NO_ACCESS: Principal = {
   scopes: new Set(),
   namespaces: [],
 };
+
+/** Tells whether the caller sees jobs, but not their values. */
+export function isObserver({ scopes }: Pick<Principal, "scopes">): boolean {
+  return scopes.has("observe") && !scopes.has("read");
+}
 
 /** Throws {@link Refused} unless `queue`, which a request names, belongs to the caller; undefined: it names none. */
 export function assertQueueAccess(

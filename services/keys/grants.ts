@@ -11,7 +11,9 @@ export function excessiveGrantReason(
   grant: Partial<KeyGrant>,
 ): string | null {
   const { scopes, untilMs, limits, person } = principal;
-  const lacking = (grant.scopes ?? []).filter((scope) => !scopes.has(scope));
+  // No key has both, and `read` shows all that `observe` does.
+  const lacking = (grant.scopes ?? []).map((scope) => scope === "observe" ? "read" : scope)
+    .filter((scope) => !scopes.has(scope));
   if (lacking.length > 0) {
     return `a key can only grant scopes that it has, and yours lacks ${lacking.join(", ")}`;
   }

@@ -201,6 +201,7 @@ export const LAYERS: readonly Layer[] = [
       "config/**",
       "actors/job/value_limit.ts",
       "actors/alert/event.ts",
+      "actors/api_key/scopes.ts",
       "actors/queue/namespaces.ts",
       "actors/queue/weight.ts",
       "actors/calendar/*.ts",

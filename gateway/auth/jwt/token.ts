@@ -12,7 +12,12 @@
  */
 import type { JWTVerifyOptions } from "./deps.ts";
 import type { RequestRate } from "../../../services/rates/token_bucket.ts";
-import { type Principal, type Scope, SCOPES } from "../../../services/access/permissions.ts";
+import {
+  type Principal,
+  type Scope,
+  SCOPES,
+  unclearScopes,
+} from "../../../services/access/permissions.ts";
 
 /** The algorithms (auth.T1). */
 export const JWT_ALGORITHMS = ["RS256", "ES256", "EdDSA"] as const;
@@ -129,7 +134,10 @@ function scopesOf(claim: unknown, prefix: string): ReadonlySet<Scope> {
     : Array.isArray(claim)
     ? claim
     : [];
-  return new Set(SCOPES.filter((scope) => given.includes(prefix + scope)));
+  const scopes = SCOPES.filter((scope) => given.includes(prefix + scope));
+  const unclear = unclearScopes(scopes);
+  if (unclear !== null) throw new InvalidToken(`the token's scope ${unclear}`);
+  return new Set(scopes);
 }
 
 const NO_GROUPS = "the token grants no namespaces";

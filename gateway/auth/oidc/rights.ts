@@ -5,6 +5,9 @@
  * everything and write in `billing` alone: no one pair says that. So each request is answered with the pair that fits
  * what it asks for: the namespaces in which he has that scope, and the other scopes that he has in all of those.
  *
+ * One answer can't have the values of some jobs and hide those of others. So `observe` counts only for somebody who has
+ * `read` nowhere.
+ *
  * Invariant: auth.R1. No pair allows what none of his groups does.
  * @module
  */
@@ -45,11 +48,16 @@ export function grantFor(
 ): Grant {
   const own = knownGroups(groups, rights).map((one) => rights[one]!);
   const giving = (scope: Scope) => own.filter(({ scopes }) => scopes.includes(scope));
-  const held = SCOPES.filter((scope) => giving(scope).length > 0);
+  const given = SCOPES.filter((scope) => giving(scope).length > 0);
+  const held = given.filter((scope) => scope !== "observe" || !given.includes("read"));
   const placesOf = (scope: Scope) => placesIn(giving(scope));
   const all = { scopes: new Set(held), namespaces: placesIn(giving(held[0]!)) };
   if (typeof access === "string") return all;
-  const [wanted] = [access.scope, ...(access.or === undefined ? [] : [access.or])]
+  const observes = access.isObservable && held.includes("observe");
+  const [wanted = observes ? "observe" : undefined] = [
+    access.scope,
+    ...(access.or === undefined ? [] : [access.or]),
+  ]
     .filter((scope) => held.includes(scope))
     .toSorted((a, b) => Number(placesOf(a) !== null) - Number(placesOf(b) !== null));
   // Who lacks it is told so by what he has.

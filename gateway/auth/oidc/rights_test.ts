@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fc } from "../../../runtime/testing/fast_check.ts";
-import { covers, SCOPES } from "../../../services/access/permissions.ts";
+import { covers, FULL_SCOPES } from "../../../services/access/permissions.ts";
 import { type AccessRequirement, authorizationProblem } from "../access_requirements.ts";
 import { grantFor, type GroupRights, knownGroups, type Right } from "./rights.ts";
 
@@ -28,7 +28,7 @@ Deno.test("groups that mean nothing here are left out, and `*` is everybody's", 
 });
 
 Deno.test("no grant allows what none of the groups does, and each that does is heard (auth.R1)", () => {
-  const scope = fc.constantFrom(...SCOPES);
+  const scope = fc.constantFrom(...FULL_SCOPES);
   const names = fc.constantFrom("billing", "billing.eu", "mail", "mail.out", "x");
   const right: fc.Arbitrary<Right> = fc.record({
     scopes: fc.uniqueArray(scope, { minLength: 1 }),

@@ -211,7 +211,7 @@ export class Sessions {
   ): Principal {
     const { facts: { name, subject, groups }, endsAtMs, checkAtMs } = state;
     const held = this.#hold(id, version);
-    const kind = typeof access === "string" ? access : Object.values(access).join();
+    const kind = JSON.stringify(access);
     const known = held.principals.get(kind);
     if (known !== undefined) return known;
     const principal: Principal = {

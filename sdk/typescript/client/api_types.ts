@@ -5866,7 +5866,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "api" | "file";
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work" | "observe")[];
             readonly namespaces: readonly string[] | null;
             readonly expires: string | null;
             readonly rate: {
@@ -5889,7 +5889,7 @@ export interface components {
              * @enum {string}
              */
             readonly source: "api" | "file";
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work" | "observe")[];
             readonly namespaces: readonly string[] | null;
             readonly expires: string | null;
             readonly rate: {
@@ -5907,7 +5907,7 @@ export interface components {
             readonly key: string;
         };
         readonly KeyRequest: {
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work" | "observe")[];
             /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
             /** @description When the key expires: a duration from now, or a time. Null: never. */
@@ -5930,7 +5930,7 @@ export interface components {
             readonly name: components["schemas"]["KeyName"];
         };
         readonly KeyChange: {
-            readonly scopes?: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
+            readonly scopes?: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work" | "observe")[];
             /** @description Restricts the key to these namespaces: each queue NAME and all queues NAME.*. Null: all queues. */
             readonly namespaces?: readonly string[] | null;
             /** @description When the key expires: a duration from now, or a time. Null: never. */
@@ -5958,7 +5958,7 @@ export interface components {
         /** @description The caller and its permissions. */
         readonly Caller: {
             readonly name: string;
-            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work")[];
+            readonly scopes: readonly ("read" | "write" | "admin" | "metrics" | "alerts" | "work" | "observe")[];
             readonly namespaces: readonly string[] | null;
             /** @description The signed-in user. Absent for an API key or a token. */
             readonly person?: {

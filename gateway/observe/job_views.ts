@@ -1,0 +1,105 @@
+/**
+ * What observers get of jobs, their steps and their failures.
+ *
+ * Beside the values themselves, these stay hidden: unique keys and the keys of lists and signals, which programs make
+ * of payloads; sizes; a failure's location, which is a part of a stack; and notes and warnings, which may quote values.
+ * @module
+ */
+import { EACH, type Fields, MARKED, plain, type RouteViews } from "./view.ts";
+
+/** Such as `TypeError`, `app.errors.Declined`, `Net::Timeout` and `*url.Error`. A handler can put a sentence there. */
+const CLASS_NAME = /^\*?[\p{L}_$][\p{L}\d_$]*(?:(?:\.|::|\\)[\p{L}_$][\p{L}\d_$]*)*$/u;
+
+/** An error: its class, and those of its causes. */
+export const ERROR: Fields = {
+  name: CLASS_NAME,
+  get cause() {
+    return ERROR;
+  },
+  get errors() {
+    return ERROR;
+  },
+};
+
+/** What a job has in common with the jobs that a schedule will create. */
+export const JOB_TERMS: Fields = {
+  ...plain("name queue priority tags concurrencyKey delivery timeout runAt expires"),
+  ...plain("maxPostponements collect keepPlace"),
+  retry: plain("attempts backoff base factor max jitter on notOn inherit"),
+  retention: plain("completed failed"),
+  sla: plain("startBy finishBy succeedBy breached startWithin finishWithin succeedWithin"),
+};
+
+const WAIT: Fields = {
+  ...plain("kind name turn until signal childId startedAt"),
+  children: plain("idPrefix total active completed failed"),
+};
+
+const JOB: Fields = {
+  [MARKED]: true,
+  ...JOB_TERMS,
+  ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
+  ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
+  ...plain("attempt latestAttempt maxAttempts"),
+  ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
+  error: ERROR,
+  attempts: { ...plain("number node worker startedAt finishedAt outcome"), error: ERROR },
+  collected: plain("count size open"),
+  upfront: plain("flows waiting early"),
+  // The node makes `detail` of names, ids and settings.
+  waiting: plain("reason detail blockedBy"),
+  waitingFor: WAIT,
+  undos: plain("name turn state jobId"),
+};
+
+const FAILURE_GROUP: Fields = {
+  ...plain("id queue name count firstAt lastAt jobId dismissed held retrying"),
+  ...plain("workerCount tenantCount tenantSample"),
+  error: ERROR,
+  workers: plain("id count"),
+  tenants: plain("concurrencyKey count"),
+  silence: plain("until"),
+};
+
+const BY_STATE: Fields = { [EACH]: true };
+
+const FILTERS = "state name queue tag concurrencyKey scheduleId flowId failure waitingFor worker " +
+  "level finishedFrom finishedTo from to queued";
+
+export const JOB_VIEWS: RouteViews = {
+  getJob: { answer: JOB },
+  listJobs: {
+    query: `${FILTERS} idPrefix tookAtLeast order limit cursor before`,
+    answer: { jobs: JOB, ...plain("cursor previous") },
+  },
+  countJobs: {
+    query: "queue waitingFor",
+    // Its warning only names parameters of the request.
+    answer: { states: BY_STATE, queues: { [EACH]: BY_STATE }, ...plain("total warnings") },
+  },
+  countMatchingJobs: {
+    query: `${FILTERS} id ids asOf by cursor`,
+    answer: {
+      ...plain("total waiting at cursor"),
+      states: BY_STATE,
+      waits: plain("waitingFor count"),
+      priorities: plain("priority count"),
+      keys: { ...plain("queue concurrencyKey"), states: BY_STATE },
+    },
+  },
+  getJobSteps: { query: "after", answer: { [MARKED]: true, steps: plain("name"), next: true } },
+  getJobTimeline: {
+    answer: {
+      [MARKED]: true,
+      ...plain("run continuedAt"),
+      entries: { ...WAIT, ...plain("try state endedAt"), error: ERROR },
+      signals: plain("name receivedAt"),
+      rerun: plain("step turn at"),
+    },
+  },
+  listFailures: {
+    query: "queue dismissed retrying limit",
+    answer: { failures: FAILURE_GROUP, unlisted: true },
+  },
+  getFailure: { answer: FAILURE_GROUP },
+};
