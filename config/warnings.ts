@@ -2,6 +2,7 @@
  * Warnings: values that may be meant differently. They are accepted, because nodes may have run with them.
  * @module
  */
+import { covers } from "../actors/queue/namespaces.ts";
 import { zoneCaution } from "../actors/schedule/recurrence/zone.ts";
 import { RETENTION_UNIT, TIMEOUT_UNIT, unitWarnings } from "../runtime/duration.ts";
 import { ruleWarnings } from "./alerts/rule_warnings.ts";
@@ -34,6 +35,7 @@ export function warningsOf(
 export function notesOf(config: Config): readonly string[] {
   return [
     ...idleFields(config),
+    ...narrowedObservers(config),
     ...config.alerts.rules.flatMap((rule, at) =>
       ruleWarnings(rule).map((text) => `alerts.rules[${at}].${text}`)
     ),
@@ -54,5 +56,17 @@ function* idleFields({ defaults, handlers, namespaces }: Config): Iterable<strin
   for (const [name, { strictStorage, storageMiB }] of Object.entries(namespaces)) {
     if (!strictStorage || storageMiB !== null) continue;
     yield `namespaces.${name}.strictStorage has no effect without a quota; set storageMiB there`;
+  }
+}
+
+/** The groups whose members don't get all that `observe` gives to everybody, because they have `read`. */
+function* narrowedObservers({ security: { oidc } }: Config): Iterable<string> {
+  const everybody = oidc?.groups["*"];
+  if (oidc === null || !everybody?.scopes.includes("observe")) return;
+  for (const [name, { scopes, namespaces }] of Object.entries(oidc.groups)) {
+    if (!scopes.includes("read") || namespaces === null) continue;
+    if (everybody.namespaces?.every((one) => covers(namespaces, one))) continue;
+    yield `the scope observe of the group * has no effect for members of ${name}, because they ` +
+      `have the scope read; they see only the namespaces in which they have that scope`;
   }
 }

@@ -21,3 +21,25 @@ Deno.test("a field that has no effect without another one gets a warning", () =>
   assert.deepEqual(warningsOf(effective), []);
   assert.deepEqual(warningsOf({ defaults: "0.9", handlers: { timeout: "none" } }), []);
 });
+
+Deno.test("observe can't be combined with read, and a group that loses it gets a warning", () => {
+  const fileOf = (groups: object, keys: readonly object[] = []) => ({
+    node: { hosts: ["https://jobs.example"] },
+    security: { keys, oidc: { issuer: "https://id.example", clientId: "orrery", groups } },
+  });
+  const billing = { scopes: ["read"], namespaces: ["billing"] };
+  const groups = { "*": { scopes: ["observe"] }, billing, ops: { scopes: ["read"] } };
+  assert.match(warningsOf(fileOf(groups)).join(), /^[^;]*no effect for members of billing[^*]*$/);
+  const within = { scopes: ["observe"], namespaces: ["billing.eu"] };
+  assert.deepEqual(warningsOf(fileOf({ ...groups, "*": within })), []);
+
+  const both = { scopes: ["observe", "read"] };
+  const file = fileOf({ both }, [{ name: "both", sha256: "0".repeat(64), ...both }]);
+  const outcome = loadConfig({ args: [], env: {}, readFile: () => JSON.stringify(file) });
+  assert.ok(outcome.kind === "problems");
+  assert.deepEqual(
+    outcome.problems.map(({ path, message }) => [path, message.split(",")[0]]),
+    ["security.keys[0].scopes", "security.oidc.groups.both.scopes"]
+      .map((path) => [path, "observe can't be combined with read"]),
+  );
+});

@@ -115,6 +115,6 @@ function scopeSentence({ security }: Json): string {
   if (scopes.length === 0) return forms.length === 0 ? "Needs no key." : "Needs any valid key.";
   const needs = `Needs the scope ${scopes.map((scope) => `\`${scope}\``).join(" or ")}.`;
   return scopes.includes("observe")
-    ? `${needs} With \`observe\`, the answer lacks all fields that may contain values of jobs.`
+    ? `${needs} With \`observe\`, the answer lacks all fields that may contain values of jobs, even required ones.`
     : needs;
 }

@@ -1,7 +1,7 @@
 /**
  * What observers get of jobs, their steps and their failures.
  *
- * Beside the values themselves, these stay hidden: unique keys and the keys of lists and signals, which programs make
+ * Beside the values themselves, these stay hidden: unique keys and the keys of lists, which programs make
  * of payloads; sizes; a failure's location, which is a part of a stack; and notes and warnings, which may quote values.
  * @module
  */
@@ -21,18 +21,20 @@ export const ERROR: Fields = {
   },
 };
 
+const SLA_TERMS = plain("startWithin finishWithin succeedWithin cancelAfter");
+
 /** What a job has in common with the jobs that a schedule will create. */
 export const JOB_TERMS: Fields = {
-  ...plain("name queue priority tags concurrencyKey delivery timeout runAt expires"),
-  ...plain("maxPostponements collect keepPlace"),
+  ...plain("name queue priority tags concurrencyKey delivery timeout expires"),
+  ...plain("maxPostponements collect"),
   retry: plain("attempts backoff base factor max jitter on notOn inherit"),
   retention: plain("completed failed"),
-  sla: plain("startBy finishBy succeedBy breached startWithin finishWithin succeedWithin"),
+  sla: SLA_TERMS,
 };
 
 const WAIT: Fields = {
   ...plain("kind name turn until signal childId startedAt"),
-  children: plain("idPrefix total active completed failed"),
+  children: plain("idPrefix total active completed failed skipped"),
 };
 
 const JOB: Fields = {
@@ -40,10 +42,11 @@ const JOB: Fields = {
   ...JOB_TERMS,
   ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
-  ...plain("attempt latestAttempt maxAttempts"),
+  ...plain("runAt keepPlace attempt latestAttempt maxAttempts"),
   ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
   error: ERROR,
   attempts: { ...plain("number node worker startedAt finishedAt outcome"), error: ERROR },
+  sla: { ...SLA_TERMS, ...plain("startBy finishBy succeedBy cancelAt breached") },
   collected: plain("count size open"),
   upfront: plain("flows waiting early"),
   // The node makes `detail` of names, ids and settings.
@@ -93,7 +96,7 @@ export const JOB_VIEWS: RouteViews = {
       [MARKED]: true,
       ...plain("run continuedAt"),
       entries: { ...WAIT, ...plain("try state endedAt"), error: ERROR },
-      signals: plain("name receivedAt"),
+      signals: plain("name key receivedAt"),
       rerun: plain("step turn at"),
     },
   },

@@ -6,15 +6,19 @@
 import { ERROR, JOB_TERMS } from "./job_views.ts";
 import { type Fields, MARKED, plain, type RouteViews } from "./view.ts";
 
-const FLOW: Fields = {
+const FLOW_SUMMARY: Fields = {
   [MARKED]: true,
   ...plain("id state createdAt endedAt run onFailure upfront callbackJobId version"),
   ...plain("scheduleId scheduledFor succeedBy late"),
   counts: plain("total waiting active completed failed cancelled skipped"),
+};
+
+const FLOW: Fields = {
+  ...FLOW_SUMMARY,
   jobs: { ...plain("key name state jobId"), error: ERROR, dependsOn: plain("key onFailure early") },
 };
 
-const PLANNED_JOB: Fields = { ...JOB_TERMS, delay: true };
+const PLANNED_JOB: Fields = { ...JOB_TERMS, ...plain("runAt delay") };
 
 const SCHEDULE: Fields = {
   [MARKED]: true,
@@ -25,7 +29,7 @@ const SCHEDULE: Fields = {
   dst: plain("gap overlap"),
   daily: plain("from to"),
   exclude: plain("dates calendars weekends move"),
-  job: PLANNED_JOB,
+  job: JOB_TERMS,
   flow: {
     jobs: { key: true, dependsOn: plain("key onFailure"), job: PLANNED_JOB },
     onFailure: true,
@@ -39,7 +43,7 @@ const CALENDAR = plain("name source dates");
 
 export const PLAN_VIEWS: RouteViews = {
   getFlow: { answer: FLOW },
-  listFlows: { query: "state limit cursor", answer: { flows: FLOW, cursor: true } },
+  listFlows: { query: "state limit cursor", answer: { flows: FLOW_SUMMARY, cursor: true } },
   getSchedule: { answer: SCHEDULE },
   listSchedules: {
     query: "state name queue problems limit cursor",

@@ -38,10 +38,11 @@ function assertAsDocumented({ answers }: Findings): void {
     const what = `${operation} ${path}: ${status} ${text}`;
     assert.ok(status < 500 && text !== OPEN_STREAM, what);
     if (scopes === undefined || scopes.length === 0 && operation !== "graphql") continue;
-    if (scopes.includes("observe")) assert.ok(answered.has(operation), what);
-    if (scopes.includes("observe") && !/[?&](search|where)=/.test(path)) {
-      assert.notEqual(status, 403, what);
-    } else assert.ok(status === 403 && text.includes("the scope read"), what);
+    const isRefused = status === 403 && text.includes("the scope read");
+    if (!scopes.includes("observe")) assert.ok(isRefused, what);
+    // A search that is malformed, or that the route doesn't have, gets 400 with any key.
+    else if (/[?&](search|where)=/.test(path)) assert.ok(isRefused || status === 400, what);
+    else assert.ok(status !== 403 && answered.has(operation), what);
   }
 }
 
@@ -143,6 +144,8 @@ Deno.test(
         "/flow/flow": /"key":"b"[^}]*"state":"failed"/,
         "/schedule/of-flow": /"key":"b".*"name":"fails"/,
         "/failures": /"concurrencyKey":"acme"/,
+        "/jobs?search=card": /search needs the scope read/,
+        "/jobs/matches?where=secret=1": /where needs the scope read/,
         "/workers": /"name":"undoes"/,
       };
       for (const [path, wanted] of Object.entries(expected)) {
@@ -160,7 +163,7 @@ Deno.test(
       await rig.untilBalanced();
       const some = requests.filter(({ path }) => !path.includes("?"));
       const { leaks } = await check(process.url, bearer("observer"), some);
-      for (const operation of ["getJob", "listJobs", "getJobTimeline", "getFlow", "listFailures"]) {
+      for (const operation of ["getJob", "listJobs", "listFailures"]) {
         assert.ok(leaks.includes(`${operation} shows message`), `${operation}: ${leaks}`);
       }
     });

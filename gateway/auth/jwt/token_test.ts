@@ -5,7 +5,7 @@ import type { Principal } from "../../../services/access/permissions.ts";
 import { Problem } from "../../http/problem.ts";
 import { encoded, Issuer } from "../testing/issuer.ts";
 import { KeySource } from "./key_source_driver.ts";
-import { JWT_ALGORITHMS, type JwtRules, looksLikeJwt } from "./token.ts";
+import { JWT_ALGORITHMS, type JwtRules, looksLikeJwt, principalOf as holderOf } from "./token.ts";
 import { JwtVerifier } from "./verifier_driver.ts";
 
 const NOW_MS = Date.UTC(2027, 0, 1);
@@ -191,4 +191,10 @@ Deno.test("Cognito's access tokens name the audience in client_id, and only they
   for (const change of changes) {
     assert.match(await whyNot({ ...access, ...change }) ?? "", /for another audience \(aud\)/);
   }
+});
+
+Deno.test("a token can't have observe beside a scope that reaches values (access.A3)", () => {
+  const withScope = (scope: string) => holderOf({ ...CLAIMS, scope }, RULES, NOW_MS);
+  assert.deepEqual(withScope("read orrery:observe").scopes, new Set(["observe"]));
+  assert.throws(() => withScope("orrery:read orrery:observe"), /can't be combined with read/);
 });

@@ -47,3 +47,22 @@ Deno.test("no grant allows what none of the groups does, and each that does is h
     for (const held of scopes) assert.ok(Object.values(rights).some((one) => allows(one, held)));
   }));
 });
+
+Deno.test("observe counts in its own namespaces, and only for somebody without read", () => {
+  const rights: GroupRights = {
+    support: { scopes: ["observe"], namespaces: ["shop"] },
+    senders: { scopes: ["write"], namespaces: null },
+    billing: { scopes: ["read"], namespaces: ["billing"] },
+  };
+  const viewed = { ...READ, isObservable: true } as const;
+  assert.deepEqual(grantFor(["support", "senders"], rights, viewed), {
+    scopes: new Set(["write", "observe"]),
+    namespaces: ["shop"],
+  });
+  for (const access of [viewed, READ, "known"] as const) {
+    assert.deepEqual(
+      grantFor(["support", "billing"], rights, access),
+      grantFor(["billing"], rights, access),
+    );
+  }
+});

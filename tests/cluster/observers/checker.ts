@@ -73,7 +73,7 @@ const GUESSES = [
   mark("message"),
   mark("uniquekey"),
   mark("schedulepayload"),
-  `signal:${mark("signalkey")}`,
+  `signal:${mark("unread")}`,
 ];
 
 const BODIES: Readonly<Record<string, readonly unknown[]>> = {

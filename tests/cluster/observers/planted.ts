@@ -12,7 +12,7 @@ import { eventually } from "../../support/eventually.ts";
 export const PLACES = [
   ...["payload", "field", "result", "message", "stack", "frame", "code", "detail", "cause"],
   ...["gathered", "errorname", "log", "step", "steperror", "checkpoint", "status", "metadata"],
-  ...["baggage", "signal", "unread", "signalkey", "chunk", "item", "collected", "collectkey"],
+  ...["baggage", "signal", "unread", "chunk", "item", "collected", "collectkey"],
   ...["uniquekey", "undo", "flowpayload", "schedulepayload", "scheduledflow", "declared", "note"],
 ] as const;
 
@@ -84,7 +84,7 @@ const HANDLERS = [
       await ctx.waitFor("first");
       await ctx.callEach("fails", [mark("item")]);
       await ctx.call("succeeds", mark("item"));
-      await ctx.waitFor("never", { key: mark("signalkey") });
+      await ctx.waitFor("never", { key: "order-1" });
     },
   }),
   defineJob({ name: "collects", ...ONCE, collect: { wait: "1h", size: 10 }, run() {} }),
@@ -147,7 +147,7 @@ async function submit(root: Client): Promise<void> {
   await send(root, `PUT /queue/${QUEUE}.paused`, { paused: true });
   for (const one of more) await send(root, "POST /job", one);
   await send(root, "POST /job/waits/signal/first", mark("signal"));
-  await send(root, `POST /job/waits/signal/other?key=${mark("signalkey")}`, mark("unread"));
+  await send(root, "POST /job/waits/signal/other?key=order-1", mark("unread"));
 
   const flow = (payload: string) => ({
     jobs: [
