@@ -35,5 +35,6 @@ export type {
   AsJson,
   PayloadFor,
   ResultOf,
+  SentSignal,
   Signal,
 } from "./sdk/typescript/client/handler_types.ts";

@@ -32,6 +32,11 @@ Deno.test("planCommand() makes a submission of a shared key and its rule", () =>
     [["--unique", "k", "--window", "1h", "--on-conflict", "keep"], {
       unique: { key: "k", window: "1h", onConflict: "keep" },
     }],
+    [["--unique", "k", "--signal", "go"], { unique: { key: "k" }, signal: { name: "go" } }],
+    [["--unique", "k", "--signal", "go", "--body", "[1]"], {
+      unique: { key: "k" },
+      signal: { name: "go", body: [1] },
+    }],
     [["--debounce", "k", "--wait", "5s", "--max-wait", "1m"], {
       debounce: { key: "k", wait: "5s", maxWait: "1m" },
     }],

@@ -57,6 +57,11 @@ export const OPTIONS = {
     "reject|keep|replace|queue-one",
     "action to take when the unique key is already in use",
   ),
+  "signal": text(
+    "NAME",
+    "send this signal to the unique key's job, which is created if there is none",
+  ),
+  "body": text("JSON", "the signal's body; @FILE reads it from a file, - from stdin"),
   "debounce": text("KEY", "run only the last job of a burst with this key"),
   "wait": text("5s", "debounce delay: run after this long without a new submission"),
   "max-wait": text("1m", "maximum total delay when debouncing"),

@@ -14,6 +14,7 @@ import type {
   AsList,
   BodyOf,
   ByUse,
+  CheckedSignal,
   ChildPayloadFor,
   DefinitionArguments,
   Deliverable,
@@ -30,6 +31,7 @@ import type {
   Unchecked,
   UndefinedOutsideFakes,
   ValueFor,
+  WithSignal,
 } from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
@@ -201,8 +203,14 @@ type JobArguments<Options, Absent = never> = Register extends { readonly handler
 /** Definitions must be asked for, because here they can't be hidden from a fake that expects names. */
 type RegisteredArguments = Register extends
   { readonly handlers: infer Handlers; readonly definitions: true }
-  ? JobArguments<SubmitOptions> | DefinitionArguments<Handlers, SubmitOptions>
-  : JobArguments<SubmitOptions>;
+  ? JobArguments<RegisteredOptions> | DefinitionArguments<Handlers, RegisteredOptions>
+  : JobArguments<RegisteredOptions>;
+
+/** Wrappers pass these on to clients, whose `signal` may be an `AbortSignal`, so no type fits it. */
+interface RegisteredOptions extends SubmitOptions {
+  /** `{ name, body }`, for the job of `unique.key`. To check it, write `satisfies SentSignal<typeof declared>`. */
+  readonly signal?: Unchecked;
+}
 
 /** What both `ctx.submit` and `ctx.call` take. With {@link Register}: what a wrapper of `ctx.call` passes on. */
 type CommonArguments<Use> = "handlers" extends keyof Register ? [
@@ -227,6 +235,19 @@ interface OpenSubmit {
     handler: InPlaceOfName<Handler>,
     payload: ValueFor<Handler>,
     ...rest: [options?: SubmitOptions]
+  ): Promise<string>;
+  /**
+   * Signals the job of `unique.key`, and creates it if there is none. That happens once, after this job has completed, and
+   * in the order of this job's calls.
+   */
+  submit<
+    Handler extends Left<Named, unknown>,
+    const Sent extends unknown,
+    Named extends unknown,
+  >(
+    handler: InPlaceOfName<Handler, AnyDefinition | string>,
+    payload: ValueFor<Handler>,
+    ...rest: [options: OnlyInCalls<Handler, WithSignal<SubmitOptions, CheckedSignal<Sent>>>]
   ): Promise<string>;
   submit<Handler extends Left<Named, unknown>, _Undo extends unknown, Named extends unknown>(
     handler: InPlaceOfName<Handler>,

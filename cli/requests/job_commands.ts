@@ -23,6 +23,7 @@ import { follow as followJob } from "../runs/watch.ts";
 import { addedColumns, card, pageText, table } from "../table.ts";
 import { RETRY_COMMAND } from "./job_retry.ts";
 import { job, jobLine, listText, UPDATE_COMMAND } from "./job_update.ts";
+import { signalFields } from "./job_signals.ts";
 import { timelineTable, undosTable, waitsTable, waitTerms } from "./job_timeline.ts";
 import { ITEM_OPTIONS, JOB_MEANINGS, JOB_OPTIONS, submission, TIME_OPTIONS } from "./submission.ts";
 import { sendForWholePage } from "./whole_page.ts";
@@ -44,13 +45,14 @@ export const JOB_COMMANDS: Commands = {
       ...ITEM_OPTIONS,
       ...["idempotency-key", "follow"] as const,
       ...["unique", "window", "on-conflict", "debounce", "wait", "max-wait"] as const,
-      ...["throttle", "every"] as const,
+      ...["throttle", "every", "signal", "body"] as const,
     ],
     meanings: JOB_MEANINGS,
     examples: [
       `submit send-invoice '{"customer":"c-17","cents":4200}' --delay 10m --attempts 5`,
       "submit echo @order.json --unique order-7 --on-conflict keep --follow",
       `submit digest '{"comment":41}' --collect-key user-7 --collect-wait 5m`,
+      `submit cart '"ann"' --unique cart:ann --signal change --body '{"product":"tea"}'`,
     ],
     request: ([name = "", payload], values, readText) => ({
       method: "POST",
@@ -240,6 +242,8 @@ function jobCard(job: Answer): string {
   const fields = {
     ...rest,
     collected: listText(job["collected"]),
+    signals: null,
+    ...signalFields(job),
     attempt: latestAttempt ?? job["attempt"],
     firstStartedAt: job["firstStartedAt"] === job["startedAt"] ? null : job["firstStartedAt"],
   };

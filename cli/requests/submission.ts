@@ -52,7 +52,16 @@ export function submission(
     }
     job["collect"] = false;
   }
-  return { name, ...job, ...sharedKey(values) };
+  return { name, ...job, ...sharedKey(values), ...signalOf({ name, payload, values, readText }) };
+}
+
+function signalOf({ payload, values: { signal: name, body }, readText }: Submitted): object {
+  if (body === undefined) return name === undefined ? {} : { signal: { name } };
+  if (name === undefined) throw new Error("--body is that of a signal: name it with --signal");
+  if (body === "-" && payload === "-") {
+    throw new Error("PAYLOAD and --body can't both be read from stdin: give one as JSON or @FILE");
+  }
+  return { signal: { name, body: readJson("--body", body, readText) } };
 }
 
 /** The fields that options name, within others where they lie there. */

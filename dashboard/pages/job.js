@@ -25,6 +25,7 @@ import { heldNote, stateBadge, undoNotes, undosLeft, waitNotes } from "../parts/
 import { LogCard } from "../parts/log_card.js";
 import { StreamCard } from "../parts/stream_card.js";
 import { errorOf } from "../parts/job_error.js";
+import { signalsNote } from "../parts/job_signals.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
 import { isRefused } from "../timeline/job_pages.js";
@@ -181,6 +182,7 @@ function notes(job) {
   return [
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
     openListNote(job),
+    signalsNote(job),
     job.heldSince && heldNote(),
     undoNotes(job),
     waitNotes(job),

@@ -19,7 +19,7 @@ const PLACED = [
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
-  ...["firstStartedAt", "latestAttempt", "hasWaited", "collected", "collect", "stream"],
+  ...["firstStartedAt", "latestAttempt", "hasWaited", "collected", "collect", "stream", "signals"],
 ];
 
 /**
@@ -71,6 +71,9 @@ export function details(job, start) {
     ["Schedule", by("/schedules", job.scheduleId)],
     ["Flow", by("/flows", job.flowId)],
     ["Submitted by", by("/jobs", job.submittedBy)],
+    ["Unread signals", job.signals?.unread || null],
+    ["Predecessor", by("/jobs", job.signals?.predecessor ?? null)],
+    ["Successor", by("/jobs", job.signals?.successor ?? null)],
     ["Retention", `${span(job.retention.completed)}, failed ${span(job.retention.failed)}`],
     ["Trace", job.traceId && trace(job.traceId)],
     ["Tags", tags.length === 0 ? null : tags],

@@ -59,6 +59,11 @@ function childOf(
   read: ReadCall,
 ): Submission {
   const options = JSON.parse(request);
+  if (options?.signal !== undefined) {
+    throw new SubmissionRefused(
+      "signal: a child or an undo is always a new job; to signal the job of a key, use ctx.submit",
+    );
+  }
   const naming = ["id", "key", "unique"].find((option) => options?.[option] !== undefined);
   if (naming !== undefined) {
     throw new SubmissionRefused(`${naming}: a child job gets its id from its parent; use name`);

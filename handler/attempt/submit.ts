@@ -17,6 +17,7 @@ import { reportOf } from "./error_report.ts";
 import { withDeclaredRule } from "./item_options.ts";
 import { encodeJson, encodeValue, lostIfRepeated, type ValueLimit } from "./json.ts";
 import { handlerName } from "./names.ts";
+import { sentSignalOf } from "./sent_signal.ts";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
@@ -53,10 +54,12 @@ function callOf(
 ): SubmitCall {
   const lost = lostIfRepeated(isRepeated);
   try {
+    const signal = sentSignalOf(options);
+    const fields = { ...withWholeDelay(options) as object, ...keyAsText(options) };
     return {
       kind: "submit",
       payload: encodeValue(payload, limit, { what: "the payload", lost, digits: true }),
-      request: encodeJson({ ...withWholeDelay(options) as object, ...keyAsText(options), name }, {
+      request: encodeJson({ ...fields, ...(signal && { signal }), name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,

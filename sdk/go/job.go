@@ -56,6 +56,7 @@ type Job struct {
 	FinishedAt  time.Time         `json:"finishedAt"`
 	Waiting     *Waiting          `json:"waiting"`
 	Collected   *Collected        `json:"collected"` // nil unless its payload was collected from items
+	Signals     *KeySignals       `json:"signals"`   // nil unless it has got a [Signal] by its unique key
 	Stream      *StreamSize       `json:"stream"`    // nil unless a step has emitted
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.

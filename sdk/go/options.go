@@ -24,6 +24,7 @@ type SubmitOptions struct {
 	SLA            *SLA
 	Retention      *Retention
 	Unique         *Unique
+	Signal         *Signal // for the job of the Unique key, which is created if there is none
 	Debounce       *Debounce
 	Throttle       *Throttle
 	Collect        *Collect // its zero fields come from the handler's
@@ -164,6 +165,9 @@ func (o SubmitOptions) fields() object {
 		set(unique, "onConflict", o.Unique.OnConflict)
 		fields["unique"] = unique
 	}
+	if o.Signal != nil {
+		fields["signal"] = object{"name": o.Signal.Name, "body": o.Signal.Body}
+	}
 	if o.Debounce != nil {
 		debounce := object{"key": o.Debounce.Key, "wait": millis(o.Debounce.Wait)}
 		set(debounce, "maxWait", millis(o.Debounce.MaxWait))
@@ -210,11 +214,14 @@ func (o SubmitOptions) withDefaults(defaults SubmitOptions) SubmitOptions {
 
 // sharesKey tells whether the job is deduplicated by a key.
 func (o SubmitOptions) sharesKey() bool {
-	return o.Unique != nil || o.Debounce != nil || o.Throttle != nil
+	return o.Unique != nil || o.Debounce != nil || o.Throttle != nil || o.sendsSignal()
 }
 
 // isRepeatable tells whether a second submission can't replace a later one or add a job.
 func (o SubmitOptions) isRepeatable() bool {
+	if o.sendsSignal() {
+		return true // it always has an idempotency key
+	}
 	if o.Unique != nil {
 		conflict := o.Unique.OnConflict
 		return conflict == "" || conflict == OnConflictReject || conflict == OnConflictKeep

@@ -24,17 +24,23 @@ type firstAttempt struct {
 // submitSerially submits unique, debounced and throttled jobs with few requests. The node treats a
 // serial batch like calls of POST /job one after another, and stops where one may be repeated. Each
 // job then goes on as its own call would.
-func (c *Client) submitSerially(ctx context.Context, items []*bulkItem) {
+func (c *Client) submitSerially(ctx context.Context, items []*bulkItem, stops signalStops) {
 	for most := batchCallsMax; len(items) > 0; {
 		began, token := time.Now(), newJobID()
-		answers := c.sendSerial(ctx, token, fitting(items[:min(most, len(items))]))
+		answers := c.sendSerial(ctx, token, fitting(items[:min(most, len(items))], stops))
 		ended := time.Now()
 		for i, answer := range answers {
 			var first *firstAttempt
 			if !answer.alone {
 				first = &firstAttempt{answer, began, ended, fmt.Sprintf("%s.%d", token, i), i > 0}
 			}
-			items[i].outcome.Accepted, items[i].outcome.Err = c.submitAfter(ctx, items[i].job, first)
+			job, outcome := items[i].job, items[i].outcome
+			if stops.holdsBack(job.Options) && (first == nil || first.err != nil) {
+				outcome.Err = behindStop(job.Options, first != nil && !wasNotSent(first.err) && isOutcomeUnknown(statusOf(first.err)))
+				continue
+			}
+			outcome.Accepted, outcome.Err = c.submitAfter(ctx, job, first)
+			stops.noteFailure(job.Options, outcome.Err)
 		}
 		items = items[len(answers):]
 		most = min(batchCallsMax, max(serialJobsMin, 2*len(answers)))
@@ -42,11 +48,12 @@ func (c *Client) submitSerially(ctx context.Context, items []*bulkItem) {
 }
 
 // fitting returns the submissions of the first items that fit into one request, at least one.
-func fitting(items []*bulkItem) (texts [][]byte) {
+// A signal that is held back gets into no batch.
+func fitting(items []*bulkItem, stops signalStops) (texts [][]byte) {
 	size := 0
 	for i, item := range items {
-		texts = append(texts, batchItem(request{body: item.text}))
-		if size += len(texts[i]) + 1; size > callsBytesMax || len(item.text) > callBytesMax {
+		texts = append(texts, batchItem(request{body: item.text, idempotencyKey: item.job.Options.IdempotencyKey}))
+		if size += len(texts[i]) + 1; size > callsBytesMax || len(item.text) > callBytesMax || stops.holdsBack(item.job.Options) {
 			return texts[:max(1, i)]
 		}
 	}

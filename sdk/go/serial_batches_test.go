@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -61,4 +62,16 @@ func TestAfterALostBatchAUniqueFirstJobIsRepeatedToo(t *testing.T) {
 	outcomes := must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	equal(t, outcomes[0].ID, "alone")
 	equal(t, api.requests[1].Header.Get("Batch-Token"), api.requests[0].Header.Get("Batch-Token")+".0")
+}
+
+func TestSignalsBehindAnUnknownOneCanBeSentAgainInOrder(t *testing.T) {
+	client, api := scripted(slices.Repeat([]string{"lost"}, 20)...)
+	job := JobRequest{Name: "cart", Options: SubmitOptions{Unique: &Unique{Key: "k"}, Signal: &Signal{Name: "add"}}}
+	outcomes, _ := client.SubmitMany(t.Context(), []JobRequest{job, job})
+	var first, second *UnknownOutcomeError
+	equal(t, errors.As(outcomes[0].Err, &first) && errors.As(outcomes[1].Err, &second), true)
+	equal(t, strings.Contains(api.bodies[0], `"idempotencyKey":"`+second.IdempotencyKey+`"`), true)
+	for _, repetition := range api.requests[1:] {
+		equal(t, repetition.Header.Get("Idempotency-Key"), first.IdempotencyKey)
+	}
 }

@@ -60,6 +60,10 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		}
 		job.Options.ID, key = generated, ""
 	}
+	isSignal := job.Options.sendsSignal()
+	if isSignal && key == "" {
+		key = rand.Text()
+	}
 	body, err := job.MarshalJSON()
 	if err != nil {
 		return Accepted{}, err
@@ -74,8 +78,12 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		method: http.MethodPost, path: "/job", body: body, first: first, batchToken: batchToken,
 		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
 		// Without an id, only its key tells that it is a repetition, and the key may be free again.
-		harmfulLate: options.sharesKey() && options.ID == "",
+		harmfulLate: options.sharesKey() && options.ID == "" && !isSignal,
 	}, &accepted)
+	var refusal *RefusedError
+	if isSignal && errors.As(err, &refusal) {
+		refusal.Detail = withSignalAdvice(refusal.Detail)
+	}
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {
 			return Accepted{ID: generated}, nil
@@ -90,7 +98,7 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 	if generated != "" && errors.As(err, &unknown) && !isFinal(err) {
 		unknown.IdempotencyKey = idAsKeyPrefix + generated
 	}
-	if res.inDoubt && isOwnConflict(err) {
+	if res.inDoubt && isOwnConflict(err) && !isSignal {
 		var conflict *RefusedError
 		errors.As(err, &conflict)
 		if options.ID != "" && conflict.ID != "" && conflict.ID != options.ID {

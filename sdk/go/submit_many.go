@@ -24,7 +24,7 @@ type Outcome struct {
 	Accepted
 
 	// Err is nil if the job was accepted. After an [UnknownOutcomeError], submit the job again with
-	// this ID. After any other error, it wasn't accepted.
+	// this ID, or a signal with that error's IdempotencyKey. After any other error, it wasn't accepted.
 	Err error
 }
 
@@ -44,7 +44,7 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 	outcomes := make([]Outcome, len(jobs))
 	items := make([]*bulkItem, len(jobs))
 	for i, job := range jobs {
-		if job.Options.IdempotencyKey != "" {
+		if job.Options.IdempotencyKey != "" && !job.Options.sendsSignal() {
 			return nil, fmt.Errorf("orrery: jobs[%d] has an IdempotencyKey; in SubmitMany, use an ID instead", i)
 		}
 		if job.Options.ID == "" && !job.Options.sharesKey() {
@@ -56,11 +56,15 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 		}
 		outcomes[i].ID = job.Options.ID
 		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i]}
+		if job.Options.sendsSignal() {
+			items[i].job.Options.IdempotencyKey = cmp.Or(job.Options.IdempotencyKey, rand.Text())
+		}
 	}
+	stops := signalStops{}
 	for len(items) > 0 {
 		length := chunkLength(items)
 		if items[0].job.Options.sharesKey() {
-			c.submitSerially(ctx, items[:length])
+			c.submitSerially(ctx, items[:length], stops)
 		} else {
 			c.submitChunk(ctx, items[:length])
 		}

@@ -70,7 +70,7 @@ func (p *undoPlan) check(a *attempt) error {
 		return errors.New("its Undo needs a job with a Name, and a payload: make it with JobType.Undo or UndoWith")
 	}
 	if o := p.job.Options; o.ID != "" || o.Key != "" || o.IdempotencyKey != "" || o.sharesKey() {
-		return errors.New("the job of its Undo can't have ID, Key, IdempotencyKey, Unique, Debounce or Throttle")
+		return errors.New("the job of its Undo can't have ID, Key, IdempotencyKey, Unique, Signal, Debounce or Throttle")
 	}
 	_, err := a.requestText(p.job)
 	return err

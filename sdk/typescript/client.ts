@@ -16,6 +16,7 @@
  */
 import { withDeclaredRule } from "../../handler/attempt/item_options.ts";
 import { handlerName } from "../../handler/attempt/names.ts";
+import { sentSignalOf } from "../../handler/attempt/sent_signal.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
@@ -46,13 +47,17 @@ import type {
   ResultOf,
   Right,
   SentPayload,
+  SubmittedOf,
   Unchecked,
   ValueFor,
+  WithCheckedSignal,
   WithList,
+  WithSignal,
 } from "./client/handler_types.ts";
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
+import { newKey } from "./client/random_key.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
 import { type ClientOptions, Requester, type RequesterOptions } from "./client/requester.ts";
@@ -66,6 +71,7 @@ import type {
   Page,
   SubmitOptions,
 } from "./client/shapes.ts";
+import { behindStop, stopsKey } from "./client/signal_stops.ts";
 import {
   type SqlTransaction,
   submitInTransaction,
@@ -123,6 +129,7 @@ export type {
   JobPayload,
   JobResult,
   Sendable,
+  SentSignal,
 } from "./client/handler_types.ts";
 export type {
   HistoryQuery,
@@ -142,6 +149,17 @@ export type BulkJob<Handlers = AnyHandlers> =
   & NamedJob<Handlers, JobName<Handlers>>
   & BulkOptions;
 
+/** One of many submissions that signals the job of its unique key. The compiler doesn't check the signal's body. */
+export type BulkSignal<Handlers = AnyHandlers> =
+  & (NamedJob<Handlers, JobName<Handlers>> | {
+    readonly name: AnyDefinition;
+    readonly payload?: unknown;
+  })
+  & WithSignal<SubmitOptions>;
+
+/** A job of a list, as it is at run time. */
+type ListedJob = BulkJob<AnyHandlers> & SubmitOptions;
+
 type HandleOf<Handler> = JobHandle<PayloadOf<Handler>, ResultOf<Handler>>;
 type BulkNames = readonly (AnyDefinition | string)[];
 type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
@@ -149,12 +167,17 @@ type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
  * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key and
- * has none.
+ * has none. A signal has the `idempotencyKey` with which to submit it again.
  */
 export type BulkOutcome<Payload = unknown, Result = unknown> =
   | { readonly kind: "accepted"; readonly job: JobHandle<Payload, Result> }
   | { readonly kind: "exists" | "refused"; readonly problem: ItemProblem }
-  | { readonly kind: "unknown"; readonly id: string | null; readonly problem: ItemProblem };
+  | {
+    readonly kind: "unknown";
+    readonly id: string | null;
+    readonly problem: ItemProblem;
+    readonly idempotencyKey?: string;
+  };
 
 /** One event of all jobs: a change, or that events are missing and what matters is to be read again. */
 export type NodeEvent =
@@ -228,6 +251,19 @@ export class Client<Handlers extends object = Unchecked> {
     payload: ValueFor<Handler>,
     options?: SubmitOptions,
   ): Promise<HandleOf<Handler>>;
+  /**
+   * Signals the job of `unique.key`, and creates it with this payload and these options if there is none. The signal is
+   * durable when this resolves, and counts once however often the client repeats its request.
+   */
+  submit<
+    const Sent extends Left<Late, unknown>,
+    const Handler extends unknown = unknown,
+    Late extends unknown = unknown,
+  >(
+    handler: InPlaceOfName<Handler, AnyDefinition | JobName<Handlers>>,
+    payload: ValueFor<Handler, SubmittedOf<DefinitionOf<Handlers, Handler>>>,
+    options: WithCheckedSignal<SubmitOptions, Sent>,
+  ): Promise<HandleOf<DefinitionOf<Handlers, Handler>>>;
   // These two are for handlers that collect: a whole list, and an item by name.
   submit<
     _Name extends Left<Late, unknown>,
@@ -289,7 +325,7 @@ export class Client<Handlers extends object = Unchecked> {
   async submit(
     handler: unknown,
     payload?: unknown,
-    options: SubmitOptions = {},
+    options: object = {},
   ): Promise<JobHandle> {
     const submission = await this.#submitter.submit(handler, payload, options);
     return new JobHandle(this.#requester, submission.id, submission);
@@ -390,7 +426,8 @@ export class Client<Handlers extends object = Unchecked> {
   /**
    * Submits many jobs in their order, with few requests, and tells each one's fate; a job that is refused spoils no
    * other. Jobs without an `id` get one, so that repetitions make none twice (client.C2); those that share a key are
-   * repeated as by `submit`. Rejects when requests fail as a whole: only with ids of your own may all of it be repeated.
+   * repeated as by `submit`. Rejects when requests fail as a whole: only with ids of your own, and for signals with
+   * idempotency keys, may all of it be repeated.
    */
   submitMany<_List extends BulkNames, _Use extends unknown>(
     jobs: readonly BulkJob<Handlers>[],
@@ -410,6 +447,10 @@ export class Client<Handlers extends object = Unchecked> {
         ],
     options?: CallOptions,
   ): Promise<{ [At in keyof List]: BulkOutcome<PayloadOf<List[At]>, ResultOf<List[At]>> }>;
+  submitMany<_List extends BulkNames, Use extends unknown = "call">(
+    jobs: readonly OnlyInCalls<Use, BulkSignal<Handlers> | BulkJob<Handlers>>[],
+    options?: CallOptions,
+  ): Promise<BulkOutcome[]>;
   // These two are only for a union with a client of other handlers.
   submitMany<_List extends BulkNames, Use extends unknown = "call">(
     jobs: readonly Left<Use, BulkJob<Handlers>>[],
@@ -428,7 +469,7 @@ export class Client<Handlers extends object = Unchecked> {
     given: readonly object[],
     { signal }: CallOptions = {},
   ): Promise<readonly BulkOutcome[]> {
-    const jobs = (given as readonly BulkJob<AnyHandlers>[])
+    const jobs = (given as readonly ListedJob[])
       .map((job) =>
         typeof job.name === "string"
           ? withDeclaredRule(job.name, job)
@@ -437,10 +478,15 @@ export class Client<Handlers extends object = Unchecked> {
     // All before the first is sent: what cannot be written spoils the call, not half of it.
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
-      const request = Object.assign({}, withWholeDelay(job), { id });
+      const sent = sentSignalOf(job);
+      const key = sent && String(job.idempotencyKey ?? newKey());
+      const fields = sent ? { id, signal: sent, idempotencyKey: undefined } : { id };
+      const request = Object.assign({}, withWholeDelay(job), fields);
       const { text, bigint } = writeJob(request, `jobs[${at}]`);
-      return { id: id!, text, bigint };
+      return { id: id!, text, bigint, key };
     });
+    const stoppedKeys = new Set<string | undefined>();
+    const isStopped = (at: number) => !!written[at]!.key && stoppedKeys.has(jobs[at]!.unique?.key);
     const outcomes: BulkOutcome[] = [];
     for (let from = 0; from < jobs.length; from = outcomes.length) {
       // Only up to the next job that takes another way, so that later jobs don't overtake it.
@@ -450,16 +496,26 @@ export class Client<Handlers extends object = Unchecked> {
       let until = from + 1;
       while (way !== "alone" && until < jobs.length && wayOf(jobs[until]!) === way) until++;
       if (way !== "bulk") {
-        const texts = written.slice(from, until).map(({ text }) => text);
-        const mustWait = (at: number) => this.#submitter.hasCallOf(jobs[from + at]!.concurrencyKey);
-        for await (const attempts of this.#serial.firstAttempts(texts, mustWait, signal)) {
+        const part = written.slice(from, until);
+        const mustWait = (at: number) =>
+          isStopped(from + at) || this.#submitter.hasCallBefore(jobs[from + at]!);
+        for await (const attempts of this.#serial.firstAttempts(part, mustWait, signal)) {
           for (const first of attempts) {
             const at = outcomes.length;
+            const [job, { key }] = [jobs[at]!, written[at]!];
             if (first?.attempt.kind === "answer") {
               const { id, deduplicated = null, warnings } = first.attempt.body;
               const made = { bigint: written[at]!.bigint, deduplicated, warnings };
               outcomes.push({ kind: "accepted", job: new JobHandle(this.#requester, id, made) });
-            } else outcomes.push(await this.#submitKeyed(jobs[at]!, { first, signal }));
+            } else if (isStopped(at)) { // (client.SS1)
+              outcomes.push(behindStop(first?.attempt, key!));
+            } else {
+              const outcome = await this.#submitKeyed(job, { first, signal, key });
+              const isStop = key && "problem" in outcome &&
+                (outcome.kind === "unknown" || stopsKey(outcome.problem.status));
+              if (isStop) stoppedKeys.add(job.unique?.key);
+              outcomes.push(outcome);
+            }
           }
         }
         continue;
@@ -566,27 +622,31 @@ export class Client<Handlers extends object = Unchecked> {
   }
 
   async #submitKeyed(
-    { name, payload, ...how }: BulkJob<AnyHandlers>,
-    { first, signal }: {
+    { name, payload, ...how }: ListedJob,
+    { first, signal, key }: {
+      /** The Idempotency-Key of a signal. */
+      readonly key: string | undefined;
       readonly first: FirstAttempt | undefined;
       readonly signal: AbortSignal | undefined;
     },
   ): Promise<BulkOutcome> {
+    const keyed = key === undefined ? undefined : { idempotencyKey: key };
     try {
-      const options = { ...(how as SubmitOptions), ...(signal !== undefined && { signal }) };
-      const made = await this.#submitter.submit(name, payload, options, first);
+      const options = { ...how, ...keyed ?? (signal && { signal }) };
+      const made = await this.#submitter.submit(name, payload, options, first, signal);
       return { kind: "accepted", job: new JobHandle(this.#requester, made.id, made) };
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       const { problem } = error;
-      if (isInDoubt(error)) return { kind: "unknown", id: how.id ?? null, problem };
+      if (isInDoubt(error)) return { kind: "unknown", id: how.id ?? null, problem, ...keyed };
       return { kind: isIdTaken(problem) ? "exists" : "refused", problem };
     }
   }
 }
 
 /** How a job of a list is sent. Programs without types can give it fields that only `submit` understands. */
-function wayOf(job: BulkJob<AnyHandlers>): "bulk" | "serial" | "alone" {
+function wayOf(job: ListedJob): "bulk" | "serial" | "alone" {
+  if (sentSignalOf(job)) return "serial";
   if (!sharesKey(job)) return "bulk";
   return "schedule" in job || "idempotencyKey" in job || "signal" in job ? "alone" : "serial";
 }

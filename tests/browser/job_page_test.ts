@@ -3,6 +3,7 @@ import { KEYS } from "./dashboard/keys.ts";
 import { layoutSteps, LOGGER } from "./dashboard/job_layout.ts";
 import { STREAM_HANDLERS, streamSteps } from "./dashboard/job_stream.ts";
 import { TREE_HANDLERS, treeSteps } from "./dashboard/job_tree.ts";
+import { READS_ONE, showsFateOfSignals } from "./dashboard/key_signals.ts";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
@@ -42,4 +43,12 @@ browserTest("a workflow's timeline is a tree of its children", async (test, brow
     { ...tab, url: node.url, client },
     treeSteps((gate) => workspace.open(gate)),
   );
+});
+
+browserTest("a job's page says what became of its key's signals", async (_test, browser) => {
+  await using workspace = await Workspace.create();
+  await workspace.writeHandler("reads-one", READS_ONE);
+  const node = await workspace.start();
+  const tab = await openPage(browser, USUAL_LOOK);
+  await showsFateOfSignals({ ...tab, url: node.url, client: new Client(() => node.url) });
 });

@@ -33,6 +33,8 @@ const SCOPE = {
   hotels: { book: anything },
   cards: { charge: anything },
   ledger: { add: anything },
+  change: "change",
+  shop: { save: anything, remind: anything },
   bank: { reserve: anything },
   payments: { charge: anything, refund: anything },
   invoices: { render: anything },
@@ -47,6 +49,7 @@ const SCOPE = {
 };
 
 const EXAMPLES: readonly Example[] = [
+  { page: "actors.md", part: '"remind"', payload: "ann", signals: { change: {} } },
   { page: "changing-workflows.md", part: "ctx.patched" },
   { page: "context.md", part: '"notify"' },
   { page: "context.md", part: "users.map" },

@@ -122,6 +122,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/item_options.ts",
       "handler/attempt/json_writer.ts",
       "handler/attempt/names.ts",
+      "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
       "runtime/compat_driver.ts",
       "runtime/whole_delay.ts",

@@ -46,6 +46,10 @@ def options_of(fields: Action) -> Any:
         options["delay"] = timedelta(milliseconds=fields["delayMs"])
     if "uniqueKey" in fields:
         options["unique"] = {"key": fields["uniqueKey"]}
+    if "sends" in fields:
+        options["signal"] = fields["sends"]
+    if "idempotencyKey" in fields:
+        options["idempotency_key"] = fields["idempotencyKey"]
     if "collect" in fields:
         rule = options["collect"] = fields["collect"] and dict(fields["collect"])
         if rule and "waitMs" in rule:

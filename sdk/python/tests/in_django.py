@@ -138,6 +138,12 @@ def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None
         {"concurrency_key": ""},
         {"unique": {"key": ""}},
         {"unique": {"key": "a"}, "idempotency_key": "a"},
+        {"signal": {"name": "go"}},
+        {"unique": {"key": "a"}, "signal": "go"},
+        {"unique": {"key": "a"}, "signal": {"name": "a b"}},
+        {"unique": {"key": "a"}, "signal": {"name": "go"}, "id": "a"},
+        {"unique": {"key": "a", "window": "1h"}, "signal": {"name": "go"}},
+        {"unique": {"key": "a"}, "signal": {"name": "go", "body": "x" * 70_000}},
     ]
     with transaction.atomic():
         for options in mistakes:
@@ -148,6 +154,15 @@ def test_a_wrong_job_is_refused_before_the_commit(orrery_node: TestNode) -> None
         with pytest.raises(orrery.UnsendableError, match="idempotency key"):
             store.options(idempotency_key="a\nb").delay_on_commit("")
     orrery_node.assert_not_submitted()
+
+
+def test_a_signal_is_sent_after_the_commit() -> None:
+    options: Any = {"unique": {"key": "a"}, "signal": {"name": "go"}, "idempotency_key": "a"}
+    with mock.patch.object(orrery.Client, "submit") as submit:
+        with transaction.atomic():
+            store.options(**options).delay_on_commit("")
+            submit.assert_not_called()
+        assert submit.call_args.kwargs == options
 
 
 def test_a_time_as_text_passes_that_check(orrery_node: TestNode) -> None:

@@ -50,6 +50,22 @@ def test_a_503_after_a_lost_answer_leaves_the_outcome_unknown() -> None:
     assert job.id == json.loads(again[0].body or "")["id"]
 
 
+SIGNAL: Any = {"name": "a", "unique": {"key": "k"}, "signal": {"name": "go"}}
+
+
+def test_signals_behind_an_unknown_one_can_be_sent_again_in_order() -> None:
+    outcomes, requests, _ = play(Calls(1).submit_many([SIGNAL] * 2), answer(504))
+    sent = json.loads(requests[0].body or "")["submissions"]
+    assert [(one.kind, one.idempotency_key) for one in outcomes] == [
+        ("unknown", one["idempotencyKey"]) for one in sent
+    ]
+
+
+def test_a_node_that_is_too_old_for_a_signal_is_named() -> None:
+    error, _, _ = play(Calls(1).submit(SIGNAL), answer(400, {"detail": "signal: unknown field"}))
+    assert "needs version 0.10.0" in str(error)
+
+
 def test_a_conflict_that_is_not_about_the_id_is_a_refusal() -> None:
     error, _, _ = play(Calls(2).submit({"name": "a"}), answer(409, {"status": 409}))
     assert error.status == 409

@@ -31,9 +31,20 @@ def test_a_new_option_of_a_submission_is_refused(
     monkeypatch.setitem(kind.__annotations__, "brand_new", bool)
     given: Any = {"brand_new": True} if within is None else {within: {"brand_new": True}}
     with TestNode() as node:
-        refusal = rf"has no option brand_new.*{REAL_NODE}"
+        name = "signal" if within == "signal" else "brand_new"  # It lacks that whole group.
+        refusal = rf"has no option {name}.*{REAL_NODE}"
         with pytest.raises(NotImplementedError, match=refusal):
             node.client.submit("idle", None, **given)
+        node.assert_not_submitted()
+
+
+def test_a_signal_for_a_key_is_refused() -> None:
+    job: Any = {"unique": {"key": "a"}, "signal": {"name": "go"}}
+    with TestNode() as node:
+        with pytest.raises(NotImplementedError, match=rf"option signal.*{REAL_NODE}"):
+            node.client.submit(idle, None, **job)
+        with pytest.raises(NotImplementedError, match=REAL_NODE):
+            node.client.submit_many([job | {"name": idle}] * 2)
         node.assert_not_submitted()
 
 

@@ -52,6 +52,7 @@ def handler_of(code: str) -> orrery.Handler[Any, Any]:
         **dict.fromkeys(
             ["book_hotel", "charge_card", "upload", "send"], lambda *_: time.sleep(0.01)
         ),
+        **dict.fromkeys(["store_reading", "report_offline"], lambda *_: None),
         **{"send_async": slowly, "users": ITEMS, "pages": 2},
         **{"http": SimpleNamespace(post=post), "URL": "", "ask_model": ask_model},
     }
@@ -73,12 +74,15 @@ def runs_of(code: str, failing: str | None, is_approved: bool) -> Counter[str]:
         return function(*args, **kwargs)
 
     payload = ["ann", "bob"] if "list[str]" in code else "why?" if "question" in code else 7
+    payload = "d-1" if "serial" in code else payload
     with pytest.MonkeyPatch.context() as patch, TestNode() as node:
         for module in (sync_context, async_context):
             patch.setattr(module, "call_function", call)
         job = node.client.submit(handler_of(code), payload)
         if is_approved:
             job.signal("approval", {"by": "ann"})
+        if "reading" in code:
+            job.signal("reading", 1)
         job.result()
     return runs
 

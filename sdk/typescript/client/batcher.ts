@@ -295,8 +295,11 @@ function named(request: SubmitRequest, name: string | undefined): SubmitRequest 
 }
 
 function itemOf({ text, headers, trace }: SubmitRequest): string {
-  const key = headers?.["idempotency-key"];
-  const traceparent = trace.traceparent();
+  return batchItem(text, headers?.["idempotency-key"], trace.traceparent());
+}
+
+/** One submission of a batch, as JSON. */
+export function batchItem(text: string, key?: string, traceparent?: string): string {
   let item = `{"job":${text}`;
   if (key !== undefined) item += `,"idempotencyKey":${JSON.stringify(String(key).trim())}`;
   if (traceparent !== undefined) item += `,"traceparent":${JSON.stringify(traceparent)}`;
@@ -317,4 +320,10 @@ export function isAboutEveryCall(status: number): boolean {
 }
 
 /** How the submission that gave a handle met an earlier job of its shared key or its list. */
-export type Deduplicated = "kept" | "replaced" | "debounced" | "throttled" | "collected";
+export type Deduplicated =
+  | "kept"
+  | "replaced"
+  | "debounced"
+  | "throttled"
+  | "collected"
+  | "signalled";

@@ -15,7 +15,7 @@ export interface QueuedCall {
   /** Its place among all calls. */
   readonly number: number;
   readonly signal: AbortSignal | undefined;
-  /** Its concurrency key, whose queue may be ordered, or else a name for the list of an item. */
+  /** Its concurrency key, whose queue may be ordered, or a name for the key of a signal or the list of an item. */
   readonly orderKey: string | undefined;
   /** The characters that it takes in a batch; infinite if it must be sent alone. */
   chars: number;

@@ -24,6 +24,30 @@ export interface Signal<Body = unknown> {
   readonly types?: { readonly body: Body };
 }
 
+/** The option `signal` of a submission. `Declared` is the type of what `defineSignal` returns, or text for a plain name. */
+export type SentSignal<Declared = string | Signal> =
+  & { readonly name: Declared & (string | Signal) }
+  & SentBody<[Declared] extends [Signal<infer Body>] ? Body : unknown>;
+
+type SentBody<Body> = IsOptional<Body> extends true ? { readonly body?: Deliverable<Body> }
+  : { readonly body: Deliverable<Body> };
+
+/** `Options` for a submission that signals the job of its unique key, and creates that job if there is none. */
+export type WithSignal<Options, Sent = SentSignal> = Omit<Options, "signal"> & {
+  readonly unique: { readonly key: string };
+  readonly signal: Sent;
+  readonly id?: never;
+};
+
+/** A signal as a call has written it, if its body fits its name. */
+export type CheckedSignal<Sent> =
+  & Sent
+  & NoInfer<SentSignal<Sent extends { readonly name: infer Declared } ? Declared : never>>;
+
+/** `Sent` is a first type parameter, so it is text only in a client's fake, as in {@link WithList}. */
+export type WithCheckedSignal<Options, Sent> = [Sent & 0] extends [never] ? Options
+  : WithSignal<Options, CheckedSignal<Sent>>;
+
 /** A handler, or the module whose default export it is. */
 type HandlerSource = HandlerLike | { readonly default: HandlerLike };
 
@@ -49,7 +73,7 @@ type IfCollects<Source, Yes, No> = Definition<Source> extends { readonly collect
   : No;
 
 /** What `submit` takes for a handler: one item if it collects, or else its payload. */
-type SubmittedOf<Source> = IfCollects<Source, ItemOf<PayloadOf<Source>>, PayloadOf<Source>>;
+export type SubmittedOf<Source> = IfCollects<Source, ItemOf<PayloadOf<Source>>, PayloadOf<Source>>;
 
 type ItemOf<List> = List extends readonly (infer Item)[] ? Item : List;
 

@@ -11,6 +11,7 @@ import {
   attemptOf,
   BATCH_CHARS_MAX,
   type BatchAnswer,
+  batchItem,
   CALL_CHARS_MAX,
   CALL_OVERHEAD_CHARS,
   isAboutEveryCall,
@@ -30,6 +31,12 @@ export interface FirstAttempt extends EarlierAttempt<Accepted> {
   readonly token: string;
 }
 
+/** A job as JSON, with the Idempotency-Key of its signal if it has one. */
+export interface SerialJob {
+  readonly text: string;
+  readonly key: string | undefined;
+}
+
 /** One per client. */
 export class SerialBatches {
   readonly #requester: Requester;
@@ -41,18 +48,18 @@ export class SerialBatches {
   }
 
   /**
-   * The first attempt of each job, given as JSON; undefined: it has had none, and is to be sent alone. A request is
+   * The first attempt of each job; undefined: it has had none, and is to be sent alone. A request is
    * made only when the caller is done with the jobs of the one before. A job that `mustWait` for an earlier call
    * is sent alone (client.Q3).
    */
   async *firstAttempts(
-    texts: readonly string[],
+    jobs: readonly SerialJob[],
     mustWait: (at: number) => boolean,
     signal: AbortSignal | undefined,
   ): AsyncGenerator<readonly (FirstAttempt | undefined)[]> {
-    for (let from = 0, most = BATCH_CALLS_MAX; from < texts.length;) {
+    for (let from = 0, most = BATCH_CALLS_MAX; from < jobs.length;) {
       const beganMs = Date.now();
-      const batch = fitting(texts.slice(from, from + most), (at) => mustWait(from + at));
+      const batch = fitting(jobs.slice(from, from + most), (at) => mustWait(from + at));
       const isWorthIt = this.#requester.batches && batch.length > 1 &&
         beganMs >= this.#aloneUntilMs;
       const token = newJobId();
@@ -74,20 +81,19 @@ export class SerialBatches {
 
   /** The attempts of the first jobs, at least one; undefined: the batch was refused as such. */
   async #send(
-    texts: readonly string[],
+    jobs: readonly SerialJob[],
     token: string,
     signal: AbortSignal | undefined,
   ): Promise<Attempt<Accepted>[] | undefined> {
     const traceparent = activeTraceContext().traceparent();
-    const more = traceparent === undefined ? "" : `,"traceparent":${JSON.stringify(traceparent)}`;
-    const items = texts.map((job) => `{"job":${job}${more}}`);
+    const items = jobs.map(({ text, key }) => batchItem(text, key, traceparent));
     const text = `{"serial":true,"token":"${token}","submissions":[${items}]}`;
     // They show the node that the headers of a repetition would reach it.
     const headers = { "batch-token": token, "retry-age": "0" };
     const request = { method: "POST", path: "/jobs/batch", text, headers, signal } as const;
     const attempt = await this.#requester.attempt<BatchAnswer | null>(request);
     if (attempt.kind === "unreachable") {
-      return wasNotSent(attempt.cause) ? [attempt] : texts.map(() => attempt);
+      return wasNotSent(attempt.cause) ? [attempt] : jobs.map(() => attempt);
     }
     if (attempt.kind === "answer") {
       const outcomes = attempt.body?.outcomes;
@@ -95,7 +101,7 @@ export class SerialBatches {
     } else {
       const { status, errors } = attempt.problem;
       if (status === 429 || status === 503) return [attempt];
-      if (isAboutEveryCall(status)) return texts.map(() => attempt);
+      if (isAboutEveryCall(status)) return jobs.map(() => attempt);
       const isOlderNode = errors?.some(({ path }) => path === "serial");
       if (status === 400 && !isOlderNode) return undefined; // One of its jobs can't be read.
     }
@@ -105,11 +111,14 @@ export class SerialBatches {
 }
 
 /** The first of the jobs that fit into one request, at least one. */
-function fitting(texts: readonly string[], mustWait: (at: number) => boolean): readonly string[] {
+function fitting(
+  jobs: readonly SerialJob[],
+  mustWait: (at: number) => boolean,
+): readonly SerialJob[] {
   let chars = 0;
-  const end = texts.findIndex(({ length }, at) =>
+  const end = jobs.findIndex(({ text: { length }, key = "" }, at) =>
     mustWait(at) || length > CALL_CHARS_MAX ||
-    (chars += length + CALL_OVERHEAD_CHARS) > BATCH_CHARS_MAX
+    (chars += length + key.length + CALL_OVERHEAD_CHARS) > BATCH_CHARS_MAX
   );
-  return end < 0 ? texts : texts.slice(0, Math.max(1, end));
+  return end < 0 ? jobs : jobs.slice(0, Math.max(1, end));
 }

@@ -3,7 +3,8 @@
  *
  * Intuition: a job whose id the client chose can't be made twice, and costs the store no more than any other. So a job
  * that has no id, Idempotency-Key or shared key gets an id here. If a retry finds that id taken, the job is there. For
- * an item, that id only lets the node recognise a repetition, and the answer has the id of its list.
+ * an item, that id only lets the node recognise a repetition, and the answer has the id of its list. A signal gets an
+ * Idempotency-Key instead, because its repetition may meet another job of its unique key.
  *
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
@@ -11,6 +12,7 @@
 import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withDeclaredRule } from "../../../handler/attempt/item_options.ts";
 import { handlerName } from "../../../handler/attempt/names.ts";
+import { sentSignalOf } from "../../../handler/attempt/sent_signal.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
@@ -19,6 +21,7 @@ import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./fai
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
+import { newKey } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
 import type { FirstAttempt } from "./serial_batches.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
@@ -52,43 +55,52 @@ export class Submitter {
     return this.#batcher.isBusy;
   }
 
-  /** Tells whether a call with this concurrency key is unfinished. */
-  hasCallOf(key: string | undefined): boolean {
-    return this.#batcher.hasCallOf(key);
+  /** Tells whether a call is unfinished that a job with these options must follow. */
+  hasCallBefore(options: SubmitOptions): boolean {
+    return this.#batcher.hasCallOf(orderKeyOf(options));
   }
 
-  /** Resolves when the job is durable (client.C2). Rejects as `Requester.send` does. */
+  /**
+   * Resolves when the job is durable (client.C2). Rejects as `Requester.send` does. `abort` gives up a call whose option
+   * `signal` is one for its job.
+   */
   async submit(
     handler: unknown,
     payload: unknown,
     options: SubmitOptions,
     first?: FirstAttempt,
+    abort?: AbortSignal,
   ): Promise<Submission & { readonly id: string }> {
     const name = handlerName(handler);
-    const { idempotencyKey, signal, ...how } = withDeclaredRule(handler, options);
-    const isNamed = how.id !== undefined || sharesKey(how);
+    const { idempotencyKey, signal: given, ...how } = withDeclaredRule(handler, options);
+    const sent = sentSignalOf(options);
+    const isSignal = sent !== undefined;
+    const signal = isSignal ? abort : given;
+    const isNamed = how.id !== undefined || sharesKey(how) || isSignal;
     const generated = isNamed
       ? undefined
       : idempotencyKey == null
       ? newJobId()
       : idOf(idempotencyKey);
-    const key = generated === undefined ? idempotencyKey ?? undefined : undefined;
+    const key = generated === undefined
+      ? idempotencyKey ?? (isSignal ? newKey() : undefined)
+      : undefined;
     const headers = key === undefined ? MINIMAL : { ...MINIMAL, "idempotency-key": key };
     if (key !== undefined) checkHeaders(headers);
     const id = generated ?? how.id;
-    const { text, bigint } = writeJob({ name, payload, ...withWholeDelay(how), id });
+    const { text, bigint } = writeJob({ name, payload, ...withWholeDelay(how), id, signal: sent });
     const request: SubmitRequest = {
       method: "POST",
       path: "/job",
       text,
       headers: first ? { ...headers, "batch-token": first.token } : headers,
-      repeatable: isSafeToRepeat(how),
+      repeatable: isSignal || isSafeToRepeat(how),
       // Without an id, only its key tells that it is a repetition, and the key may be free again.
-      isHarmfulLate: id === undefined && sharesKey(how),
+      isHarmfulLate: id === undefined && sharesKey(how) && !isSignal,
       retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),
-      orderKey: how.concurrencyKey ?? this.#listOf(handler, how),
+      orderKey: orderKeyOf(options) ?? this.#listOf(handler, how),
       sharesKey: sharesKey(how),
       alone: "schedule" in how || first !== undefined,
     };
@@ -101,6 +113,7 @@ export class Submitter {
       if (isItem && how.collect === undefined) this.#collecting.add(name);
       return { id, bigint, deduplicated: merged, warnings };
     } catch (error) {
+      if (isSignal) throw withAdvice(error);
       const isNew = generated !== undefined && idempotencyKey == null;
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
         return { id: generated, bigint, deduplicated: null };
@@ -161,6 +174,21 @@ export class Submitter {
     if (isSame === undefined && !isRetry) throw new RefusedError(unknownOutcome(409), true);
     return isSame === false ? undefined : taken;
   }
+}
+
+/** The order key (client.Q3) that a call's options give it. No concurrency key or handler's name has a line break. */
+function orderKeyOf(options: SubmitOptions): string | undefined {
+  return sentSignalOf(options) ? `\n\n${options.unique?.key}` : options.concurrencyKey;
+}
+
+/** Names the version that is needed if the node doesn't know the option `signal`. */
+function withAdvice(error: unknown): unknown {
+  if (
+    !(error instanceof RefusedError && /(^|; )signal: unknown field/.test(error.problem.detail))
+  ) return error;
+  const detail =
+    `${error.problem.detail}. A submission with a signal needs version 0.10.0 on all nodes`;
+  return new RefusedError({ ...error.problem, detail });
 }
 
 /** The generated id that the `idempotencyKey` of an error stands for; undefined for any other key. */

@@ -1,7 +1,7 @@
 /**
  * RelayHandler: makes the job that a relay was sent for: the handler `orrery.submit` (actors/job/submitting/relay.ts).
  *
- * Invariant: submit.RH1. A relay may be repeated at any point: what it has made already it knows by its id.
+ * Invariant: submit.RH1. A relay may be repeated at any point: what it has made already it knows by its id, and an item or a signal by its receipt.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
@@ -18,6 +18,7 @@ import type { SubmissionDeps } from "./needs.ts";
 import { OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { hasSignal, type SignalRule } from "../../../actors/unique/spec.ts";
 
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
@@ -34,6 +35,8 @@ export function relayHandler(
   return async (_ctx, payload) => {
     const errand = readRelayTask(payload);
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
+    const { gate } = errand;
+    if (hasSignal(gate)) return await signalRelayed(deps, { ...errand, gate }, submissions);
     if (await isMade(deps, errand)) return { id: errand.id, made: true };
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
@@ -68,6 +71,24 @@ async function collectRelayed(
     }
   }
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
+}
+
+/** The signal's idempotency key tells a repetition (submit.RH1). A full mailbox throws, so the relay is tried again. */
+async function signalRelayed(
+  deps: SubmissionDeps,
+  { id, gate, spec }: RelayTask & { readonly gate: SignalRule },
+  submissions: OrderedSubmissions,
+): Promise<{ readonly id: string; readonly made: boolean }> {
+  const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
+  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "gated", gate } });
+  if ("record" in outcome) return { id: outcome.record.id, made: outcome.kind === "accepted" };
+  const text = `the signal ${gate.signal.name} for ${spec.name} was not sent: ` +
+    `${"why" in outcome ? outcome.why : `its unique key has ${outcome.id}`}`;
+  const line = `${
+    new Date(deps.clock.wallMs()).toISOString()
+  } ${text}. To send it later, retry the job ${id}`;
+  await deps.system.append({ id: spec.submittedBy!, stream: LOG_STREAM, lines: [line] });
+  throw Object.assign(new Error(text), { name: "SubmissionRefused", retryable: false });
 }
 
 /** (submit.RH1) */

@@ -15,6 +15,7 @@ import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
 import { Scene, type Stage } from "./scene.ts";
 import { buildStage, EndedCases, startCluster, WANTED } from "./setting.ts";
+import { SIGNAL_CASES } from "./signal_cases.ts";
 import { STEP_CASES } from "./step_cases.ts";
 import { STREAM_CASES } from "./stream_cases.ts";
 import { UNDO_CASES } from "./undo_cases.ts";
@@ -65,6 +66,7 @@ async function checkLanguage(
     ...LATE_CASES,
     ...OPTION_CASES,
     ...COLLECT_CASES,
+    ...SIGNAL_CASES,
     ...EXCHANGE_CASES,
     ...COMPAT_CASES,
   }).values();

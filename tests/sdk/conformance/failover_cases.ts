@@ -7,6 +7,7 @@ import { createClient } from "../../../sdk/typescript/client.ts";
 import { Balancer, type Seen } from "./balancer.ts";
 import { type Program, until } from "./program.ts";
 import { KEYS, say, type Scene } from "./scene.ts";
+import { signalTo, unreadOf } from "./signal_cases.ts";
 
 const HOUR_MS = 3_600_000;
 const NEVER = new Promise<void>(() => {});
@@ -172,6 +173,25 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     await wake();
     await signal(3);
     assert.deepEqual((await scene.ends(id)).result, [{ body: 1 }, { body: 2 }, { body: 3 }]);
+  },
+
+  "signals for a key keep their order across a move, and late ones aren't received again": async (
+    scene,
+  ) => {
+    for (const call of ["submit", "submitMany"]) {
+      const { first, client } = await begin(scene);
+      const key = `${scene.queue} ${call}`;
+      const send = async (bodies: number[]) => {
+        const jobs = bodies.map((body) => signalTo(scene, key, body));
+        if (call === "submitMany") await ok(client, { call, jobs });
+        else for (const job of jobs) await ok(client, { call, ...job });
+      };
+      const wake = silence(scene, first);
+      await send([1, 2, 3]);
+      await wake();
+      await send([4]);
+      assert.deepEqual(await unreadOf(scene, key), [1, 2, 3, 4]);
+    }
   },
 
   "a unique job without an id isn't repeated at another node, but the next call goes there": async (

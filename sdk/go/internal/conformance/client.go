@@ -22,14 +22,30 @@ type call struct {
 	Priority                                                int
 	DelayMs                                                 milliseconds
 	Jobs                                                    []call
+	Sends                                                   *sentSignal
+}
+
+// sentSignal is the option signal of a submission.
+type sentSignal struct {
+	Name string
+	Body json.RawMessage
+}
+
+// addTo gives options the unique key and the signal, either of which may be absent.
+func (s *sentSignal) addTo(options *orrery.SubmitOptions, uniqueKey string) {
+	if uniqueKey != "" {
+		options.Unique = &orrery.Unique{Key: uniqueKey}
+	}
+	if s != nil {
+		options.Signal = &orrery.Signal{Name: s.Name, Body: s.Body}
+	}
 }
 
 func (c call) options() *orrery.SubmitOptions {
 	options := &orrery.SubmitOptions{ID: c.ID, Queue: c.Queue, Priority: c.Priority, Delay: c.DelayMs.duration()}
 	options.Collect = collectOf(c.Collect)
-	if c.UniqueKey != "" {
-		options.Unique = &orrery.Unique{Key: c.UniqueKey}
-	}
+	options.IdempotencyKey = c.IdempotencyKey
+	c.Sends.addTo(options, c.UniqueKey)
 	return options
 }
 

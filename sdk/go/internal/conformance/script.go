@@ -33,6 +33,9 @@ type action struct {
 	Branches                            [][]action
 	Undo                                *action
 
+	UniqueKey string
+	Sends     *sentSignal
+
 	Kind, As, Signal string
 	UntilMs          int64
 	TimeoutMs        milliseconds
@@ -148,6 +151,7 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		return nil, orrery.Postpone(a.Ms.duration())
 	case "submit":
 		options := &orrery.SubmitOptions{Queue: a.Queue, Key: a.Key, Delay: a.DelayMs.duration(), Collect: collectOf(a.Collect)}
+		a.Sends.addTo(options, a.UniqueKey)
 		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
 	case "step":
 		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration()}

@@ -59,6 +59,12 @@ class Job:
         return self.raw.get("status")
 
     @property
+    def signals(self) -> Mapping[str, Any] | None:
+        """Of signals sent by its key: `unread`, `interrupted`, `successor` and `predecessor`."""
+        signals: Mapping[str, Any] | None = self.raw.get("signals")
+        return signals
+
+    @property
     def unique_key(self) -> str | None:
         """The key of its option `unique`."""
         key: str | None = self.raw.get("uniqueKey")

@@ -52,6 +52,12 @@ def greet_before_a_wait(ctx: orrery.Context, in_step: bool) -> None:
 
 
 @orrery.handler
+def signal_before_a_wait(ctx: orrery.Context, key: str) -> None:
+    add.options(delay="1h", unique={"key": key}, signal={"name": "more"}).delay(1)
+    ctx.wait_for("go")
+
+
+@orrery.handler
 def greet_all(ctx: orrery.Context, names: list[str]) -> list[str]:
     return [child.result() for child in ctx.call_each(greet, map(greet.payload, names))]
 
@@ -78,6 +84,15 @@ def test_options_belong_to_the_job() -> None:
     assert job.get().payload == {"self": 1}
     job.cancel()
     assert result_of(add.delay(1)) == 2
+
+
+def test_each_call_with_a_signal_sends_one() -> None:
+    key = uuid.uuid4().hex
+    more = add.options(delay="1h", unique={"key": key}, signal={"name": "more", "body": 1})
+    job = more.delay(1)
+    assert asyncio.run(more.delay_async(2)).deduplicated == "signalled"
+    assert (job.get().signals or {})["unread"] == 2
+    job.cancel()
 
 
 def test_other_ways_to_submit() -> None:
@@ -109,6 +124,14 @@ def test_a_workflow_is_told_that_it_submits_again(in_step: bool) -> None:
     job.signal("go")
     result_of(job)
     assert ("is submitted again each time" in log_of(job)) is not in_step
+
+
+def test_a_unique_key_does_not_hide_that_a_signal_is_sent_again() -> None:
+    job = orrery.default_client().submit(signal_before_a_wait, uuid.uuid4().hex)
+    until_waiting(job, "go")
+    job.signal("go")
+    result_of(job)
+    assert "is submitted again each time" in log_of(job)
 
 
 def test_an_exit_ends_only_its_own_job() -> None:

@@ -82,6 +82,8 @@ interface Submission {
   readonly priority?: number;
   readonly delayMs?: number;
   readonly uniqueKey?: string;
+  readonly sends?: { readonly name: string; readonly body: unknown };
+  readonly idempotencyKey?: string;
   readonly collect?:
     | { readonly key?: string; readonly waitMs?: number; readonly size?: number }
     | false;
@@ -91,14 +93,15 @@ interface Call extends Submission {
   readonly call: string;
   readonly id: string;
   readonly jobs: readonly Submission[];
-  readonly idempotencyKey?: string;
   readonly after?: string;
 }
 
 /** The value of an action that gives none. */
 const NOTHING = Symbol("nothing");
 
-function optionsOf({ id, key, queue, priority, delayMs, uniqueKey, collect }: Submission) {
+function optionsOf(submission: Submission) {
+  const { id, key, queue, priority, delayMs, uniqueKey, collect, sends, idempotencyKey } =
+    submission;
   const { waitMs, ...rule } = collect || {};
   return {
     ...(id !== undefined && { id }),
@@ -107,6 +110,9 @@ function optionsOf({ id, key, queue, priority, delayMs, uniqueKey, collect }: Su
     ...(priority !== undefined && { priority }),
     ...(delayMs !== undefined && { delay: delayMs }),
     ...(uniqueKey !== undefined && { unique: { key: uniqueKey } }),
+    // Untyped, so that the same calls serve with and without a signal.
+    ...(sends !== undefined && { signal: sends } as object),
+    ...(idempotencyKey !== undefined && { idempotencyKey }),
     ...(collect !== undefined &&
       { collect: collect && { ...rule, ...(waitMs && { wait: waitMs }) } }),
   };

@@ -36,6 +36,8 @@ from .batch_format import batch_item
 from .item_ids import item_id, needs_item_id
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
+from .signal_advice import with_signal_advice
+from .signal_stops import BEHIND_STOP, SignalStops
 
 logger = logging.getLogger("orrery")
 
@@ -45,7 +47,8 @@ _RESPONSE_SECONDS_MAX = 30
 _RETRY_AFTER_SECONDS_MAX = 60
 _BULK_JOBS_MAX = 1_000
 _BULK_BYTES_MAX = 1_000_000
-_SHARED_KEYS = ("unique", "debounce", "throttle")
+_SHARED_KEYS = ("unique", "debounce", "throttle", "signal")
+"""A submission with one of these gets no generated id."""
 _UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
 _UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
 _ID_AS_KEY = re.compile(f"orrery-job-({ID_PATTERN})")
@@ -93,15 +96,28 @@ class Outcome:
     warnings: tuple[str, ...] = field(default=(), compare=False)
     """Possible mistakes in an accepted job, such as an option in which it differs from its list."""
 
+    @property
+    def idempotency_key(self) -> str | None:
+        """Of a signal whose outcome is unknown: submit it again with this key."""
+        key: str | None = (self.problem or {}).get("idempotencyKey")
+        return key
+
 
 @dataclass
 class _BulkItem:
     request: dict[str, Any]
     has_own_id: bool
     body: bytes
+    key: str | None = None
+    """The idempotency key of its signal."""
     doubtful: bool = False
     retry_age: RetryAge = field(default_factory=RetryAge)
     outcome: Outcome = field(default=Outcome("unknown", None))
+
+    def headers(self) -> Mapping[str, str]:
+        """Those of its own `POST /job` that a batch can carry."""
+        keyed = {} if self.key is None else {"idempotency-key": self.key}
+        return {**trace_header(self.request), **keyed}
 
 
 def job_path(job_id: str) -> str:
@@ -172,6 +188,17 @@ def _way_of(request: Mapping[str, Any]) -> Literal["bulk", "serial", "alone"]:
     return "alone" if "schedule" in request else "serial"
 
 
+def _key_of_signal(given: str | None) -> str:
+    """Nothing else tells a repetition, which may meet another job of the signal's unique key."""
+    return secrets.token_hex(16) if given is None else check_header(given, "the idempotency key")
+
+
+def _unknown(item: _BulkItem, problem: Mapping[str, Any]) -> Outcome:
+    """For a job with a shared key."""
+    with_key = problem if item.key is None else {**problem, "idempotencyKey": item.key}
+    return Outcome("unknown", None, with_key)
+
+
 def key_for_id(job_id: str) -> str:
     """The idempotency key with which `submit` gives a job this generated id."""
     return f"orrery-job-{job_id}"
@@ -210,6 +237,8 @@ class Calls:
         return response.body
 
     def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
+        if "signal" in request:
+            return (yield from self._submit(request, _key_of_signal(key)))
         earlier = _ID_AS_KEY.fullmatch(key or "")
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
@@ -253,7 +282,7 @@ class Calls:
         body = to_bytes(request, "the payload")
         plain = (lambda: untraced(request)) if "traceContext" in request else None
         # Without an id, only its key tells that it is a repetition, and the key may be free again.
-        is_harmful_late = "unique" in request and "id" not in request
+        is_harmful_late = "unique" in request and "id" not in request and "signal" not in request
         try:
             response, _ = yield from self._send(
                 "POST",
@@ -267,6 +296,10 @@ class Calls:
                 is_harmful_late,
             )
         except RefusedError as error:
+            if "signal" in request:
+                detail = with_signal_advice(str(error.problem.get("detail") or ""))
+                error.problem = {**error.problem, "detail": detail} if detail else error.problem
+                raise
             if (
                 compares
                 and error.doubtful
@@ -291,19 +324,22 @@ class Calls:
             options = {"payload": None, **job, "name": None}
             request = job_request(job["name"], options, f"the payload of job {at}")
             has_own_id = "id" in request
+            is_signal = "signal" in request
+            key = _key_of_signal(request.pop("idempotencyKey", None)) if is_signal else None
             way = _way_of(request)
             if not has_own_id and way == "bulk":
                 request["id"] = new_id()
-            item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"))
+            item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"), key)
             size += len(item.body) + 1
             is_apart = way == "alone" or way != last_way
             if is_apart or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
                 batches.append([])
                 size, last_way = len(item.body), way
             batches[-1].append(item)
+        stops = SignalStops()
         for batch in batches:
             if _way_of(batch[0].request) != "bulk":
-                yield from self._submit_serially(batch)
+                yield from self._submit_serially(batch, stops)
             else:
                 yield from self._submit_batch(batch)
                 if again := _to_repeat_untraced(batch):
@@ -424,9 +460,9 @@ class Calls:
         self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
     ) -> Call[None]:
         path = _signal_path(job_id, name, wait_key)
-        key = secrets.token_hex(16) if key is None else check_header(key, "the idempotency key")
+        headers = {"idempotency-key": _key_of_signal(key)}
         data = to_bytes(body, "the signal's body")
-        response, _ = yield from self._send("POST", path, data, {"idempotency-key": key}, True)
+        response, _ = yield from self._send("POST", path, data, headers, True)
         for warning in (response.body or {}).get("warnings", ()):
             logger.warning("The signal for job %s was accepted, but %s", job_id, warning)
 
@@ -554,15 +590,16 @@ class Calls:
         payload = json.loads(to_text(request.get("payload"), "the payload"))
         return bool(job.name == request["name"] and job.payload == payload)
 
-    def _submit_serially(self, items: list[_BulkItem]) -> Call[None]:
+    def _submit_serially(self, items: list[_BulkItem], stops: SignalStops) -> Call[None]:
         """Sets the outcome of each. All have shared keys."""
-        texts = [batch_item(item.body, trace_header(item.request)) for item in items]
+        texts = [batch_item(item.body, item.headers()) for item in items]
         done, answered = 0, len(items)
         while done < len(items):
             batch = self._serial.next_batch(texts[done:], answered)
-            attempts = yield from self._first_attempts(batch)
+            held = (at for at in range(len(batch)) if stops.holds_back(items[done + at].request))
+            attempts = yield from self._first_attempts(batch[: max(1, next(held, len(batch)))])
             for item, first in zip(items[done:], attempts, strict=False):
-                item.outcome = yield from self._submit_keyed(item.request, first)
+                item.outcome = yield from self._submit_keyed(item, first, stops)
             answered = len(attempts)
             done += answered
 
@@ -586,15 +623,23 @@ class Calls:
         ]
 
     def _submit_keyed(
-        self, request: Mapping[str, Any], first: FirstAttempt | None
+        self, item: _BulkItem, first: FirstAttempt | None, stops: SignalStops
     ) -> Call[Outcome]:
+        request = item.request
+        if stops.holds_back(request) and not (first and first.is_accepted()):
+            if first and first.is_unknown():
+                return _unknown(item, BEHIND_STOP)
+            return Outcome("refused", None, BEHIND_STOP)
         try:
-            submitted = yield from self._submit(request, None, first=first)
+            submitted = yield from self._submit(request, item.key, first=first)
             return Outcome("accepted", submitted.id, warnings=submitted.warnings)
         except RefusedError as error:
+            stops.note_refusal(request, error.status, error.doubtful)
             if _is_id_taken(error.problem):
                 return Outcome("exists", request.get("id"), error.problem)
-            return Outcome("unknown" if error.doubtful else "refused", None, error.problem)
+            if error.doubtful:
+                return _unknown(item, error.problem)
+            return Outcome("refused", None, error.problem)
 
     def _submit_batch(self, items: list[_BulkItem]) -> Call[None]:
         """Sets the outcome of each. All have ids, so a repetition creates no second job."""

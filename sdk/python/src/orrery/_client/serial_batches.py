@@ -9,7 +9,7 @@ import time
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .._errors import UnreachableError
+from .._errors import UnreachableError, is_outcome_unknown
 from .._protocol.http import Response
 from .batch_format import (
     BYTES_MAX,
@@ -32,6 +32,14 @@ class FirstAttempt(NamedTuple):
     token: str = ""
     is_follower: bool = False
     """It wasn't the batch's first job."""
+
+    def is_accepted(self) -> bool:
+        return isinstance(self.result, Response) and self.result.ok
+
+    def is_unknown(self) -> bool:
+        if isinstance(self.result, UnreachableError):
+            return self.result._was_sent
+        return is_outcome_unknown(self.result.status)
 
     def response(self) -> Response:
         if isinstance(self.result, UnreachableError):

@@ -24,7 +24,7 @@ from .definition import Handler
 
 PAYLOAD_CHARS_MAX = 262_144
 """A report takes no further payload after the one that reaches this."""
-_SIGNAL_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}")
+SIGNAL_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:@~+=-]{0,199}")
 _DELAY_DAYS_MAX = 3_653
 DELAY_MS_MAX = _DELAY_DAYS_MAX * 86_400_000
 _YEAR_END = 2200
@@ -71,7 +71,7 @@ def wait_for(signal: str, timeout: Duration | datetime | None, name: str | None)
             raise SignalTimeoutError(f'the signal "{signal}" did not come in time', retryable=False)
         return parse(outcome["result"])
 
-    if not isinstance(signal, str) or not _SIGNAL_NAME.fullmatch(signal):
+    if not isinstance(signal, str) or not SIGNAL_NAME.fullmatch(signal):
         raise ValueError(
             "the name of a signal must be 1 to 200 characters from A-Z a-z 0-9 . _ : @ ~ + = -,"
             " and begin with a letter or digit"

@@ -60,6 +60,16 @@ class Unique(TypedDict, total=False):
     on_conflict: Literal["reject", "keep", "replace", "queue-one"]
 
 
+class _HasSignalName(TypedDict):
+    name: str
+
+
+class Signal(_HasSignalName, total=False):
+    """Goes to the job of the submission's `unique` key, which is created if there is none."""
+
+    body: object
+
+
 class Debounce(TypedDict, total=False):
     key: str
     wait: Duration
@@ -128,6 +138,7 @@ class JobOptions(JobSettings, total=False):
     delivery: Delivery
     retention: Retention
     unique: Unique
+    signal: Signal
     metadata: Metadata
     max_postponements: int
     collect: Collect | Literal[False]
@@ -163,6 +174,8 @@ class NewJob(_HasName, SubmitOptions, total=False):
     """One job of `submit_many`. `name` may be a handler."""
 
     payload: object
+    idempotency_key: str
+    """Only with a `signal`."""
 
 
 _DURATIONS = frozenset(
@@ -198,12 +211,12 @@ def _as_item_rule(declared: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def for_api(options: Mapping[str, Any], within: str = "") -> dict[str, Any]:
-    """Renames the fields, and writes durations and times. A payload stays as it is."""
+    """Renames the fields, and writes durations and times. A payload or signal stays as it is."""
     return {camel_case(name): _value(name, value, within) for name, value in options.items()}
 
 
 def _value(name: str, value: Any, within: str) -> object:
-    if name in ("payload", "metadata") or value is None or isinstance(value, str):
+    if name in ("payload", "metadata", "signal") or value is None or isinstance(value, str):
         return value
     if value is NO_KEY:
         return None

@@ -7,9 +7,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._handler.step_options import RetryPolicy
+from .._handler.wait_calls import SIGNAL_NAME
 from .._protocol.options import SubmitOptions, camel_case, without_inherit
 from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
+from .._values.json_text import to_text
 
 _FIELDS = {"name", "traceContext", *map(camel_case, SubmitOptions.__annotations__)}
 _NAME = (
@@ -31,6 +33,7 @@ OF_CALLER = ("metadata", "traceContext")
 SHARED_KEYS = ("unique", "debounce", "throttle")
 _RIVALS = (SHARED_KEYS, ("id", "debounce", "throttle"), ("delay", "runAt", "debounce", "throttle"))
 PAYLOAD_BYTES_MAX = 256 * 1024
+_SIGNAL_BYTES_MAX = 64 * 1024
 _TAGS_MAX = 20
 _TIMEOUT_MS_MAX = 7 * 86_400_000
 _KEY_CHARS_MAX = 255
@@ -78,11 +81,13 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
         if len(keys := [key for key in rivals if key in request]) > 1:
             raise Refusal(400, f"can't be combined with {keys[1]}", keys[0])
     for kind in request.keys() & SHARED_KEYS:
-        if idempotency_key is not None:
+        if idempotency_key is not None and "signal" not in request:
             raise Refusal(400, "can't be combined with an idempotency key", kind)
         shared = request[kind].get("key")
         if not (isinstance(shared, str) and 0 < len(shared) <= _KEY_CHARS_MAX):
             raise Refusal(400, f"must be text of 1 to {_KEY_CHARS_MAX} characters", f"{kind}.key")
+    if "signal" in request:
+        _check_signal(request, payload)
     if isinstance(tags := request.get("tags", ()), str) or len(tags) > _TAGS_MAX:
         raise Refusal(400, f"must be a list of at most {_TAGS_MAX} tags", "tags")
     if why := why_too_large(payload):
@@ -99,6 +104,24 @@ def check(request: Mapping[str, Any], payload: str, idempotency_key: str | None 
             raise Refusal(400, "must be later than runAt, or the job would never run", "expires")
     except ValueError as error:
         raise Refusal(400, str(error)) from None
+
+
+def _check_signal(request: Mapping[str, Any], payload: str) -> None:
+    signal, unique = request["signal"], request.get("unique")
+    if not isinstance(signal, Mapping) or signal.keys() - {"name", "body"}:
+        raise Refusal(400, "must have a name, and may have a body", "signal")
+    if not (isinstance(name := signal.get("name"), str) and SIGNAL_NAME.fullmatch(name)):
+        rule = "must be 1 to 200 of A-Z a-z 0-9 . _ : @ ~ + = -, beginning with a letter or digit"
+        raise Refusal(400, rule, "signal.name")
+    if unique is None:
+        raise Refusal(400, "needs unique, whose key names the job that gets it", "signal")
+    if unique.keys() - {"key", "onConflict"} or unique.get("onConflict", "keep") != "keep":
+        raise Refusal(400, "can have only a key beside a signal", "unique")
+    if "id" in request or isinstance(request.get("collect"), Mapping):
+        raise Refusal(400, "can't be combined with id or collect", "signal")
+    for path, text in ("payload", payload), ("signal.body", to_text(signal.get("body"), "a body")):
+        if len(text.encode()) > _SIGNAL_BYTES_MAX:
+            raise Refusal(413, f"must be at most {_SIGNAL_BYTES_MAX} bytes with a signal", path)
 
 
 def retry_policy(rules: Mapping[str, Any]) -> RetryPolicy:

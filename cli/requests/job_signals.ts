@@ -1,0 +1,23 @@
+/**
+ * JobSignals: what has become of the signals that were sent to a job by its unique key, for `orrery get`.
+ * @module
+ */
+import type { Job } from "../../sdk/typescript/client.ts";
+import type { Answer } from "../command.ts";
+
+/** The lines of a job's card. Those that are null aren't shown. */
+export function signalFields(job: Answer): Record<string, string | null> {
+  const { id, state, finishedAt, signals } = job as unknown as Job;
+  if (signals === undefined) return {};
+  const { unread, interrupted, predecessor, successor } = signals;
+  const why = state === "completed" ? "it read none of them" : "it didn't complete";
+  const fate = finishedAt === null
+    ? ""
+    : `, which no other job gets, because ${why}; orrery timeline ${id} lists them`;
+  return {
+    unreadSignals: unread === 0 ? null : `${unread}${fate}`,
+    interruptedSignal: interrupted && `${interrupted}, which it may still have been handling`,
+    predecessor,
+    successor,
+  };
+}

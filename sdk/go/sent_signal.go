@@ -1,0 +1,66 @@
+package orrery
+
+import (
+	"errors"
+	"net/http"
+	"regexp"
+)
+
+// Signal, in the [SubmitOptions] beside a [Unique] key, goes to the job of that key. The submission
+// creates that job if there is none.
+type Signal struct {
+	Name string // as in [WaitFor]
+	Body any
+}
+
+// KeySignals says what has become of the signals that a job has got by its unique key.
+type KeySignals struct {
+	Unread      int    `json:"unread"`      // those in its mailbox; after its end, no other job gets them
+	Interrupted string `json:"interrupted"` // the name of the one that it may have been handling when it failed or was cancelled
+	Successor   string `json:"successor"`   // the id of the job that has got those that it left unread
+	Predecessor string `json:"predecessor"` // the id of the job whose unread signals it has got
+}
+
+// sendsSignal tells whether the submission has a signal, which only an idempotency key makes safe to repeat.
+func (o SubmitOptions) sendsSignal() bool {
+	return o.Signal != nil || o.Extra["signal"] != nil
+}
+
+var unknownSignal = regexp.MustCompile(`(^|; )signal: unknown field`)
+
+// withSignalAdvice adds the version that is needed to the reason of a node that doesn't know the option.
+func withSignalAdvice(reason string) string {
+	if unknownSignal.MatchString(reason) {
+		return reason + ". A submission with a signal needs version 0.10.0 on all nodes"
+	}
+	return reason
+}
+
+// signalStops has the unique keys of one list that get no more of its signals, so that none
+// overtakes an earlier one that its sender may want to repeat.
+type signalStops map[string]bool
+
+func (s signalStops) holdsBack(o SubmitOptions) bool {
+	return o.sendsSignal() && o.Unique != nil && s[o.Unique.Key]
+}
+
+// noteFailure ignores a signal that can never be accepted.
+func (s signalStops) noteFailure(o SubmitOptions, err error) {
+	if err == nil || !o.sendsSignal() || o.Unique == nil {
+		return
+	}
+	var unknown *UnknownOutcomeError
+	status := statusOf(err)
+	if errors.As(err, &unknown) || status == 0 || status == http.StatusTooManyRequests || status >= 500 {
+		s[o.Unique.Key] = true
+	}
+}
+
+// behindStop is the error of a signal that is held back. wasSent: it was part of a batch whose answer was lost.
+func behindStop(o SubmitOptions, wasSent bool) error {
+	const detail = "an earlier signal of its key was not accepted; send both again in their order"
+	if wasSent {
+		return &UnknownOutcomeError{IdempotencyKey: o.IdempotencyKey, Err: errors.New("orrery: " + detail)}
+	}
+	return &RefusedError{Status: http.StatusServiceUnavailable, Title: "Not sent", Detail: detail}
+}
