@@ -6,6 +6,7 @@ import { servicesOfFeatures } from "../actors/features.ts";
 import type { Executor } from "../dispatch/executor.ts";
 import type { GatewayServices } from "../gateway/options.ts";
 import { WorkerService } from "../services/workers/worker_service.ts";
+import { withGatedScopes } from "../services/versions/gated_keys.ts";
 import { Keys } from "../services/keys/key_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { BacklogService } from "../services/backlogs/backlog_service.ts";
@@ -39,7 +40,8 @@ interface ServicesOfNode {
 export function servicesOf(options: ServicesOptions): ServicesOfNode {
   const ungated = ungatedServices(options);
   const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
-  const plain = withGatedMethods({ ...ungated, schedules }, options);
+  const keys = withGatedScopes(ungated.keys, options);
+  const plain = withGatedMethods({ ...ungated, schedules, keys }, options);
   endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: plain.jobs });
   return {
     services: { ...plain, ...wrapServices(plain, options) },

@@ -34,7 +34,7 @@ import { findOwnNode } from "./own_node.ts";
 import { askForQueueOverrides, checkQueueOverrides } from "./queues.ts";
 import { checkReceipts } from "./receipts.ts";
 import { checkRecords } from "./records.ts";
-import { checkRollback, EARLIER_VERSIONS } from "./rollback.ts";
+import { checkRollback, checkScopesForRollback, EARLIER_VERSIONS } from "./rollback.ts";
 
 /** What to check besides, and the machine; absent: this one. */
 export interface ExamineOptions {
@@ -93,6 +93,7 @@ export async function* examine(
   if (rollback !== false && version === undefined) {
     yield error("rollback", `the version must be one of ${EARLIER_VERSIONS.join(", ")}`);
   }
+  if (version !== undefined) yield* checkScopesForRollback(config.security, version);
   const listsNodes = isShared(config.store) && !store.includes(OLD_SCHEMA);
   const records = checkContent(config, env, { listsNodes, version });
   // Opening a store that doesn't exist would create it.

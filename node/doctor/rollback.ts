@@ -10,13 +10,19 @@ import { decodeBody } from "../../actors/job/stored/body.ts";
 import { decodeTimedPause, TIMED_PAUSE_KIND } from "../../actors/timed_pause/behaviour.ts";
 import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import type { Config } from "../../config/schema.ts";
 import { isOlder } from "../../runtime/version_order.ts";
-import { ALL_FEATURES, type Feature, scheduleUses } from "../../services/versions/features.ts";
+import {
+  ALL_FEATURES,
+  type Feature,
+  FEATURES,
+  scheduleUses,
+} from "../../services/versions/features.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { faultOf } from "../../runtime/unreadable.ts";
 import { everyActor } from "./every_actor.ts";
-import { error, type Findings, ok } from "../../runtime/finding.ts";
+import { error, type Finding, type Findings, ok } from "../../runtime/finding.ts";
 
 /** The versions that one can go back to, the previous one first. */
 export const EARLIER_VERSIONS = [
@@ -54,6 +60,22 @@ interface Obstacles {
   readonly shown: string[];
 }
 
+/** Names the keys and groups of the configuration that have a scope which `version` doesn't know. */
+export function* checkScopesForRollback(
+  { keys, oidc }: Config["security"],
+  version: string,
+): Iterable<Finding> {
+  const { since, title } = FEATURES.observe;
+  const holders = [
+    ...keys.map(({ name, scopes }) => ({ what: `the key ${name}`, scopes })),
+    ...Object.entries(oidc?.groups ?? {})
+      .map(([name, { scopes }]) => ({ what: `the group ${name}`, scopes })),
+  ].filter(({ scopes }) => scopes.includes("observe")).map(({ what }) => what);
+  if (holders.length === 0 || !isOlder(version, since)) return;
+  const problem = `${version} does not start with ${title} in its configuration`;
+  yield error("rollback", `${problem}; remove these: ${holders.join(", ")}`);
+}
+
 /** Reads the whole store, which must exist. */
 export async function* checkRollback(store: Store, version: string): Findings {
   const features = ALL_FEATURES.filter(({ since }) => isOlder(version, since));
@@ -66,7 +88,8 @@ export async function* checkRollback(store: Store, version: string): Findings {
       all++;
       // What can't be read is named by another check.
       const used = faultOf(STORED_KINDS, snapshot) === null ? featuresIn(snapshot, features) : [];
-      for (const [advice, some] of Map.groupBy(used, ({ passing }) => passing?.advice ?? usual)) {
+      const adviceOf = ({ passing, advice }: Feature) => passing?.advice ?? advice ?? usual;
+      for (const [advice, some] of Map.groupBy(used, adviceOf)) {
         const found = byAdvice.get(advice) ?? { titles: new Set(), count: 0, shown: [] };
         byAdvice.set(advice, found);
         for (const { title } of some) found.titles.add(title);

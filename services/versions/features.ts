@@ -12,6 +12,7 @@ import type { Snapshot } from "../../runtime/snapshot.ts";
 import { isScheduleProblem } from "../../actors/alert/event.ts";
 import { isAboutBrokers } from "../../actors/alert/rule.ts";
 import { decodeSettings, SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
+import { API_KEY_KIND, decodeApiKey } from "../../actors/api_key/behaviour.ts";
 import { CALENDAR_KIND, decodeCalendar } from "../../actors/calendar/behaviour.ts";
 import { isDate } from "../../actors/calendar/state.ts";
 import { DECLARATION_KIND, decodeDeclaration } from "../../actors/declaration/behaviour.ts";
@@ -58,6 +59,8 @@ export interface Feature {
   readonly queue?: (settings: QueueState) => boolean;
   /** By kind of actor, for what the other tests don't see. Only the doctor uses these. */
   readonly stored?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
+  /** What to do about what `stored` finds, if the usual advice for its kind is wrong. */
+  readonly advice?: string;
   /** For a feature whose jobs older versions can't read only for a while. The doctor then uses no other test. */
   readonly passing?: { readonly job: (job: JobState) => boolean; readonly advice: string };
 }
@@ -440,6 +443,17 @@ const TABLE = {
     since: "0.5.0",
     title: "a job's metadata",
     job: ({ metadata }) => metadata !== undefined,
+  },
+  "observe": {
+    since: "0.10.0",
+    title: "the scope observe",
+    stored: {
+      [API_KEY_KIND]: (snapshot) => {
+        const { terms, revokedAtMs } = decodeApiKey(snapshot);
+        return revokedAtMs === null && terms.scopes.includes("observe");
+      },
+    },
+    advice: "revoke these keys, which could read no jobs there",
   },
   "revoke": { since: "0.5.0", title: "revoking a job" },
   "unique-retry": { since: "0.5.0", title: "taking a unique key back for a retry" },
