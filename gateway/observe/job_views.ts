@@ -48,6 +48,7 @@ const JOB: Fields = {
   attempts: { ...plain("number node worker startedAt finishedAt outcome"), error: ERROR },
   sla: { ...SLA_TERMS, ...plain("startBy finishBy succeedBy cancelAt breached") },
   collected: plain("count size open"),
+  signals: plain("unread interrupted predecessor successor"),
   upfront: plain("flows waiting early"),
   // The node makes `detail` of names, ids and settings.
   waiting: plain("reason detail blockedBy"),

@@ -146,6 +146,7 @@ Deno.test(
         "/failures": /"concurrencyKey":"acme"/,
         "/jobs?search=card": /search needs the scope read/,
         "/jobs/matches?where=secret=1": /where needs the scope read/,
+        "/jobs?name=unknown": /"signals":\{"unread":1,/,
         "/workers": /"name":"undoes"/,
       };
       for (const [path, wanted] of Object.entries(expected)) {

@@ -13,7 +13,16 @@ export const PLACES = [
   ...["payload", "field", "result", "message", "stack", "frame", "code", "detail", "cause"],
   ...["gathered", "errorname", "log", "step", "steperror", "checkpoint", "status", "metadata"],
   ...["baggage", "signal", "unread", "chunk", "item", "collected", "collectkey"],
-  ...["uniquekey", "undo", "flowpayload", "schedulepayload", "scheduledflow", "declared", "note"],
+  ...[
+    "uniquekey",
+    "keysignal",
+    "undo",
+    "flowpayload",
+    "schedulepayload",
+    "scheduledflow",
+    "declared",
+    "note",
+  ],
 ] as const;
 
 /** Only letters, so that it is valid wherever a name is, and no normalization removes it. */
@@ -137,6 +146,11 @@ async function submit(root: Client): Promise<void> {
     { id: "paused", ...job("succeeds"), queue: `${QUEUE}.paused` },
     { id: "foreign", ...job("succeeds"), queue: "other" },
     { ...job("succeeds"), delay: "1h", unique: { key: mark("uniquekey") } },
+    {
+      ...job("unknown"),
+      unique: { key: "cart" },
+      signal: { name: "add", body: mark("keysignal") },
+    },
     {
       name: "collects",
       queue: QUEUE,
