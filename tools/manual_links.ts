@@ -59,7 +59,7 @@ export function slugOf(heading: string): string {
   return heading.toLowerCase().replaceAll(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-");
 }
 
-function anchorsOf(page: string): Set<string> {
+export function anchorsOf(page: string): Set<string> {
   return new Set(
     [...withoutCodeBlocks(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) => slugOf(heading)),
   );

@@ -1,0 +1,47 @@
+/** The addresses of the manual that errors, warnings, help texts and the OpenAPI document name keep working. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { COMMITS, hasRelease, RELEASES } from "../tests/support/previous_release.ts";
+import { anchorsOf, readPages } from "./manual_links.ts";
+import { addressesIn, namedAddresses } from "./named_addresses.ts";
+
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const pages = readPages(ROOT);
+
+function leadsNowhere(address: string): boolean {
+  const [path = "", anchor] = address.split("#");
+  const page = pages.get(path);
+  return page === undefined || (anchor !== undefined && !anchorsOf(page).has(anchor));
+}
+
+Deno.test("an address is a page, with an anchor or a heading, outside of comments", () => {
+  const lines = [
+    '"see docs/upgrades/0.9.md, or (docs/tls.md#https)."',
+    '"See Trial replay in docs/reference/steps.md."',
+    " * The rules are in docs/flows.md.",
+  ];
+  assert.deepEqual(lines.flatMap(addressesIn), [
+    "docs/upgrades/0.9.md",
+    "docs/tls.md#https",
+    "docs/reference/steps.md#trial-replay",
+  ]);
+  assert.deepEqual(
+    ["docs/tls.md", "docs/tls.md#https", "docs/tls.md#gone", "docs/gone.md"].filter(leadsNowhere),
+    ["docs/tls.md#gone", "docs/gone.md"],
+  );
+});
+
+Deno.test("the manual has every address that today's messages name", {
+  ignore: !existsSync(`${ROOT}.git`),
+}, () => {
+  assert.deepEqual(namedAddresses(ROOT).filter(leadsNowhere), []);
+});
+
+for (const release of RELEASES) {
+  Deno.test(`the manual has every address that the messages of ${release} name`, {
+    ignore: !await hasRelease(release),
+  }, () => {
+    assert.deepEqual(namedAddresses(ROOT, COMMITS[release]).filter(leadsNowhere), []);
+  });
+}
