@@ -117,7 +117,11 @@ function drawCommand(scene: Scene, random: Random): ReturnType<Maker> {
   const { body, targets: [job] } = command;
   if (body?.unique) {
     const unique = random.pick([body.unique, ...CONFLICTS.map((one) => ({ key: "u", ...one }))]);
-    return { ...command, body: { ...body, unique } };
+    // A signal can't have other rules.
+    return {
+      ...command,
+      body: { ...body, unique, ...(unique !== body.unique && { signal: undefined }) },
+    };
   }
   if (!body?.ids) return command;
   const filters = filtersOf(job!, body, scene.site.nowMs).filter(() => random.chance(0.5));

@@ -87,7 +87,7 @@ export const REASONS: Readonly<Record<string, Reason>> = {
   "flow": { job: {}, flow: { upfront: false, parent: { delay: "1h" } }, excludes: ["flow", "id"] },
   "failed flow": { job: {}, flow: { upfront: false, parent: FAILING }, excludes: ["flow", "id"] },
   "turn": { isOrdered: true },
-  "a time, with a signal for its key": {
+  "signal for its key": {
     job: { unique: { key: "u" }, signal: { name: "news", body: 1 }, delay: "1h" },
     excludes: ["id", "time", "flow"],
   },
@@ -205,7 +205,7 @@ export async function impose(
     { retry: { ...request.retry as Json, ...HOURLY } },
     ...reasons.map(({ job }) => job),
   );
-  const id = request.debounce ?? request.throttle ? undefined : "subject";
+  const id = request.debounce ?? request.throttle ?? request.signal ? undefined : "subject";
   scene.isOrdered = reasons.some(({ isOrdered }) => isOrdered);
   if (scene.isOrdered) await scene.ask(SET, { perKey: { ordered: true } });
   if (hasBegun) {

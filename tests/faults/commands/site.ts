@@ -98,7 +98,8 @@ export class Site {
     this.#faults!.profile = "fair";
     if (this.#isDead) await this.start();
     await this.pass(6_000);
-    // A claim of the shard that has arrived late costs the next write a 503.
+    // A claim of the shard that has arrived late costs the next change a 503. The first request may only be an insert.
+    await this.send("PUT /queue/spare", { concurrency: 1_001 });
     await this.send("PUT /queue/spare", { concurrency: this.nowMs % 1_000 + 1 });
     await this.pass(40_000);
   }

@@ -116,6 +116,8 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await scene.api("POST", `/job/${id}/run`);
     await scene.ends(id);
     const { signals } = await scene.api<{ signals: { successor: string } }>("GET", `/job/${id}`);
+    // The `start` of these programs awaits the wait in the background, so their handlers have got the signal.
+    if (/^(node|python-async)-/.test(scene.queue)) return assert.equal(signals.successor, null);
     const mailbox = await until(async () => {
       const path = `/job/${signals.successor}/timeline`;
       return await scene.api<{ signals: { body: unknown }[] }>("GET", path).catch(() =>
