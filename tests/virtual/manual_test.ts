@@ -206,13 +206,6 @@ testPage("queues.md", async (page, setup) => {
   };
   await fill();
   await full.pass("1s");
-  const last = await full.client.submit("echo", null, { queue: "mail" });
-  await full.pass("1s");
-  const position = page.block("/jobs/matches").replace(
-    /to=[^']+/,
-    `to=${(await last.get()).createdAt}`,
-  );
-  assert.equal(JSON.parse((await full.sh(position))[0]!).total, 2);
   await full.sh(page.block("/jobs/purge"));
   assert.deepEqual((await full.jobs()).map(({ payload }) => payload), ["finished"]);
   await fill();
@@ -221,6 +214,22 @@ testPage("queues.md", async (page, setup) => {
   await fill();
   await full.sh(page.block("purge-all"));
   assert.deepEqual(await full.jobs(), []);
+});
+
+testPage("questions.md", async (page, setup) => {
+  const { client, sh, pass } = setup();
+  await client.submit("echo", "finished", { queue: "mail" });
+  await pass("1s");
+  await client.queues.put("mail", { paused: true });
+  for (const delay of [0, 0, "9d"]) await client.submit("echo", null, { queue: "mail", delay });
+  await pass("1s");
+  const last = await client.submit("echo", null, { queue: "mail" });
+  await pass("1s");
+  const position = page.block("/jobs/matches").replace(
+    /to=[^']+/,
+    `to=${(await last.get()).createdAt}`,
+  );
+  assert.equal(JSON.parse((await sh(position))[0]!).total, 2);
 });
 
 testPage("context.md", async (page, setup) => {

@@ -12,7 +12,7 @@ import {
   waitsOf,
 } from "./program.ts";
 
-/** Its flaw is one of those that docs/reference/strict.md lists as looking like correct code. */
+/** Its flaw is one of those that docs/strict.md lists as looking like correct code. */
 export function mayGoUnnoticed({ flaw, body, isStrict }: Program): boolean {
   switch (flaw) {
     case undefined:
