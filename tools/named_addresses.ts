@@ -10,7 +10,7 @@ import { slugOf } from "./manual_links.ts";
 /** Users see nothing of these. */
 const NOT_SHOWN = ["*.md", "*_test.*", "bench", "sim", "tests", "tools", "sdk/python/tests"];
 const COMMENT = /^\s*(\/\/|\/?\*)/;
-/** `docs/PAGE.md`, `docs/PAGE.md#ANCHOR`, or `See HEADING in docs/PAGE.md`. */
+/** As in `docs/tls.md`, `docs/tls.md#https`, or `See HTTPS in docs/tls.md`. */
 const ADDRESS = /(?:\b[Ss]ee "?([A-Z][\w ]+?)"? in )?\b(docs\/[\w./-]+?\.md)(?:#([\w-]+))?/g;
 
 /** The addresses in a line of source code, each as `PAGE` or `PAGE#ANCHOR`. A comment is no message. */

@@ -27,8 +27,8 @@ Deno.test("an address is a page, with an anchor or a heading, outside of comment
     "docs/reference/steps.md#trial-replay",
   ]);
   assert.deepEqual(
-    ["docs/tls.md", "docs/tls.md#https", "docs/tls.md#gone", "docs/gone.md"].filter(leadsNowhere),
-    ["docs/tls.md#gone", "docs/gone.md"],
+    ["docs/tls.md", "docs/tls.md#https", "docs/tls.md#gone", "gone.md"].filter(leadsNowhere),
+    ["docs/tls.md#gone", "gone.md"],
   );
 });
 
