@@ -13,6 +13,7 @@ import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./comma
 import { helpText, planCommand, shortHelpText } from "./commands.ts";
 import { exchange, readAnswer, URL_DEFAULT } from "./connection.ts";
 import { PROGRAM } from "./help.ts";
+import { hiddenValuesNotes } from "./hidden_values.ts";
 import { proxyNote } from "./proxy_note.ts";
 import type { World } from "./world.ts";
 
@@ -61,7 +62,7 @@ async function send(plan: RequestPlan, world: World): Promise<ExitCode> {
   const shown = plan.json ? text.trimEnd() : plan.show(answer);
   if (shown !== "") world.print(shown);
   if (Array.isArray(answer["warnings"])) tell(answer["warnings"], plan, world);
-  tell(plan.remarks?.(answer) ?? [], plan, world);
+  tell([...hiddenValuesNotes(answer), ...plan.remarks?.(answer) ?? []], plan, world);
   if (plan.failed?.(answer)) return EXIT.refused;
   const next = plan.next?.(answer);
   return next === undefined ? EXIT.done : await next.run(next, world);

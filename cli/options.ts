@@ -219,7 +219,7 @@ export const OPTIONS = {
   "sheet": text("NAME", "sheet to import from a workbook with several sheets"),
   "text": list("COLUMN", "treat this column's values as text"),
   "batch": text("N", "jobs per request"),
-  "scopes": text("read,write,work,admin,metrics,alerts", "permissions of the key"),
+  "scopes": text("read,observe,write,work,admin,metrics,alerts", "permissions of the key"),
   "namespace": text("NAME", "only this namespace: the queue NAME and all queues NAME.*"),
   "namespaces": text("NAME,…", "restrict the key to these namespaces: each queue NAME and NAME.*"),
   "handlers": text("NAME,…", "restrict the key to submitting these job names"),

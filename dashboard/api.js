@@ -46,13 +46,17 @@ let declined = false;
 let promptForKey = () => Promise.resolve(null);
 /** @type {Promise<string | null> | null} */
 let prompted = null;
+/** @type {() => unknown} */
+let keyEntered = () => {};
 
 /**
  * Sets who asks the user for a key; it resolves with the key, or null. `signIn`: where people sign in without one.
  * @param {KeyPrompt} prompt
+ * @param {() => unknown} onEntered called once the entered key is held
  */
-export function setKeyPrompt(prompt) {
+export function setKeyPrompt(prompt, onEntered) {
   promptForKey = prompt;
+  keyEntered = onEntered;
 }
 
 /** Whether a key is held. */
@@ -98,7 +102,9 @@ async function needKey(response, sentKey) {
   const key = await prompted ?? "";
   declined = key === "";
   if (declined) return false;
+  const isNew = sessionStorage.getItem(KEY) !== key;
   signIn(key);
+  if (isNew) keyEntered();
   return true;
 }
 

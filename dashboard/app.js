@@ -6,8 +6,9 @@
  * @module
  */
 import { get, setKeyPrompt, signedIn } from "./api.js";
-import { button, el, failure, find, mustFind, show } from "./parts/dom.js";
+import { button, el, failure, find, loading, mustFind, show } from "./parts/dom.js";
 import { refreshMoments, timesSelect } from "./parts/format.js";
+import { closedPage, closedSearch, hiddenValuesNote } from "./parts/hidden_values.js";
 import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
 import { markCurrent, navigation } from "./navigation.js";
@@ -32,7 +33,7 @@ import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
 import { workersPage } from "./pages/workers.js";
-import { settings } from "./settings.js";
+import { areValuesHidden, keyLacks, settings, settingsOfNewKey } from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
 import { goTo } from "./browse/go_to.js";
 
@@ -85,6 +86,16 @@ const ROUTES = [
   [/^\/alerts$/, alertsPage, "/alerts"],
   [/^\/keys$/, keysPage, "/keys"],
 ];
+const EDITORS = [
+  editSchedulePage,
+  newSchedulePage,
+  newJobPage,
+  newFlowPage,
+  importPage,
+];
+const NEED_ADMIN = [webhooksPage, keysPage];
+const NEED_CLUSTER = [clusterPage, alertsPage];
+const SEARCHING = [jobsPage, failurePage, schedulesPage];
 const ALERTS_EVERY_MS = 15_000;
 /** Changes of so long are read at once, ms. */
 const SOON_MS = 1_000;
@@ -96,22 +107,33 @@ const about = el("div", { class: "about" });
 let leave = new AbortController();
 /** @type {string | null} */
 let lastPath = null;
+let isStarted = false;
 
-function start() {
-  setKeyPrompt(askWho);
-  show(mustFind("#app"), sidebar(), main);
+async function start() {
+  setKeyPrompt(askWho, () => isStarted && adoptKey());
+  show(mustFind("#app"), sidebar(), show(main, loading()));
   listenToKeys({ toggleTheme });
-  addEventListener("hashchange", route);
   document.addEventListener("click", openRow);
   mustFind(".skip").addEventListener("click", (event) => {
     event.preventDefault();
     main.focus();
   });
   setInterval(() => document.hidden || refreshMoments(main), 1_000);
-  setInterval(countAlerts, ALERTS_EVERY_MS);
+  // What a page asks for depends on the key.
+  const found = await settings();
+  showSettings(found);
+  isStarted = true;
+  addEventListener("hashchange", route);
   route();
+  setInterval(countAlerts, ALERTS_EVERY_MS);
   countAlerts();
-  settings().then(showSettings);
+}
+
+/** A key that was entered in place of a refused one may see more, or less. */
+async function adoptKey() {
+  const wereHidden = areValuesHidden();
+  showSettings(await settingsOfNewKey());
+  if (areValuesHidden() !== wereHidden) location.reload();
 }
 
 /** Draws the page of the address; what was there ends. */
@@ -126,9 +148,9 @@ function route() {
     if (found === null) continue;
     const query = Object.fromEntries(new URLSearchParams(search));
     const view = el("div", {});
-    show(main, view);
+    show(main, areValuesHidden() && hiddenValuesNote(), view);
     markCurrent(section);
-    page(context({ path, query, params: found.slice(1).map(unescape), view, signal }));
+    open(page, context({ path, query, params: found.slice(1).map(unescape), view, signal }));
     if (lastPath !== null && lastPath !== path) {
       scrollTo(0, 0);
       main.querySelector("h1")?.focus();
@@ -137,6 +159,32 @@ function route() {
     return;
   }
   show(main, failure({ title: "No such page", message: path }));
+}
+
+/**
+ * Draws the page, unless the node would refuse what it asks for.
+ * @param {(page: Page) => void} draw
+ * @param {Page} page
+ */
+function open(draw, page) {
+  const closed = areValuesHidden() && closedToObserver(draw, page);
+  if (closed) show(page.view, page.head("Not available"), closed);
+  else draw(page);
+}
+
+/**
+ * What stands in place of the page; null if it is open.
+ * @param {(page: Page) => void} draw
+ * @param {Page} page
+ */
+function closedToObserver(draw, page) {
+  if (EDITORS.includes(draw)) return closedPage("the scopes read and write");
+  if (draw === connectionsPage) return closedPage("the scope read");
+  if (NEED_ADMIN.includes(draw) && keyLacks("admin")) return closedPage("the scope admin");
+  if (NEED_CLUSTER.includes(draw) && keyLacks("cluster")) {
+    return closedPage("a key without namespaces");
+  }
+  return SEARCHING.includes(draw) ? closedSearch(page) : null;
 }
 
 /**
@@ -272,7 +320,7 @@ function toggleTheme() {
 }
 
 async function countAlerts() {
-  if (document.hidden) return;
+  if (document.hidden || keyLacks("cluster")) return;
   try {
     const { alerts } = await get("/alerts", { status: "firing", limit: 50 });
     alertCount.textContent = alerts.length === 0

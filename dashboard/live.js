@@ -6,6 +6,7 @@
  * @module
  */
 import { follow } from "./api.js";
+import { areValuesHidden } from "./settings.js";
 
 /** @import * as api from "./api_types.ts" */
 /** @import { ServerEvent, StreamState } from "./api.js" */
@@ -61,11 +62,13 @@ export function series(now = Math.floor(Date.now() / 1_000)) {
 }
 
 /**
- * Calls `listener` with every chunk's job events until `signal` ends.
+ * Calls `listener` with every chunk's job events until `signal` ends. Events have values, so a key from which those are
+ * hidden gets none.
  * @param {(events: api.JobEvent[]) => void} listener
  * @param {AbortSignal} signal
  */
 export function listen(listener, signal) {
+  if (areValuesHidden()) return;
   listeners.add(listener);
   clearTimeout(lingering);
   if (stop === null) start();

@@ -68,6 +68,7 @@ const GROUPS = [
         path: "/connections",
         label: "Connections",
         icon: "M2 5h10M9.500 2.500 12 5 9.500 7.500M14 11H4M6.500 8.500 4 11l2.500 2.500",
+        needs: "values",
       },
       { path: "/webhooks", label: "Webhooks", icon: "M14 2 2 7l5 2 2 5zM14 2 7 9", needs: "admin" },
       {

@@ -8,6 +8,8 @@ import { get } from "./api.js";
 
 /** @type {Promise<api.DashboardSettings | null> | undefined} */
 let asked;
+/** @type {string[]} */
+let lacking = [];
 
 /**
  * The settings; null when the node does not tell them. Marks what the key may not do, so that it is not offered.
@@ -18,12 +20,34 @@ export function settings() {
     const { scopes, namespaces } = found.key;
     const lacks = ["write", "admin"].filter((scope) => !scopes.some((one) => one === scope));
     if (namespaces !== null) lacks.push("cluster");
+    // A node without keys gives every scope.
+    if (scopes.includes("observe") && !scopes.includes("read")) lacks.push("values");
+    lacking = lacks;
     document.documentElement.dataset.lacks = lacks.join(" ");
     return found;
   }, () => {
     asked = undefined;
     return null;
   });
+}
+
+/** The same for a key that has just been entered. */
+export function settingsOfNewKey() {
+  asked = undefined;
+  return settings();
+}
+
+/**
+ * No page is drawn before the node has been asked, so this needs no waiting.
+ * @param {"write" | "admin" | "cluster" | "values"} what
+ */
+export function keyLacks(what) {
+  return lacking.includes(what);
+}
+
+/** Whether the key sees jobs without their values. */
+export function areValuesHidden() {
+  return keyLacks("values");
 }
 
 /**

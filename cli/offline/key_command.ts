@@ -6,7 +6,7 @@
  */
 import { EXIT, type ProgramCommand, type Values } from "../command.ts";
 import type { World } from "../world.ts";
-import { SCOPES } from "../../services/access/permissions.ts";
+import { type Scope, SCOPES, unclearScopes } from "../../services/access/permissions.ts";
 import { hashOfKey, newKeyText } from "../../services/keys/key_ring.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { parseInstant } from "../../runtime/instant.ts";
@@ -44,7 +44,7 @@ function newApiKey(
   const entry = {
     name: readName(name),
     sha256: hashOfKey(key),
-    scopes: readList("scopes", scopes, (scope) => SCOPES.some((known) => known === scope)),
+    scopes: readScopes(scopes),
     ...(namespaces !== undefined && {
       namespaces: readList("namespaces", namespaces, (one) => NAMESPACE.test(one)),
     }),
@@ -57,6 +57,13 @@ function newApiKey(
 function readName(name: string | undefined): string {
   if (name !== undefined && NAME.test(name)) return name;
   throw new Error("--name takes 1 to 100 characters from A-Z a-z 0-9 . _ -");
+}
+
+function readScopes(given: string | undefined): readonly string[] {
+  const scopes = readList("scopes", given, (scope) => SCOPES.some((known) => known === scope));
+  const why = unclearScopes(scopes as readonly Scope[]);
+  if (why !== null) throw new Error(`--scopes: ${why}`);
+  return scopes;
 }
 
 function readList(

@@ -77,6 +77,7 @@ Deno.test("key create says what is wrong", async () => {
     [["create", "--name", "ci"], /--scopes takes read, write, admin/],
     [["create", "--name", "ci", "--scopes", "root"], /--scopes takes/],
     [["create", "--name", "ci", "--scopes", ""], /--scopes takes/],
+    [["create", "--name", "ci", "--scopes", "observe,read"], /--scopes: .*observe/],
     [[...good, "--namespaces", "*"], /--namespaces takes/],
     [[...good, "--expires", "yesterday"], /--expires takes/],
     [[...good, "--expires", "0s"], /--expires takes/],

@@ -17,6 +17,7 @@ import {
 } from "../command.ts";
 import { BULK_COMMANDS, bulkRequest } from "../bulk/bulk_commands.ts";
 import { errorBlock, errorLine } from "../error_text.ts";
+import { HIDDEN } from "../hidden_values.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
@@ -110,9 +111,11 @@ export const JOB_COMMANDS: Commands = {
     examples: ["steps order-7"],
     request: ([id], { after }) => ({
       path: `${job(id)}/steps${queryText({ after })}`,
-      show: ({ steps, next }) =>
+      show: ({ steps, next, valuesHidden }) =>
         table(
-          (steps as Answer[]).map(({ name, result }) => [String(name), JSON.stringify(result)]),
+          (steps as Answer[]).map((
+            { name, result },
+          ) => [String(name), valuesHidden ? HIDDEN : JSON.stringify(result)]),
           ["STEP", "RESULT"],
         ) + (next === undefined ? "" : `\nFor the following steps, add --after ${next}`),
     }),
@@ -238,9 +241,12 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
 }
 
 function jobCard(job: Answer): string {
-  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...rest } = job;
+  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, valuesHidden, ...rest } =
+    job;
   const fields = {
     ...rest,
+    ...(valuesHidden === true &&
+      { payload: HIDDEN, result: job["state"] === "completed" ? HIDDEN : null }),
     collected: listText(job["collected"]),
     signals: null,
     ...signalFields(job),

@@ -4,6 +4,8 @@
  */
 import type { Job, JobTimeline } from "../../sdk/typescript/client/shapes.ts";
 import type { Answer } from "../command.ts";
+import { nameAndMessage } from "../error_text.ts";
+import { HIDDEN } from "../hidden_values.ts";
 import { paragraph, spanText, table } from "../table.ts";
 
 type Entry = JobTimeline["entries"][number];
@@ -27,7 +29,7 @@ export function timelineTable(answer: Answer, nowMs = Date.now()): string {
     "signal",
     key ? `${name} [key ${key}]` : name,
     "unread",
-    JSON.stringify(body),
+    body === undefined ? HIDDEN : JSON.stringify(body),
   ]);
   return [
     rerun ? `run ${run}: rerun from the step "${rerun.step}" at ${rerun.at}` : run > 1 &&
@@ -83,7 +85,7 @@ export function waitsTable(waitingFor: unknown): string {
 function detailOf(
   { kind, state, until, childId, children, result, resultOmitted, error }: Entry,
 ): string {
-  const why = error && `${error.name}: ${error.message}`;
+  const why = error && nameAndMessage(error);
   if (kind === "undo") return [childId, why].filter(Boolean).join("  ");
   if (why !== null) return state === "waiting" ? `until ${until}, after ${why}` : why;
   if (children !== null) {
@@ -92,5 +94,6 @@ function detailOf(
   }
   if (state === "waiting") return childId ?? (until === null ? "" : `until ${until}`);
   if (resultOmitted) return "(too long to show)";
+  if (result === undefined) return state === "completed" && kind !== "sleep" ? HIDDEN : "";
   return result === null ? "" : JSON.stringify(result);
 }

@@ -25,7 +25,8 @@ export function listText(collected: unknown): string | undefined {
   const items = open
     ? `collecting ${count} of ${size} items`
     : `${count} ${count === 1 ? "item" : "items"}`;
-  return key === null ? items : `${items} for ${JSON.stringify(key)}`;
+  // If values are hidden, so is the key.
+  return key === null || key === undefined ? items : `${items} for ${JSON.stringify(key)}`;
 }
 
 /** `update`. */

@@ -52,7 +52,10 @@ export const KEY_COMMANDS: Commands = {
   "key add": {
     takes: "NAME",
     summary: "create an API key, valid on all nodes at once; it is printed only once",
-    examples: ["key add ci --scopes read,write --namespaces billing --expires 90d"],
+    examples: [
+      "key add ci --scopes read,write --namespaces billing --expires 90d",
+      "key add support --scopes observe",
+    ],
     options: GRANT,
     meanings: MEANINGS,
     request: ([name], values) => ({

@@ -6,6 +6,7 @@ import { RefusedError } from "../../sdk/typescript/client.ts";
 import { problemOf } from "../../sdk/typescript/client/failures.ts";
 import { type Answer, EXIT, type ExitCode, type RequestPlan } from "../command.ts";
 import { exchange, readAnswer } from "../connection.ts";
+import { hiddenValuesNotes } from "../hidden_values.ts";
 import { Progress } from "../progress.ts";
 import type { World } from "../world.ts";
 
@@ -32,5 +33,6 @@ export async function sendForWholePage(plan: RequestPlan, world: World): Promise
   progress.end();
   const shown = plan.json ? JSON.stringify(page) : plan.show(page);
   if (shown !== "") world.print(shown);
+  for (const note of plan.json ? [] : hiddenValuesNotes(page)) world.complain(note);
   return EXIT.done;
 }

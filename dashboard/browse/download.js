@@ -5,6 +5,7 @@
 import { button, el } from "../parts/dom.js";
 
 /**
+ * Not offered if values are hidden: the file would look like an export, but have no payloads.
  * @param {string} name of the file, without its ending
  * @param {unknown} value
  */
@@ -15,5 +16,5 @@ export function downloadButton(name, value) {
     el("a", { href, download: `${name}.json` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
   };
-  return button("Download", save, { title: "Download this page's data as JSON" });
+  return button("Download", save, { title: "Download this page's data as JSON", needs: "values" });
 }

@@ -7,6 +7,7 @@ import { get, part } from "../api.js";
 import { handlerPath } from "../pages/handlers.js";
 import { modal } from "../parts/dialogs.js";
 import { el, findAll, link, show } from "../parts/dom.js";
+import { areValuesHidden } from "../settings.js";
 import { savedViews } from "./saved_views.js";
 
 /** @typedef {{kind: string, name: string, path: string}} Place */
@@ -74,8 +75,13 @@ function matches(places, text) {
   const others = text === "" ? [] : [
     { kind: "job with this id", name: text, path: `/jobs/${part(text)}` },
     { kind: "flow with this id", name: text, path: `/flows/${part(text)}` },
-    { kind: "search in jobs", name: text, path: `/jobs?search=${part(text)}` },
-    { kind: "search in schedules", name: text, path: `/schedules?search=${part(text)}` },
+    ...areValuesHidden()
+      ? []
+      : [{ kind: "search in jobs", name: text, path: `/jobs?search=${part(text)}` }, {
+        kind: "search in schedules",
+        name: text,
+        path: `/schedules?search=${part(text)}`,
+      }],
   ];
   return [...found.slice(0, SHOWN_MAX - others.length), ...others];
 }

@@ -15,6 +15,7 @@ import {
   mustFind,
   show,
 } from "../parts/dom.js";
+import { hiddenValue } from "../parts/hidden_values.js";
 import { errorOf } from "../parts/job_error.js";
 import { stateBadge, waitSummary } from "../parts/job_waits.js";
 import { LogCard } from "../parts/log_card.js";
@@ -97,15 +98,20 @@ function preview(id, signal) {
       node,
       el("p", { class: "row wide" }, stateBadge(job), why, link(`/jobs/${part(id)}`, id)),
       error !== null && card("Error", { wide: true }, errorOf(error)),
-      card("Payload", {}, code(payload, "Payload")),
-      result !== null && card("Result", {}, code(result, "Result")),
-      log.node,
+      job.valuesHidden
+        ? el("div", { class: "wide" }, hiddenValue("The payload, the result and the log are"))
+        : [
+          card("Payload", {}, code(payload, "Payload")),
+          result !== null && card("Result", {}, code(result, "Result")),
+          log.node,
+        ],
     );
   };
   const load = async () => {
     try {
+      /** @type {api.Job} */
       const job = await get(`/job/${part(id)}`, {}, signal);
-      await log.load(job);
+      if (!job.valuesHidden) await log.load(job);
       log.node.classList.toggle("wide", job.result !== null);
       const shown = JSON.stringify([job.state, job.waiting, job.error, job.payload]);
       if (shown !== drawn) keepingFocus(node, () => draw(job));

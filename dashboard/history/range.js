@@ -3,6 +3,7 @@
  * @module
  */
 import { get } from "../api.js";
+import { areValuesHidden } from "../settings.js";
 import { pausedUntil } from "./pace.js";
 import { button, el, failure, isSelecting, show } from "../parts/dom.js";
 
@@ -30,7 +31,7 @@ const REMEMBERED = "orrery.range";
  * @returns {{picker: HTMLElement, problem: HTMLElement, load: () => Promise<void>}}
  */
 export function followHistory(page, { query, live = false, draw }) {
-  const offered = [...RANGES].filter(([name]) => live || name !== "live");
+  const offered = [...RANGES].filter(([name]) => live && !areValuesHidden() || name !== "live");
   const wanted = page.query.range ?? sessionStorage.getItem(REMEMBERED);
   let range = offered.find(([name]) => name === wanted)?.[0] ?? "hour";
   let nextMs = 0;

@@ -22,6 +22,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { clock, count, many, moment } from "../parts/format.js";
+import { areValuesHidden } from "../settings.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -38,7 +39,11 @@ export function alertsPage(page) {
   const { status, cursor } = /** @type {api.Query<"GET", "/alerts">} */ (page.query);
   show(
     page.view,
-    page.head("Alerts", status && link("/alerts", "All alerts, channels and rules")),
+    page.head(
+      "Alerts",
+      status &&
+        link("/alerts", areValuesHidden() ? "All alerts" : "All alerts, channels and rules"),
+    ),
     view,
   );
   const { signal } = page;
@@ -52,15 +57,15 @@ export function alertsPage(page) {
     ];
   };
   const all = async () => {
-    const [firing, past, { channels }, { rules }] = await Promise.all([
+    const [firing, past, settings] = await Promise.all([
       get("/alerts", { status: "firing", limit: LIMIT }, signal),
       get("/alerts", { status: "resolved", limit: PAST_LIMIT }, signal),
-      get("/alerts/channels", {}, signal),
-      get("/alerts/rules", {}, signal),
+      areValuesHidden() ? null : readSettings(signal),
     ]);
     return [
-      rules.length + firing.alerts.length > 0 && incidents("firing", firing, load),
-      settingsCards({ channels, rules }, load),
+      (settings?.rules.length !== 0 || firing.alerts.length > 0) &&
+      incidents("firing", firing, load),
+      settings && settingsCards(settings, load),
       past.alerts.length > 0 && incidents("resolved", past, load),
     ];
   };
@@ -76,6 +81,15 @@ export function alertsPage(page) {
     EVERY_MS,
     () => document.querySelector("dialog[open]") && view.querySelector(".card") || load(),
   );
+}
+
+/** @param {AbortSignal} signal */
+async function readSettings(signal) {
+  const [{ channels }, { rules }] = await Promise.all([
+    get("/alerts/channels", {}, signal),
+    get("/alerts/rules", {}, signal),
+  ]);
+  return { channels, rules };
 }
 
 /**
@@ -118,7 +132,11 @@ function incidents(status, { alerts, cursor }, load) {
 function row(alert, load) {
   const { id, kind, last, silence } = alert;
   const href = pathOf(alert);
-  const title = [el("b", {}, kind), " ", el("bdi", {}, last?.message)];
+  const title = [
+    el("b", {}, kind),
+    " ",
+    el("bdi", {}, areValuesHidden() ? "(message hidden)" : last?.message),
+  ];
   const about = [
     ...Object.entries(alert.labels).map((pair) => pair.join(" ")),
     `rule ${alert.rule}`,

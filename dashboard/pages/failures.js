@@ -22,12 +22,14 @@ import {
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
 import { attemptOf } from "../parts/job_times.js";
 import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
+import { errorText, errorTitle } from "../parts/job_error.js";
 import { searchInput } from "../parts/job_filter.js";
-import { errorText, excerpt, isInUse, JobList } from "../parts/job_list.js";
+import { excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { heldBadge, heldNote } from "../parts/job_waits.js";
 import { isOfFewTenants, tenantLinks, tenantsText } from "../parts/tenant_failures.js";
 import { Ticks } from "../parts/ticks.js";
 import { workerLinks, workersText } from "../parts/worker_failures.js";
+import { areValuesHidden } from "../settings.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -69,7 +71,7 @@ const GROUP_COLUMNS = [
 /** @param {string} id the group's */
 const jobColumns = (id) => [
   { label: "Job", kind: "mono bare brief" },
-  { label: "Payload and error", kind: "bare full fill" },
+  { label: areValuesHidden() ? "Error" : "Payload and error", kind: "bare full fill" },
   { label: "Attempts", kind: "num" },
   { label: id.endsWith("~held") ? "Held" : "Failed" },
   { label: "Actions", kind: "bare full acts" },
@@ -189,7 +191,7 @@ function searchForm({ query }, go) {
     event.preventDefault();
     go(input.value.trim());
   };
-  return el("form", { role: "search", onsubmit }, input);
+  return !areValuesHidden() && el("form", { role: "search", onsubmit }, input);
 }
 
 /**
@@ -202,9 +204,7 @@ function groupRow(group, after) {
   const title = [
     group.held && [heldBadge(), " "],
     group.retrying && [badge("retrying"), " "],
-    el("b", {}, error?.name ?? "Failed"),
-    " ",
-    el("bdi", {}, error?.message.slice(0, 400)),
+    error === null ? el("b", {}, "Failed") : errorTitle(error, 400),
   ];
   const where = [
     name,
@@ -302,13 +302,15 @@ export function failurePage(page) {
     cells: (job) => [
       link(`/jobs/${part(job.id)}`, job.id),
       [
-        excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
+        !job.valuesHidden && excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
         excerpt(errorText(job.error), { search }),
       ],
       attemptOf(job),
       moment(job.finishedAt ?? job.heldSince ?? job.attempts.at(-1)?.finishedAt ?? null),
       job.state === "failed" &&
-      button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), { needs: "write" }),
+      button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), {
+        needs: "write values",
+      }),
     ],
     none: () =>
       empty(

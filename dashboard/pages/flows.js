@@ -29,7 +29,8 @@ import {
 import { graph, legend } from "../parts/flow_graph.js";
 import { count, fullMoment, many, moment, span } from "../parts/format.js";
 import { readTimedJobs, TIMED_MAX, timelineCells } from "../browse/flow_timeline.js";
-import { errorText, excerpt } from "../parts/job_list.js";
+import { errorText } from "../parts/job_error.js";
+import { excerpt } from "../parts/job_list.js";
 import { Zoom } from "../browse/zoom.js";
 import { paced } from "../history/pace.js";
 

@@ -25,6 +25,7 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
+import { errorText } from "../parts/job_error.js";
 import { startOf, took } from "../parts/job_times.js";
 import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
@@ -172,7 +173,12 @@ function aboutCards(name, loaded, workers) {
  */
 function warningsCard(loaded, filter) {
   const rows = replayWarningsOf(loaded, filter).map(({ text, jobId, queue, lastSeenAt }) => ({
-    cells: [el("bdi", {}, text), link(`/jobs/${part(jobId)}`, jobId), queue, moment(lastSeenAt)],
+    cells: [
+      el("bdi", {}, text ?? "(text hidden)"),
+      link(`/jobs/${part(jobId)}`, jobId),
+      queue,
+      moment(lastSeenAt),
+    ],
   }));
   const aside = badge("results may be wrong", "warning");
   return rows.length > 0 &&
@@ -207,7 +213,7 @@ async function runsCard(page, filter) {
   )
     .sort((a, b) => b.startedAt.localeCompare(a.startedAt)).slice(0, ROWS).map((job) => {
       const time = job.finishedAt && took(job);
-      return rowOf(job, [errorText(job) || resultText(job), time ?? "–", moment(startOf(job))]);
+      return rowOf(job, [errorCell(job) || resultCell(job), time ?? "–", moment(startOf(job))]);
     });
   const aside = el("span", { class: "links" }, [
     link(jobsPath({ ...filter, state: "failed" }), "Failed jobs"),
@@ -237,7 +243,7 @@ async function waitingCard(page, filter) {
   const rows = jobs.sort((a, b) => a.runAt.localeCompare(b.runAt)).slice(0, ROWS).map((job) =>
     rowOf(job, [
       job.waiting?.detail ?? waitSummary(job) ??
-        (errorText(job) || (job.state === "scheduled" ? "not due yet" : "")),
+        (errorCell(job) || (job.state === "scheduled" ? "not due yet" : "")),
       moment(dueAt(job)),
     ])
   );
@@ -261,12 +267,15 @@ function rowOf(job, more) {
 }
 
 /** @param {api.Job} job */
-function errorText({ error }) {
-  return error === null ? "" : el("bdi", {}, clipped(`${error.name}: ${error.message}`));
+function errorCell({ error }) {
+  return error === null ? "" : el("bdi", {}, clipped(errorText(error)));
 }
 
 /** @param {api.Job} job */
-function resultText({ result }) {
+function resultCell({ state, result, valuesHidden }) {
+  if (valuesHidden) {
+    return state === "completed" ? el("span", { class: "muted" }, "(result hidden)") : "";
+  }
   return result === null ? "" : el("bdi", { class: "mono muted" }, clipped(JSON.stringify(result)));
 }
 

@@ -7,6 +7,7 @@ import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRate, slowdown, statsTable } from "../history/stats_table.js";
 import { act, badge, button, el, empty, loading, refresh, select, show } from "../parts/dom.js";
+import { hiddenValue } from "../parts/hidden_values.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -148,7 +149,7 @@ export function statusBadge(name, loaded) {
 
 /**
  * Why a file can't be loaded, and what runs meanwhile.
- * @param {{file: string, problem: string, handler: string | null}} problem
+ * @param {{file: string, problem?: string, handler: string | null}} problem
  * @param {string} node
  */
 export function problemNote({ file, problem, handler }, node) {
@@ -157,7 +158,7 @@ export function problemNote({ file, problem, handler }, node) {
     "div",
     { class: "note bad wrap load-error" },
     el("p", {}, el("b", { class: "mono" }, file), ` can't be loaded on node ${node}.${meanwhile}`),
-    code(problem, `Load error of ${file}`),
+    problem === undefined ? hiddenValue("The error is") : code(problem, `Load error of ${file}`),
   );
 }
 

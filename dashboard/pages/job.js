@@ -16,6 +16,7 @@ import {
   loading,
   show,
 } from "../parts/dom.js";
+import { hiddenValue } from "../parts/hidden_values.js";
 import { details } from "../parts/job_details.js";
 import { startOf } from "../parts/job_times.js";
 import { JobFeed } from "../parts/job_feed.js";
@@ -28,6 +29,7 @@ import { errorOf } from "../parts/job_error.js";
 import { signalsNote } from "../parts/job_signals.js";
 import { keptCode } from "../browse/code.js";
 import { downloadButton } from "../browse/download.js";
+import { areValuesHidden } from "../settings.js";
 import { isRefused } from "../timeline/job_pages.js";
 import { TimelineCard } from "../timeline/timeline_card.js";
 
@@ -77,7 +79,7 @@ export function jobPage(page) {
   // Steps, log lines and undos make no events, and a stream doesn't tell every change of its job.
   page.every(POLL_MS, () => {
     if (at.job === null) return;
-    if (feed.readsStream || undosLeft(at.job) > 0) return load();
+    if (!feed.tellsChanges || undosLeft(at.job) > 0) return load();
     return at.job.state === "running" && view.loadParts(at.job).catch(() => {});
   });
 }
@@ -102,13 +104,19 @@ class JobView {
     this.timeline = new TimelineCard(page, load);
     this.stream = new StreamCard(page.signal);
     this.log = new LogCard(page.signal);
-    const columns = el("div", { class: "job-columns" }, this.#course, this.#data, this.log.node);
+    const columns = el(
+      "div",
+      { class: "job-columns" },
+      this.#course,
+      this.#data,
+      !areValuesHidden() && this.log.node,
+    );
     this.body = el("div", { class: "stack job" }, this.#notes, columns);
   }
 
   /** @param {api.Job} job */
   loadParts(job) {
-    return Promise.all([this.timeline.load(job), this.log.load(job)]);
+    return Promise.all([this.timeline.load(job), job.valuesHidden || this.log.load(job)]);
   }
 
   /** @param {api.Job} job */
@@ -139,23 +147,36 @@ class JobView {
     head.prepend(crumb("/jobs", "Jobs", copyable(job.id)));
     arrange(page.view, head, this.body);
     show(this.#notes, notes(job));
-    const { error, status = null, result, checkpoint } = job;
+    const { error, valuesHidden } = job;
     const groupId = job.failure ?? job.retryingGroup;
     const group = groupId && link(`/failures/${part(groupId)}`, "All jobs with this error");
     arrange(
       this.#course,
       error !== null && card("Error", { aside: group }, errorOf(error)),
-      job.stream !== undefined && this.stream.node,
+      job.stream !== undefined && !valuesHidden && this.stream.node,
       this.timeline.node,
     );
     arrange(
       this.#data,
-      status !== null && this.#valueCard("Status", status),
-      this.#valueCard("Payload", job.payload),
-      result === null ? card("Result", {}, empty("No result")) : this.#valueCard("Result", result),
-      checkpoint !== null && this.#valueCard("Checkpoint", checkpoint),
+      valuesHidden
+        ? card(
+          "Values",
+          { wide: true },
+          hiddenValue("The payload, result, status, stream and log are"),
+        )
+        : this.#valueCards(job),
       card("Details", { aside: downloadButton(job.id, job), wide: true }, details(job, start)),
     );
+  }
+
+  /** @param {api.Job} job */
+  #valueCards({ status = null, payload, result, checkpoint }) {
+    return [
+      status !== null && this.#valueCard("Status", status),
+      this.#valueCard("Payload", payload),
+      result === null ? card("Result", {}, empty("No result")) : this.#valueCard("Result", result),
+      checkpoint !== null && this.#valueCard("Checkpoint", checkpoint),
+    ];
   }
 
   /**

@@ -6,9 +6,10 @@ import { part } from "../api.js";
 import { rerunMany } from "../forms/rerun_many.js";
 import { button, editorLink, el, empty, link, show } from "../parts/dom.js";
 import { actOn } from "../parts/job_actions.js";
+import { errorText } from "../parts/job_error.js";
 import { conditions, filterChips, filterForm } from "../parts/job_filter.js";
 import { listSummary } from "../parts/job_items.js";
-import { errorText, excerpt, JobList } from "../parts/job_list.js";
+import { excerpt, JobList } from "../parts/job_list.js";
 import { waitSummary } from "../parts/job_waits.js";
 import { phoneToggle } from "../parts/phone_toggle.js";
 import { savedViewsBar } from "../browse/saved_views.js";
@@ -118,7 +119,7 @@ function leadOf(job, { search, where }) {
     listSummary(job),
     summary !== null && excerpt(summary, { kind: job.finishedAt === null ? "" : "error" }),
     job.error && excerpt(errorText(job.error), { search, kind: "error" }),
-    (search || where || job.error === null) && job.payload !== null &&
+    (search || where || job.error === null) && !job.valuesHidden && job.payload !== null &&
     excerpt(JSON.stringify(job.payload), { search, kind: "mono" }),
   ];
 }

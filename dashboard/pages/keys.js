@@ -14,7 +14,9 @@ import {
   el,
   empty,
   failure,
+  findAll,
   loading,
+  mustFind,
   refresh,
   show,
   table,
@@ -31,6 +33,7 @@ const EVERY_MS = 5_000;
 /** @type {[name: api.Key["scopes"][number], what: string][]} */
 const SCOPES = [
   ["read", "jobs, schedules, flows, queues"],
+  ["observe", "the same without payloads, results, errors' messages and logs"],
   ["write", "submit, cancel, retry; schedules, flows"],
   ["admin", "queue limits, nodes, webhooks, keys"],
   ["metrics", "only GET /metrics"],
@@ -143,7 +146,7 @@ function grantFields({ scopes, namespaces, handlers, expires }) {
       el("span", {}, el("b", {}, name), ` ${what}`),
     );
   return [
-    el("fieldset", {}, el("legend", {}, "Scopes"), SCOPES.map(box)),
+    el("fieldset", { onchange: untickOthers }, el("legend", {}, "Scopes"), SCOPES.map(box)),
     { label: "Namespaces (empty: all queues)", name: "namespaces", value: listed(namespaces) },
     {
       label: "Allowed handlers (empty: any)",
@@ -157,6 +160,18 @@ function grantFields({ scopes, namespaces, handlers, expires }) {
       placeholder: "90d, or 2027-12-31T00:00:00Z",
     },
   ];
+}
+
+/**
+ * A key that observes can have no other scope but `metrics`, so ticking one kind unticks the other.
+ * @param {import("../parts/dom.js").FieldEvent} event
+ */
+function untickOthers({ target: { name, checked, form } }) {
+  if (!checked || name === "metrics" || form === null) return;
+  for (const box of findAll("input", mustFind("fieldset", form))) {
+    const isOtherKind = (box.name === "observe") !== (name === "observe");
+    if (isOtherKind && box.name !== "metrics") box.checked = false;
+  }
 }
 
 /** Whether nobody is asked who he is: neither for a key, nor to sign in. */

@@ -26,10 +26,12 @@ import {
   table,
 } from "../parts/dom.js";
 import { count, many, moment } from "../parts/format.js";
+import { errorText } from "../parts/job_error.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
 import { scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { workerNotes } from "../parts/worker_notes.js";
 import { listen } from "../live.js";
+import { keyLacks } from "../settings.js";
 import { handlerPath } from "./handlers.js";
 import { failuresNote } from "./failures.js";
 
@@ -195,6 +197,7 @@ async function showCounts(page, tiles) {
  * @param {HTMLElement} node
  */
 async function showFiring(page, node) {
+  if (keyLacks("cluster")) return;
   const { alerts } = await get("/alerts", { status: "firing", limit: 3 }, page.signal)
     .catch(() => ({ alerts: [] }));
   if (page.signal.aborted || alerts.length === 0) return show(node);
@@ -227,7 +230,7 @@ async function showFailed(page, node) {
   }
   const rows = groups.map(({ jobId, name, queue, error, count: jobs, lastAt }) => {
     const href = `/jobs/${part(jobId)}`;
-    const text = error === null ? "" : `${error.name}: ${error.message}`.slice(0, 200);
+    const text = error === null ? "" : errorText(error).slice(0, 200);
     return { href, cells: [link(href, name), queue, text, count(jobs), moment(lastAt)] };
   });
   refresh(node, table("Latest failures", FAILURE_COLUMNS, rows));

@@ -29,6 +29,9 @@ import {
   toast,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
+import { areValuesHidden } from "../settings.js";
+import { hiddenValue } from "../parts/hidden_values.js";
+import { errorText } from "../parts/job_error.js";
 import { took } from "../parts/job_times.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { code } from "../browse/code.js";
@@ -87,7 +90,7 @@ export function schedulesPage(page) {
       ) => (event.preventDefault(),
         page.filter({ state: state.value, problems: problems.value, search: name.value.trim() })),
     },
-    field("Search", name),
+    !areValuesHidden() && field("Search", name),
     field("State", state),
     field("Show", problems),
   );
@@ -269,7 +272,11 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
       problemsNote([schedule]),
       (schedule.warnings ?? []).map(warningNote),
       error &&
-        el("p", { class: "note bad" }, `The last run failed: ${error.message}`.slice(0, 500)),
+        el(
+          "p",
+          { class: "note bad" },
+          `The last run failed: ${error.message ?? errorText(error)}`.slice(0, 500),
+        ),
       card("Details", { aside: jobs }, details(schedule)),
       el(
         "div",
@@ -280,11 +287,19 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
           : card("Graph", {}, planGraph(schedule.flow ?? {})),
       ),
       card("Ledger: the outcome of each scheduled time", {}, ledgerTable(occurrences, schedule)),
-      schedule.job
-        ? card("Job", {}, code(schedule.job, "Job"))
-        : card("Flow", {}, code(schedule.flow, "Flow")),
+      templateCard(schedule),
     ),
   );
+}
+
+/**
+ * What it submits.
+ * @param {api.Schedule} schedule
+ */
+function templateCard({ job, flow, valuesHidden }) {
+  const title = job ? "Job" : "Flow";
+  const hidden = valuesHidden && hiddenValue("Payloads and metadata are");
+  return card(title, {}, el("div", { class: "stack" }, hidden, code(job ?? flow, title)));
 }
 
 /**

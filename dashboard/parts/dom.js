@@ -150,10 +150,10 @@ export function arrange(node, ...children) {
 
 /**
  * A button; `kind` is "", "primary" or "danger"; `needs`: it is only there for keys with these scopes; `cluster`: for
- * those without namespaces.
+ * those without namespaces; `values`: for those from which values aren't hidden.
  * @param {string} label
  * @param {() => unknown} onclick
- * @param {{kind?: string, needs?: "write" | "admin" | "cluster" | "write cluster" | "admin cluster"} & Attributes} [options]
+ * @param {{kind?: string, needs?: "write" | "admin" | "values" | "cluster" | "write cluster" | "admin cluster" | "write values"} & Attributes} [options]
  */
 export function button(label, onclick, { kind = "", needs, ...more } = {}) {
   const attributes = { type: "button", class: `button ${kind}`, onclick, "data-needs": needs };
@@ -171,13 +171,13 @@ export function link(path, label, attributes = {}) {
 }
 
 /**
- * A link to an editor, which looks like a button, for keys that may write.
+ * A link to an editor, which looks like a button, for keys that may write, and that see values.
  * @param {string} path
  * @param {string} label
  * @param {string} [kind]
  */
 export function editorLink(path, label, kind = "") {
-  return link(path, label, { class: `button ${kind}`, "data-needs": "write" });
+  return link(path, label, { class: `button ${kind}`, "data-needs": "write values" });
 }
 
 /**

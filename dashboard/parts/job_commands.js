@@ -56,6 +56,8 @@ export function jobCommands(job, load) {
    */
   const on = (states, label, work, kind = "primary") =>
     states.includes(job.state) ? button(label, work, { kind, needs: "write" }) : null;
+  /** For a dialog that shows the payload. @type {typeof on} */
+  const edit = (...offer) => job.valuesHidden ? null : on(...offer);
   const command = job.failure?.endsWith("~dismissed") ? "restore" : "dismiss";
   const { verb, done } = COMMANDS[command];
   /** @param {api.JobActionAnswer} answer */
@@ -82,7 +84,7 @@ export function jobCommands(job, load) {
         () => actOn("accept", jobs).then(load),
         "",
       ),
-      on(WAITING, "Change…", () => change(job, load), ""),
+      edit(WAITING, "Change…", () => change(job, load), ""),
       on(WAITING, "Send a signal…", signal, ""),
       on(WAITING, "Cancel…", () => cancel(job, load), "danger"),
     ];
@@ -102,15 +104,15 @@ export function jobCommands(job, load) {
           ? actOn("retry", { filters: [{ ids: [job.id] }] }).then(load)
           : act(() => retry(job), "The job will run again", load),
     ),
-    on(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
+    edit(["failed", "cancelled"], "Edit and retry…", () => editAndRunAgain(job.id).then(load), ""),
     on(
       ["failed"],
       verb,
       () => act(() => post(`/jobs/${command}`, { ids: [job.id] }), said, load),
       "",
     ),
-    on(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
-    on(WAITING, "Change…", () => change(job, load), ""),
+    edit(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
+    edit(WAITING, "Change…", () => change(job, load), ""),
     on(awaits("signal") ? [] : [...WAITING, "running"], "Send a signal…", signal, ""),
     editorLink(`/new/job?from=${part(job.id)}`, "Duplicate"),
     on([...WAITING, "running"], "Cancel…", () => cancel(job, load), "danger"),

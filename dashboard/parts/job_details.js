@@ -19,7 +19,16 @@ const PLACED = [
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
-  ...["firstStartedAt", "latestAttempt", "hasWaited", "collected", "collect", "stream", "signals"],
+  ...[
+    "firstStartedAt",
+    "latestAttempt",
+    "hasWaited",
+    "collected",
+    "collect",
+    "stream",
+    "valuesHidden",
+    "signals",
+  ],
 ];
 
 /**

@@ -7,6 +7,28 @@ import { el, facts } from "./dom.js";
 
 /** @import * as api from "../api_types.ts" */
 
+/** If values are hidden, so is a name that doesn't look like a class's. */
+const NAMELESS = "An error";
+
+/**
+ * An error in one line.
+ * @param {{name?: string, message?: string} | null} error
+ */
+export function errorText(error) {
+  if (error === null) return "No error was recorded";
+  const { name = NAMELESS, message } = error;
+  return message === undefined ? `${name} (message hidden)` : `${name}: ${message}`;
+}
+
+/**
+ * The same with its class in bold.
+ * @param {{name?: string, message?: string}} error
+ * @param {number} [charsMax] of the message
+ */
+export function errorTitle({ name = NAMELESS, message }, charsMax) {
+  return [el("b", {}, name), " ", el("bdi", {}, message?.slice(0, charsMax) ?? "(message hidden)")];
+}
+
 /**
  * An error with its fields, and below it what led to it and what it gathers.
  * @param {api.ErrorReport} error
@@ -21,7 +43,7 @@ export function errorOf({ name, message, stack, code: known, details, cause, err
   return el(
     "div",
     { class: "stack" },
-    stack ? code(stack, "Stack") : el("p", {}, el("b", {}, name), ` ${message}`),
+    stack ? code(stack, "Stack") : el("p", {}, errorTitle({ name, message })),
     fields.some(([, value]) => value !== undefined)
       ? facts(fields.map(([field, value]) => [field, factOf(field, value)]))
       : null,

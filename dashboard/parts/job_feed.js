@@ -2,11 +2,13 @@
  * JobFeed: the connection of a job's page. It reads the job's stream while that may grow, and otherwise its events.
  *
  * Intuition: browsers open only six connections to a host, so a page takes one. A stream ends with its job. If the job
- * changes after that, as by a retry, the stream is read on from its last event.
+ * changes after that, as by a retry, the stream is read on from its last event. Both have values, so a key from which
+ * those are hidden gets no connection.
  * @module
  */
 import { part } from "../api.js";
 import { followOne } from "../live.js";
+import { areValuesHidden } from "../settings.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { ServerEvent } from "../api.js" */
@@ -18,7 +20,7 @@ import { followOne } from "../live.js";
  */
 
 export class JobFeed {
-  readsStream = false;
+  #readsStream = false;
   #connection = new AbortController();
   #version = 0;
   /** The job's version when its stream was last opened. @type {number | null} */
@@ -34,7 +36,12 @@ export class JobFeed {
     this.path = `/job/${part(id)}`;
     this.signal = signal;
     this.listeners = listeners;
-    this.#followEvents();
+    if (!areValuesHidden()) this.#followEvents();
+  }
+
+  /** Whether it tells every change of the job. Otherwise the page must look for itself. */
+  get tellsChanges() {
+    return !this.#readsStream && !areValuesHidden();
   }
 
   /**
@@ -42,10 +49,11 @@ export class JobFeed {
    * @param {api.Job} job
    */
   adjust({ version, stream }) {
+    if (areValuesHidden()) return;
     this.#version = version;
     // What was read of a stream that has gone must be discarded.
     const hasStream = stream !== undefined || this.#lastId !== null;
-    if (hasStream && !this.readsStream && version !== this.#streamVersion) this.#followStream();
+    if (hasStream && !this.#readsStream && version !== this.#streamVersion) this.#followStream();
   }
 
   #followEvents() {
@@ -59,14 +67,14 @@ export class JobFeed {
   }
 
   async #followStream() {
-    this.readsStream = true;
+    this.#readsStream = true;
     this.#streamVersion = this.#version;
     await followOne(`${this.path}/stream`, {
       signal: this.#replaceConnection(),
       after: this.#lastId,
       onEvents: (/** @type {StreamEvent[]} */ events) => this.#take(events),
     });
-    this.readsStream = false;
+    this.#readsStream = false;
     if (this.signal.aborted) return;
     this.#followEvents();
     this.listeners.onChange();

@@ -3,6 +3,7 @@
  * @module
  */
 import { get, part } from "../api.js";
+import { areValuesHidden } from "../settings.js";
 import { ask } from "./dialogs.js";
 import { el, field, link, select } from "./dom.js";
 import { clock, span } from "./format.js";
@@ -93,7 +94,10 @@ export function conditions(query) {
 export function filterForm(page) {
   const { query } = page;
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false" };
-  const search = searchInput(query, "Id, text or state:failed");
+  const search = searchInput(
+    query,
+    areValuesHidden() ? "Id, or state:failed" : "Id, text or state:failed",
+  );
   search.addEventListener("input", () => search.setCustomValidity(""));
   /** @param {string} name @param {Attributes} [more] */
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
@@ -143,7 +147,7 @@ export function filterForm(page) {
     "form",
     { id: "job-filters", class: "filters", onsubmit: apply, role: "search" },
     field("Search", search),
-    field("Payload field", where),
+    !areValuesHidden() && field("Payload field", where),
     field("Name", name),
     field("Queue", queue),
     field("Tenant", tenant),
@@ -171,7 +175,12 @@ function spansWith(seconds) {
  */
 function termsOf(input) {
   try {
-    return parseQuery(input.value);
+    const terms = parseQuery(input.value);
+    if (terms.search === "" || !areValuesHidden()) return terms;
+    throw new Error(
+      `No job has the id "${terms.search}", and searching for a text needs the scope read. ` +
+        "Type a whole id, or terms such as name:send-invoice or tag:urgent.",
+    );
   } catch (error) {
     input.setCustomValidity(error.message);
     input.reportValidity();

@@ -17,7 +17,8 @@ export function itemsText({ collected }) {
   const items = open
     ? `${count(collected.count)} of ${many(size, "item")}`
     : many(collected.count, "item");
-  return key === null ? items : `${items} for "${key}"`;
+  // If values are hidden, so is the key.
+  return key === null || key === undefined ? items : `${items} for "${key}"`;
 }
 
 /**

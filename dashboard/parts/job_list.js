@@ -8,6 +8,7 @@
 import { get, part } from "../api.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { listen } from "../live.js";
+import { areValuesHidden } from "../settings.js";
 import { button, el, empty, failure, keepingFocus, loading, show } from "./dom.js";
 import { clock, count, many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
@@ -69,7 +70,8 @@ export class JobList {
     let dirty = false;
     listen(() => dirty = true, page.signal);
     page.every(LIVE_MS, () => {
-      if (!dirty || !this.#isCheap || isInUse(this.node)) return;
+      // Without events, any moment may have brought a change.
+      if (!dirty && !areValuesHidden() || !this.#isCheap || isInUse(this.node)) return;
       dirty = false;
       return this.#load();
     });
@@ -115,7 +117,10 @@ export class JobList {
     });
     const isOne = ticked.length === 1 && ticked[0].finishedAt !== null;
     return [
-      isOne && button("Edit and run again…", () => this.after(editAndRunAgain(ids[0]))),
+      isOne &&
+      button("Edit and run again…", () => this.after(editAndRunAgain(ids[0])), {
+        needs: "write values",
+      }),
       buttons,
     ];
   }
@@ -215,14 +220,6 @@ async function* search(filter, { query, signal }) {
       ? { ...found, jobs: [...next.jobs, ...found.jobs], previous: next.previous }
       : { ...found, jobs: [...found.jobs, ...next.jobs], cursor: next.cursor };
   }
-}
-
-/**
- * An error in one line.
- * @param {{name: string, message: string} | null} error
- */
-export function errorText(error) {
-  return error === null ? "No error was recorded" : `${error.name}: ${error.message}`;
 }
 
 /**

@@ -5,6 +5,7 @@
 import { call, part } from "../api.js";
 import { jsonField, textField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
+import { areValuesHidden } from "../settings.js";
 import { badge, el, link, toast } from "./dom.js";
 import { clock, count, LOCAL_ZONE } from "./format.js";
 
@@ -198,11 +199,14 @@ function keyOf(name) {
  * @returns {Child}
  */
 export function childLinks({ idPrefix, total, failed }) {
+  const first = link(`/jobs/${part(`${idPrefix}0`)}`, "Open the first child");
+  // The lists are searches. Without them, the fan-out's row in the timeline still opens to its children.
+  if (areValuesHidden()) return total > 0 && [first, " "];
   // A search finds only whole words of an id, so it must not end with the prefix's dash.
   const list = `/jobs?${new URLSearchParams({ search: idPrefix.slice(0, -1) })}`;
   return [
     total > 0 &&
-    [link(`/jobs/${part(`${idPrefix}0`)}`, "Open the first child"), " · ", link(list, "List all")],
+    [first, " · ", link(list, "List all")],
     failed > 0 && [" · ", link(`${list}&state=failed`, "List the failed ones"), " "],
   ];
 }

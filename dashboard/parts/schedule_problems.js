@@ -75,12 +75,18 @@ function line(id, { kind, since, message, advice, jobId, flowId }) {
   return el(
     "p",
     {},
-    ["The schedule ", name, ` is ${PROBLEM_TITLES[kind]}. `, sentence(message), el("br", {})],
+    [
+      "The schedule ",
+      name,
+      ` is ${PROBLEM_TITLES[kind]}. `,
+      sentence(message ?? "the details are hidden"),
+      el("br", {}),
+    ],
     ["This began ", moment(since), ". ", sentence(advice), " ", run],
   );
 }
 
-/** @param {string} text */
+/** @param {string | undefined} text undefined: it is hidden */
 function sentence(text) {
-  return `${text[0].toUpperCase()}${text.slice(1)}.`;
+  return text && `${text[0].toUpperCase()}${text.slice(1)}.`;
 }

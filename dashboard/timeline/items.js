@@ -8,6 +8,8 @@ import { code } from "../browse/code.js";
 import { rerunFrom } from "../forms/rerun.js";
 import { button, el, facts, link, show } from "../parts/dom.js";
 import { clock, count, fullMoment, many } from "../parts/format.js";
+import { hiddenValue } from "../parts/hidden_values.js";
+import { errorText } from "../parts/job_error.js";
 import { childLinks, progressText, waitText } from "../parts/job_waits.js";
 import { shortWorkerId } from "../parts/worker_failures.js";
 import { endOf, msOf } from "./idle.js";
@@ -157,7 +159,8 @@ function attemptItems({ attempts, state, attempt, node, worker, startedAt }, has
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
       isOpen: finishedAt === null,
-      note: () => error && (pause ? errorText(error) : errorLine(error)),
+      note: () =>
+        error && (pause ? error.message !== undefined && shortError(error) : errorLine(error)),
       more: () => times(startedAt, finishedAt),
     };
     // The wait has a row of its own.
@@ -180,8 +183,8 @@ function entryItem(entry, context) {
   const opener = () =>
     childId !== null &&
     link(`/jobs/${part(childId)}`, kind === "undo" ? "Open the undo's job" : "Open the child");
-  const hasResult = state === "completed" && ["step", "signal", "call"].includes(kind) &&
-    result !== undefined;
+  const givesResult = state === "completed" && ["step", "signal", "call"].includes(kind);
+  const hasResult = givesResult && result !== undefined;
   const isFailed = state === "failed";
   return {
     id: `${kind} ${turn} ${entry.try} ${name}`,
@@ -209,6 +212,7 @@ function entryItem(entry, context) {
     more: () => [
       times(startedAt, endedAt),
       hasResult && resultOf(entry, context),
+      givesResult && context.job.valuesHidden && hiddenValue("The result is"),
     ],
     commands: () => [
       !isFailed && opener(),
@@ -286,7 +290,10 @@ function unreadItem(unread, at) {
     toMs: null,
     isOpen: false,
     note: () => null,
-    more: () => [facts([["Received", fullMoment(receivedAt)]]), code(body, `Body of ${name}`)],
+    more: () => [
+      facts([["Received", fullMoment(receivedAt)]]),
+      body === undefined ? hiddenValue("The body is") : code(body, `Body of ${name}`),
+    ],
   };
 }
 
@@ -325,12 +332,12 @@ function times(startedAt, endedAt) {
 
 /** @param {{name: string, message?: string}} error */
 export function errorLine(error) {
-  return el("span", { class: "err" }, errorText(error));
+  return el("span", { class: "err" }, shortError(error));
 }
 
 /** @param {{name: string, message?: string}} error */
-function errorText({ name, message }) {
-  return (message ? `${name}: ${message}` : name).slice(0, ERROR_CHARS);
+function shortError(error) {
+  return (error.message === "" ? error.name : errorText(error)).slice(0, ERROR_CHARS);
 }
 
 /** @param {unknown} value */

@@ -58,6 +58,12 @@ func refusalOf(status int, body []byte) *RefusedError {
 	return &refusal
 }
 
+// resultHidden is the refusal for a key that sees a job without its values.
+func resultHidden(id string) *RefusedError {
+	detail := fmt.Sprintf("the result of job %s is hidden: use a key with the scope read", id)
+	return &RefusedError{Status: http.StatusForbidden, Title: "Forbidden", Detail: detail}
+}
+
 // statusOf returns the HTTP status of an error, or 0 if there was no response.
 func statusOf(err error) int {
 	var refusal *RefusedError

@@ -59,6 +59,10 @@ type Job struct {
 	Signals     *KeySignals       `json:"signals"`   // nil unless it has got a [Signal] by its unique key
 	Stream      *StreamSize       `json:"stream"`    // nil unless a step has emitted
 
+	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status, Metadata, UniqueKey, Stream,
+	// TraceContext, the key of Collected and all of Error but its name are then zero, whatever the job has.
+	ValuesHidden bool `json:"valuesHidden"`
+
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
 
@@ -162,6 +166,7 @@ func (h *JobHandle[R]) Get(ctx context.Context) (*Job, error) {
 
 // Result waits until the job has ended. If it failed or was cancelled, the error is a
 // [JobNotCompletedError]. The result of a job that is [NotKept] can be read for up to a minute.
+// A key with the scope observe gets a [RefusedError] at once.
 func (h *JobHandle[R]) Result(ctx context.Context) (R, error) {
 	var result R
 	job, err := h.wait(ctx, true)
@@ -200,10 +205,13 @@ func (h *JobHandle[R]) wait(ctx context.Context, onlyResult bool) (*Job, error) 
 				return outcome, nil
 			}
 		}
+		if err == nil && onlyResult && job.ValuesHidden {
+			return nil, resultHidden(h.ID)
+		}
 		if err != nil || job.State.Finished() {
 			return job, err
 		}
-		if shared || !h.awaitEndEvent(ctx) {
+		if shared || job.ValuesHidden || !h.awaitEndEvent(ctx) {
 			if err := h.client.sleep(ctx, time.Second); err != nil {
 				return nil, err
 			}

@@ -80,9 +80,14 @@ export function itemsOfPage(value: unknown, items: "jobs" | "schedules"): readon
 const SCHEDULE =
   "contains a schedule: use `orrery apply` for a file of schedules, or `orrery schedule create`";
 
+/** Said of what a key with the scope `observe` has exported. */
+export const WITHOUT_VALUES =
+  "was exported without its payload: export it again, using a key with the scope read";
+
 /** The request that makes an exported job again, or why there is none; any other job is one itself. */
 export function jobRequestOf(job: Document): Document | string {
   const { state, createdAt, maxAttempts, runAt, expiresAt, sla } = job;
+  if (job["valuesHidden"]) return WITHOUT_VALUES;
   if (createdAt === undefined || maxAttempts === undefined) {
     return job["schedule"] === undefined ? job : SCHEDULE;
   }

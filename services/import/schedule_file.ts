@@ -7,7 +7,7 @@
  */
 import { parseAsWritten } from "../../runtime/json/numbers.ts";
 import type { Document } from "../../sdk/typescript/client.ts";
-import { itemsOfPage, scheduleRequestOf } from "./exported.ts";
+import { itemsOfPage, scheduleRequestOf, WITHOUT_VALUES } from "./exported.ts";
 import { FileError, orFileError } from "./file_error.ts";
 import { refuseCrontab, refuseOtherYaml } from "./other_formats.ts";
 import { readYaml } from "./yaml.ts";
@@ -37,7 +37,8 @@ export async function schedulesOf(path: string, text: string): Promise<readonly 
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
       throw new FileError(`${which}is not an object`);
     }
-    const { state, pauseNote } = value as Document;
+    const { state, pauseNote, valuesHidden } = value as Document;
+    if (valuesHidden) throw new FileError(which + WITHOUT_VALUES);
     const { id, ...spec } = scheduleRequestOf(value as Document);
     if (typeof id !== "string" || id === "") throw new FileError(`${which}has no id`);
     const note = typeof pauseNote === "string" ? pauseNote : null;

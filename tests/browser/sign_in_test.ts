@@ -239,17 +239,26 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     const told = rig.nodes.flatMap(({ process }) => process.lines)
       .filter(({ event }) => event === "sign-in.failed");
     assert.match(JSON.stringify(told), /cannot be reached/);
-    // One refusal arrives only after the key was given, and must not ask for it again.
+    const enterKey = async () => {
+      await page.getByLabel("API key").fill(KEY);
+      await page.getByRole("button", { name: "Use the key" }).click();
+    };
+    await page.getByRole("link", { name: "Use an API key" }).click();
+    await enterKey();
+    await page.getByText("key programs").waitFor();
+    await page.goto(`${url}/#/nowhere`);
+    await page.getByText("No such page").waitFor();
+    // Of a page's requests, one refusal arrives only after the key was given, and must not ask for it again.
     const given = Promise.withResolvers<void>();
-    await page.route("**/dashboard/settings", async (route) => {
+    await page.route("**/queues", async (route) => {
       await given.promise;
       await route.continue();
     }, { times: 1 });
-    await page.getByRole("link", { name: "Use an API key" }).click();
-    await page.getByLabel("API key").fill(KEY);
-    await page.getByRole("button", { name: "Use the key" }).click();
+    await page.evaluate("sessionStorage.clear(); location.hash = '#/queues'");
+    await enterKey();
     given.resolve();
-    await page.getByText("key programs").waitFor();
+    await page.waitForSelector("main .loading", { state: "detached" });
+    assert.equal(await page.locator("main .failure, dialog[open]").count(), 0);
     for (const { process } of rig.nodes) {
       const printed = process.texts.join() + process.errors;
       assert.ok(!printed.includes(CLIENT.secret) && !printed.includes(KEY));

@@ -90,6 +90,14 @@ const DRILLS: Record<string, (node: ReturnType<typeof setup>) => Promise<void>> 
     assert.match(output, /waiting .*-paused/);
     assert.doesNotMatch(output, /47110/);
   },
+  async "find where a job failed"({ submit, drill, service }) {
+    service.error = "no address";
+    await submit(1, { id: "order-4711", tags: ["order:4711"], concurrencyKey: "acme" });
+    assert.match(
+      await drill("orrery timeline"),
+      /\(tenant acme\) Error: no address[^]*order-4711 +failed/,
+    );
+  },
   async "retry one error, and fix a payload"({ submit, drill, service, pass, count, client }) {
     service.error = "no address";
     await submit(1, { id: "order-4711" });

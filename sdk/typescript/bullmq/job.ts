@@ -17,6 +17,7 @@ import type {
   MoveToWaitingChildrenOpts,
 } from "./flow_options.ts";
 import { newId, submitTrees } from "./flow_submission.ts";
+import { assertValues } from "./hidden_values.ts";
 import {
   backoffOf,
   checkPriority,
@@ -563,6 +564,7 @@ export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
 }
 
 export function jobOf(queue: QueueBase, stored: StoredJob): Job {
+  assertValues(stored);
   const { attempts = [], startedAt, finishedAt } = stored;
   const isRunning = stored.state === "running";
   const job = jobAfter(queue, stored, stored.attempt - Number(isRunning));

@@ -18,6 +18,7 @@ import {
 } from "../client.ts";
 import { CallOrder, reachOfAdding } from "./call_order.ts";
 import { warnOnce } from "./differences.ts";
+import { assertValues } from "./hidden_values.ts";
 import { uniqueKeyOf } from "./job_fields.ts";
 import {
   candidatesOf,
@@ -148,7 +149,9 @@ export class Link {
   async outcome(storedId: string, signal: AbortSignal | undefined): Promise<Outcome> {
     for (let tries = 1;; tries++) {
       try {
-        return await this.sharedPatientClient.job(storedId).ended(signal && { signal });
+        const job = await this.sharedPatientClient.job(storedId).ended(signal && { signal });
+        assertValues(job);
+        return job;
       } catch (error) {
         if (!(error instanceof RefusedError && error.status === 404)) throw error;
         if (error.problem["outcome"]) return error.problem["outcome"] as Outcome;

@@ -19,6 +19,7 @@ import { withCode } from "./coded_errors.ts";
 import { ErrorCode } from "./constants.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { removeDueRun } from "./due_runs.ts";
+import { assertValues } from "./hidden_values.ts";
 import { checkOptions, type Origin, originOf, templateOf } from "./job_fields.ts";
 import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import {
@@ -149,6 +150,7 @@ export function repeatKeyOf(name: string, repeat: RepeatOptions): string {
 }
 
 export function schedulerJsonOf(queue: string, schedule: Schedule): JobSchedulerJson {
+  assertValues(schedule);
   const { id, job, nextAt, fired, cron, every, timezone } = schedule;
   const origin = originOf(job!.name, job!.metadata);
   const { repeat, repeatJobKey, jobId: _, ...opts } = origin?.opts ?? {};

@@ -116,6 +116,17 @@ export class JobNotCompletedError extends Error {
   }
 }
 
+/** Throws if a job has come without its values, because the key has the scope `observe`. */
+export function assertValues({ id, valuesHidden }: Job): void {
+  if (!valuesHidden) return;
+  throw new RefusedError({
+    type: "urn:orrery:problem:forbidden",
+    title: "Forbidden",
+    status: 403,
+    detail: `the payload and result of ${id} are hidden: use a key with the scope read`,
+  });
+}
+
 /** An error's name and message, and in brackets what led to it, unless that is said already. */
 export function errorText({ name, message, cause }: ErrorReport): string {
   const text = `${name}: ${message}`;

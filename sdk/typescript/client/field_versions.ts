@@ -17,7 +17,7 @@ type TemplateField = keyof {
 type DeclaredOption = Exclude<TemplateField, "name" | "payload" | "queue" | "traceContext">;
 
 /** The compiler asks for each new option of jobs here. */
-const FIELD_VERSIONS: Readonly<Record<string, string>> = {
+const WORKER_FIELDS = {
   fallback: "0.6.0",
   priority: "0.6.0",
   retry: "0.6.0",
@@ -33,26 +33,35 @@ const FIELD_VERSIONS: Readonly<Record<string, string>> = {
   collect: "0.9.0",
   "collect.requireKey": "0.10.0",
   "sla.cancelAfter": "0.10.0",
-  ids: "0.9.0",
-  asOf: "0.9.0",
 } satisfies Record<
-  DeclaredOption | "collect.requireKey" | "sla.cancelAfter" | "fallback" | "ids" | "asOf",
+  DeclaredOption | "collect.requireKey" | "sla.cancelAfter" | "fallback",
   string
 >;
+/** Apart from those, so that a page which only has the client doesn't download them. */
+const COUNT_FIELDS = { ids: "0.9.0", asOf: "0.9.0" };
 
 /** The places of these fields: in a count's query, or in a worker, one of its handlers or that handler's schedule. */
 const FIELD_PATH = /^(?:worker\.(?:handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?)?)?([\w.]+)$/;
 /** For nodes that give no code. They refuse a repeated parameter before they look at the name. */
 const UNKNOWN = /^(unknown field|must be given once)/;
 
-/** The refusal of a declaration or a count, which names the version that is needed if the node is too old. */
+/** The refusal of a worker's declaration, which names the version that is needed if the node is too old. */
 export function withUpgradeAdvice(error: RefusedError): RefusedError {
+  return advised(error, WORKER_FIELDS);
+}
+
+/** The same for a count. */
+export function countWithUpgradeAdvice(error: RefusedError): RefusedError {
+  return advised(error, COUNT_FIELDS);
+}
+
+function advised(error: RefusedError, versions: Readonly<Record<string, string>>): RefusedError {
   const fields = (error.problem.errors ?? []).filter(({ code, message }) =>
     code ? code === "unknown-field" : UNKNOWN.test(message)
   )
     .map(({ path }) => FIELD_PATH.exec(path)?.[1] ?? "")
-    .filter((field) => Object.hasOwn(FIELD_VERSIONS, field));
-  const version = fields.map((field) => FIELD_VERSIONS[field]!)
+    .filter((field) => Object.hasOwn(versions, field));
+  const version = fields.map((field) => versions[field]!)
     .sort((one, other) => one.localeCompare(other, "en", { numeric: true })).at(-1);
   if (version === undefined) return error;
   const names = [...new Set(fields)].join(", ");

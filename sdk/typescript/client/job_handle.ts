@@ -12,7 +12,12 @@ import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
 import { followChanges, type FollowOptions, openEvents } from "./event_source.ts";
-import { JobNotCompletedError, type ProblemDocument, RefusedError } from "./failures.ts";
+import {
+  assertValues,
+  JobNotCompletedError,
+  type ProblemDocument,
+  RefusedError,
+} from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
 import { followStream, keptAfter, type StreamChunk, type StreamEvent } from "./job_stream.ts";
 import { purgeWithOptions } from "./matching.ts";
@@ -82,10 +87,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /**
    * The job's result, when it has completed; waits without end, or until the signal aborts. Rejects with a
    * `JobNotCompletedError` when it has failed or was cancelled, and with a `RefusedError` that says so when it was
-   * deleted before it could be read: its `retention` is too short.
+   * deleted before it could be read: its `retention` is too short. With a key that only observes, it rejects at once.
    */
   async result(options: CallOptions = {}): Promise<Result> {
-    const job = await this.ended(options).catch(async (error) => {
+    const job = await this.#ended(options, assertValues).catch(async (error) => {
       if (!(error instanceof RefusedError && error.status === 404)) throw error;
       // A job without retention is gone, but the node has remembered its result.
       const problem = this.#requester.batches ? error.problem : await this.#askAlone(options);
@@ -98,7 +103,12 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   }
 
   /** The job when it is over, however it ended (client.H1). */
-  async ended(options: CallOptions = {}): Promise<Job<Payload, Result>> {
+  ended(options: CallOptions = {}): Promise<Job<Payload, Result>> {
+    return this.#ended(options);
+  }
+
+  /** `check` sees the job whenever it is polled, which is the only way for a key that only observes. */
+  async #ended(options: CallOptions, check?: (job: Job) => void): Promise<Job<Payload, Result>> {
     let exists = this.#submission !== undefined;
     for (;;) {
       const outcome = await endWatcherOf(this.#requester).wait(this.id, options.signal);
@@ -111,8 +121,9 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         throw exists ? deletedOr(error, this.id, this.#submission) : error;
       });
       exists = true;
+      check?.(job);
       if (isFinal(job.state)) return job;
-      if (outcome.kind === "alone" && await this.#endIsTold(options)) continue;
+      if (outcome.kind === "alone" && !job.valuesHidden && await this.#endIsTold(options)) continue;
       await this.#requester.wait(POLL_MS, options.signal);
     }
   }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type { Balancer, Seen } from "./balancer.ts";
 import type { Program } from "./program.ts";
-import { AWKWARD, FAIL, type Scene, UNTIL_STOPPED } from "./scene.ts";
+import { AWKWARD, FAIL, KEYS, type Scene, step, UNTIL_STOPPED, value } from "./scene.ts";
 
 /** The cases of a language run one after another, with one client and one worker. */
 export interface ClientScene {
@@ -212,6 +212,24 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
       entries.map(({ kind, name, state }) => `${kind} ${name} ${state}`),
       ["step a completed", "sleep sleep completed"],
     );
+  },
+
+  async "an observer gets jobs and timelines, and is refused results at once"(at) {
+    const observer = { ...at, client: at.scene.client({ key: KEYS.observer }) };
+    const ids = {
+      completed: await submit(at, "script", { do: [step("a", value(1))] }),
+      failed: await at.scene.script([FAIL], { retry: { attempts: 1 } }),
+      scheduled: await submit(at, "echo", 1, { delayMs: 600_000 }),
+    };
+    for (const [state, id] of Object.entries(ids)) {
+      await at.scene.reach(id, (job) => job.state === state);
+      assert.equal((await ok<{ state: string }>(observer, { call: "get", id })).state, state);
+      await ok(observer, { call: "timeline", id });
+      assert.deepEqual(await observer.client.call({ call: "result", id }), {
+        error: "refused",
+        status: 403,
+      });
+    }
   },
 
   // The last case: the client remembers for a while that these routes are missing.

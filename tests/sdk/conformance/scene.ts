@@ -8,8 +8,12 @@ import { FINAL_STATES, type JobView } from "../../support/client.ts";
 import { Balancer } from "./balancer.ts";
 import { Program, until } from "./program.ts";
 
-/** API keys: one that may read and write, and one that may only work. */
-export const KEYS = { user: "conformance-user", worker: "conformance-worker" } as const;
+/** API keys: one that may read and write, one that may only work, and one that sees no values. */
+export const KEYS = {
+  user: "conformance-user",
+  worker: "conformance-worker",
+  observer: "conformance-observer",
+} as const;
 
 /** One action of a script. */
 export type Action = Readonly<Record<string, unknown>>;

@@ -13,6 +13,7 @@ export const WANTED = Deno.env.get("ORRERY_CASES") ?? "";
 const keys = [
   { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
   { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
+  { name: "observer", sha256: hashOfKey(KEYS.observer), scopes: ["observe"] },
 ];
 
 /** The options of a cluster that accepts the keys of the scenes. */

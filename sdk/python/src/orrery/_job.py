@@ -54,6 +54,11 @@ class Job:
         return self.state in ("completed", "failed", "cancelled")
 
     @property
+    def values_hidden(self) -> bool:
+        """The key has the scope `observe`, so `payload`, `result` and the like raise."""
+        return bool(self.raw.get("valuesHidden"))
+
+    @property
     def status(self) -> Any:
         """What its handler has last given to `ctx.status`, as parsed JSON, or `None`."""
         return self.raw.get("status")

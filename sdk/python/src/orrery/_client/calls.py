@@ -24,7 +24,7 @@ from .._errors import (
     UnsendableError,
     is_outcome_unknown,
 )
-from .._job import Job, read_job
+from .._job import Job
 from .._protocol.http import Response, check_header
 from .._protocol.ids import ID_PATTERN, new_id
 from .._protocol.keys import Key, key_text
@@ -33,6 +33,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
+from .hidden_values import read_shown_job, require_values
 from .item_ids import item_id, needs_item_id
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
@@ -370,10 +371,10 @@ class Calls:
     ) -> Call[tuple[list[Job], str | None]]:
         path = _with_query("/jobs", {**query, "cursor": cursor})
         page = yield from self.request("GET", path)
-        return [read_job(job) for job in page["jobs"]], page["cursor"]
+        return [read_shown_job(job) for job in page["jobs"]], page["cursor"]
 
     def job(self, method: str, job_id: str, action: str = "", body: object = None) -> Call[Job]:
-        return read_job((yield from self.request(method, job_path(job_id) + action, body)))
+        return read_shown_job((yield from self.request(method, job_path(job_id) + action, body)))
 
     def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
         job = yield from self.job("PATCH", job_id, body=for_api(changes))
@@ -449,12 +450,12 @@ class Calls:
                 return None
             detail = "this node can't find jobs by their unique key: upgrade it to 0.6.0 or later"
             raise RefusedError(error.status, {**error.problem, "detail": detail}) from None
-        return read_job(response.body)
+        return read_shown_job(response.body)
 
     def revoke(self, job_id: str) -> Call[Job]:
         path = f"{job_path(job_id)}/revoke"
         response, _ = yield from self._send("POST", path, None, repeatable=True)
-        return _with_list_warnings_logged(read_job(response.body), "revoked")
+        return _with_list_warnings_logged(read_shown_job(response.body), "revoked")
 
     def signal(
         self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
@@ -485,15 +486,18 @@ class Calls:
             texts += (line["text"] for line in page["lines"])
             after = page["next"]
 
-    def wait(self, job_id: str, timeout: float | None) -> Call[Job]:
+    def wait(self, job_id: str, timeout: float | None, for_result: bool = False) -> Call[Job]:
         began = time.monotonic()
         while True:
             left = None if timeout is None else timeout - (time.monotonic() - began)
             if (left is None or left > 0) and (ended := (yield End(job_id, left))):
                 if "outcome" in ended:
                     raise RefusedError(404, ended)
-                return read_job(ended)
-            if (job := (yield from self.job("GET", job_id))).finished:
+                return read_shown_job(ended)
+            job = yield from self.job("GET", job_id)
+            if for_result:
+                require_values(job, "result")
+            if job.finished:
                 return job
             waited = time.monotonic() - began
             if timeout is not None and waited >= timeout:
@@ -503,7 +507,7 @@ class Calls:
 
     def result(self, job_id: str, timeout: float | None) -> Call[Any]:
         try:
-            job = yield from self.wait(job_id, timeout)
+            job = yield from self.wait(job_id, timeout, for_result=True)
         except RefusedError as error:
             # A job without retention is gone, but the node has remembered its result.
             if (outcome := error.problem.get("outcome", {})).get("state") != "completed":

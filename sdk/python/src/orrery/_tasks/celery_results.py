@@ -14,6 +14,7 @@ from uuid import UUID
 
 from .._client.calls import Submitted
 from .._client.default_client import default_client
+from .._client.hidden_values import require_values
 from .._client.sync_client import JobHandle
 from .._errors import JobNotCompletedError, RefusedError
 from .._job import Job
@@ -81,8 +82,10 @@ class _Outcome(Generic[R]):
     @property
     def traceback(self) -> str | None:
         """That of the job's last error."""
-        job = self._deciding_job()
-        return None if job is None else (job.error or {}).get("stack")
+        if (job := self._deciding_job()) is None or job.error is None:
+            return None
+        require_values(job, "traceback")
+        return job.error.get("stack")
 
     @property
     def date_done(self) -> datetime | None:

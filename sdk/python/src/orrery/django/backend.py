@@ -14,6 +14,7 @@ from django.tasks.signals import task_enqueued
 from django.utils.json import normalize_json
 
 from .._client.default_client import default_client
+from .._client.hidden_values import require_values
 from .._errors import RefusedError, UnsendableError
 from .._handler.definition import allows_retries
 from .._protocol.options import JobDefaults, SubmitOptions
@@ -71,6 +72,7 @@ class OrreryBackend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id) from None
         if (handler := find_handler(job.name)) is None:
             raise TaskResultDoesNotExist(f"the job {job.id} is no task of this project")
+        require_values(job, "get_result")
         return result_of_job(handler.task, job, self.alias)
 
     def check(self, **kwargs: Any) -> list[checks.CheckMessage]:
