@@ -2,5 +2,6 @@
  * Dependencies of the browser tests only.
  * @module
  */
+export { marked } from "marked";
 export { chromium } from "playwright-core";
 export type { Browser, Locator, Page, Route } from "playwright-core";

@@ -9,6 +9,7 @@ import { addressOf } from "../../tools/site/addresses.ts";
 import { openPage, setLook, violations } from "../support/browser.ts";
 import { browserTest, USUAL_LOOK } from "../support/dashboard_look.ts";
 import type { Page } from "./deps.ts";
+import { differencesFromMarkdown } from "./site_blocks.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -128,6 +129,22 @@ browserTest("the manual's site", async (test, browser) => {
     assert.deepEqual(lost, []);
   });
 
+  await step("each page has the code blocks, tables and diagrams of its Markdown", async () => {
+    assert.deepEqual(await differencesFromMarkdown(page, site, readPages(ROOT)), []);
+  });
+
+  await step("a button copies a block of code, as it is in the Markdown", async () => {
+    await visit("CONTRIBUTING.md");
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await page.getByRole("button", { name: "Copy" }).first().click();
+    await page.getByRole("button", { name: "Copied" }).waitFor();
+    const [block] = readPages(ROOT).get("CONTRIBUTING.md")!.match(/(^ {4}.*\n)+/m)!;
+    assert.equal(
+      await page.evaluate("navigator.clipboard.readText()"),
+      block.replaceAll(/^ {4}/gm, "").trimEnd(),
+    );
+  });
+
   await step("common questions find their pages, and only in the reader's manual", async () => {
     await visit("docs/README.md");
     await page.keyboard.press("/");
@@ -194,6 +211,7 @@ browserTest("the manual's site", async (test, browser) => {
       "BENCHMARKS.md",
       "docs/reference/configuration.md",
       "docs/cluster.md",
+      "ARCHITECTURE.md",
     ];
     for (const path of [...wide, ...MANUALS.map(({ index }) => index), "docs/tour.md"]) {
       await visit(path);

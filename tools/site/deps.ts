@@ -7,9 +7,13 @@ import highlightJs from "highlight.js";
 import markdownIt from "markdown-it";
 export { build as bundle, stop as stopBundler } from "esbuild";
 
+/** The address of Mermaid's script, which draws the diagrams in the browser. */
+export const MERMAID: string = import.meta.resolve("@mermaid-js/tiny");
+
 export interface EleventyConfig {
   addTemplate(path: string, text: string, data?: object): void;
   addPassthroughCopy(targets: Readonly<Record<string, string>>): void;
+  amendLibrary(language: "md", amend: (library: Markdown) => void): void;
   setLibrary(language: "md", library: Markdown): void;
   setTemplateFormats(formats: readonly string[]): void;
   setUseGitIgnore(use: boolean): void;

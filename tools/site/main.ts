@@ -8,7 +8,7 @@ import { join, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { addressOf } from "./addresses.ts";
-import { bundle, Eleventy, type EleventyConfig, stopBundler } from "./deps.ts";
+import { bundle, Eleventy, type EleventyConfig, MERMAID, stopBundler } from "./deps.ts";
 import { markdown } from "./markdown.ts";
 import { navigator } from "./navigation.ts";
 import { searchDataOf } from "./search_data.ts";
@@ -23,8 +23,8 @@ function configure(config: EleventyConfig, { pages, pictures }: Sources): void {
   config.setUseGitIgnore(false);
   config.setTemplateFormats(["md"]);
   config.setLibrary("md", markdown);
-  // Eleventy turns indented code off.
-  markdown.enable("code");
+  // Eleventy turns indented code off when it takes the library.
+  config.amendLibrary("md", (library) => library.enable("code"));
   config.addTemplate("_includes/layout.njk", Deno.readTextFileSync(`${HERE}/layout.njk`));
   for (const [at, [path, page]] of [...pages].entries()) {
     config.addTemplate(`${at}.md`, page, {
@@ -42,10 +42,11 @@ function configure(config: EleventyConfig, { pages, pictures }: Sources): void {
   });
 }
 
-/** Pages that were opened from a disk can neither import modules nor fetch files, so both are plain scripts. */
+/** Pages that were opened from a disk can neither import modules nor fetch files, so all are plain scripts. */
 async function writeScripts(out: string, { pages }: Sources): Promise<void> {
   const data = JSON.stringify(searchDataOf(pages));
   Deno.writeTextFileSync(join(out, SEARCH_DATA), `globalThis.searchData = ${data};\n`);
+  Deno.copyFileSync(new URL(MERMAID), join(out, "assets/mermaid.js"));
   await bundle({
     entryPoints: [`${HERE}/browser/page.js`],
     outfile: join(out, "assets/page.js"),

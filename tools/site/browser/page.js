@@ -1,7 +1,9 @@
 /**
- * Page: the site's only script. It opens the menu on a phone, and runs the dialog of the search.
+ * Page: the script of every page. It opens the menu on a phone, and runs the dialog of the search.
  * @module
  */
+import { addCopyButtons, drawDiagrams } from "./blocks.js";
+import { element, loadScript, UP } from "./document.js";
 import { excerptOf } from "./excerpt.ts";
 import { Search } from "./search.ts";
 
@@ -9,7 +11,6 @@ import { Search } from "./search.ts";
 
 const OWN_MAX = 20;
 const ELSEWHERE_MAX = 3;
-const UP = document.documentElement.dataset.up ?? "";
 
 /** @param {string} selector */
 const one = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
@@ -24,28 +25,14 @@ let loading;
 
 /** The texts are loaded when somebody first searches. */
 function load() {
-  return loading ??= new Promise((resolve, reject) => {
-    const script = document.createElement("script");
-    script.src = `${UP}assets/search-data.js`;
-    script.onload = () => resolve(new Search(Reflect.get(globalThis, "searchData")));
-    script.onerror = () => {
+  return loading ??= loadScript("search-data.js").then(
+    () => new Search(Reflect.get(globalThis, "searchData")),
+    (error) => {
       loading = undefined;
-      status.textContent = `The search could not load ${script.src}. Type again to retry.`;
-      reject(new Error(status.textContent));
-    };
-    document.head.append(script);
-  });
-}
-
-/**
- * @param {string} tag
- * @param {Record<string, string>} properties
- * @param {...(Node | string)} children
- */
-function element(tag, properties, ...children) {
-  const made = Object.assign(document.createElement(tag), properties);
-  made.append(...children);
-  return made;
+      status.textContent = `${error.message} Type again to retry.`;
+      throw error;
+    },
+  );
 }
 
 /**
@@ -135,7 +122,8 @@ menu.onclick = () => {
 const sidebar = one(".sidebar");
 const current = sidebar.querySelector("[aria-current]");
 if (current instanceof HTMLElement) sidebar.scrollTop = current.offsetTop - innerHeight / 2;
-for (const block of document.querySelectorAll("pre")) block.tabIndex = 0;
+addCopyButtons();
+drawDiagrams();
 for (const heading of document.querySelectorAll("main :is(h2, h3, h4)")) {
   const properties = { href: `#${heading.id}`, className: "anchor", ariaLabel: "Link to here" };
   heading.append(element("a", properties));
