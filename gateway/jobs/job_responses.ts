@@ -69,7 +69,7 @@ export const batchResponseSchema = z.strictObject({
   outcomes: z.array(z.strictObject({
     status: z.int().meta({ description: "The status that `POST /job` would return." }),
     id: jobId.optional().meta({ description: "The job, with status 200 or 202." }),
-    deduplicated: z.enum(["kept", "replaced", "debounced", "throttled", "collected", "signalled"])
+    deduplicated: z.enum(["kept", "replaced", "debounced", "throttled", "collected"])
       .optional(),
     warnings,
     problem: problemResponseSchema.optional(),

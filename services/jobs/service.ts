@@ -117,11 +117,11 @@ export type SubmitOutcome =
   | { readonly kind: "taken"; readonly id: string; readonly why?: string }
   /** Another job has the key, and stands for this one. */
   | { readonly kind: "kept"; readonly record: JobRecord; readonly warning?: string }
-  /** The job that had the key, and had not started, is this one now; or it has collected it, or got its signal. */
+  /** The job that had the key, and had not started, is this one now; or it has collected it; or it is kept, and has got its signal. */
   | {
     readonly kind: "merged";
     readonly record: JobRecord;
-    readonly how: "replaced" | "debounced" | "throttled" | "collected" | "signalled";
+    readonly how: "replaced" | "debounced" | "throttled" | "collected" | "kept";
     readonly warning?: string;
   }
   /** Another job has the key. */

@@ -109,7 +109,7 @@ Deno.test("the first signal creates the key's job, and later ones reach it", asy
   const { add, pass, job } = shop();
   const [first, second] = [await add(1, { payload: "a" }), await add(2, { payload: "b" })];
   assert.deepEqual([first.code, first.how], [202, null]);
-  assert.deepEqual([second.code, second.how, second.id], [202, "signalled", first.id]);
+  assert.deepEqual([second.code, second.how, second.id], [202, "kept", first.id]);
   await pass("2m");
   const { result, payload, signals } = await job(first.id);
   assert.deepEqual([result, payload], [[1, 2], "a"]);
@@ -285,7 +285,7 @@ Deno.test("until its successor exists, a job keeps its key and its signals", asy
   assert.equal((await job(id)).state, "completed");
   store.load = load;
   const next = await add(4);
-  assert.equal(next.how, "signalled");
+  assert.equal(next.how, "kept");
   await pass("2m");
   assert.deepEqual([(await job(next.id)).result, (await job(id)).code], [[2, 3, 4], 404]);
 });

@@ -107,7 +107,7 @@ Deno.test("a client's signals keep the order of calls that aren't awaited, also 
   const one = (number: number) => client.submit("cart", null, to(number));
   const list = [3, 4, 5].map((number) => ({ name: "cart", ...to(number) }));
   const [first, second] = await Promise.all([one(1), one(2), client.submitMany(list)]);
-  assert.deepEqual([first.deduplicated, second.deduplicated], [null, "signalled"]);
+  assert.deepEqual([first.deduplicated, second.deduplicated], [null, "kept"]);
   await node.pass("1m");
   assert.deepEqual(got, [1, 2, 3, 4, 5]);
 });

@@ -2888,7 +2888,7 @@ export interface components {
                 /** @description The job, with status 200 or 202. */
                 readonly id?: components["schemas"]["JobId"];
                 /** @enum {string} */
-                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled" | "collected" | "signalled";
+                readonly deduplicated?: "kept" | "replaced" | "debounced" | "throttled" | "collected";
                 /** @description Warnings about settings that may not behave as you expect. */
                 readonly warnings?: readonly string[];
                 readonly problem?: components["schemas"]["Problem"];

@@ -325,5 +325,4 @@ export type Deduplicated =
   | "replaced"
   | "debounced"
   | "throttled"
-  | "collected"
-  | "signalled";
+  | "collected";

@@ -62,8 +62,8 @@ export interface Submission {
 /** A job that may be waited for, followed and changed. Every call rejects as `Requester.send` does. */
 export class JobHandle<Payload = unknown, Result = unknown> {
   /**
-   * Set when the job was there before: `kept` is another submission's job as it is; `collected` is the list that an item
-   * has joined; `signalled` is the job that has got the signal; the others are that job with what was submitted now.
+   * Set when the job was there before: `kept` is another submission's job as it is, which has got the signal if there
+   * was one; `collected` is the list that an item has joined; the others are that job with what was submitted now.
    */
   readonly deduplicated: Deduplicated | null;
   /** What may surprise whoever submitted it so, as `timeout: 30`, which is 30 ms; undefined: nothing. */

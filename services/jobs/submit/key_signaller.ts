@@ -225,7 +225,7 @@ class SignalsOfKey implements Rounds {
     }
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
-    this.#answer(reply.taken!, { kind: "merged", how: "signalled", record });
+    this.#answer(reply.taken!, { kind: "merged", how: "kept", record });
   }
 
   /** Has the key admit a new job with this signal. */

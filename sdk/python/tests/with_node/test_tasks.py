@@ -90,7 +90,7 @@ def test_each_call_with_a_signal_sends_one() -> None:
     key = uuid.uuid4().hex
     more = add.options(delay="1h", unique={"key": key}, signal={"name": "more", "body": 1})
     job = more.delay(1)
-    assert asyncio.run(more.delay_async(2)).deduplicated == "signalled"
+    assert asyncio.run(more.delay_async(2)).deduplicated == "kept"
     assert (job.get().signals or {})["unread"] == 2
     job.cancel()
 
