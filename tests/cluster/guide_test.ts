@@ -38,9 +38,11 @@ Deno.test("the README's three nodes form a cluster, and run the job of its curl 
   ignore: !await hasRedis(),
 }, async () => {
   const readme = await Deno.readTextFile(`${ROOT}README.md`);
-  const starts = readme.matchAll(/^npx --no-install orrery node --store redis:\S+ --http \S+$/gm);
+  const starts = readme.matchAll(
+    /^npx --no-install orrery node --defaults 0\.10 --store redis:\S+ --http \S+$/gm,
+  );
   await using redis = await RedisProcess.start();
-  await using workspace = await Workspace.create();
+  await using workspace = await Workspace.create({ config: { defaults: "0.10" } });
   const nodes = await Array.fromAsync(starts, () => workspace.start({ store: redis.url }));
   const [, path, header, value, body] = /^curl \S+:\d+(\S+) -H '(\S+): (\S+)' -d '(.*)'$/m.exec(
     readme,

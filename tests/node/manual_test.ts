@@ -1,5 +1,6 @@
 /** The manual's examples that need a real node. The others are in tests/virtual/manual_test.ts. */
 import assert from "node:assert/strict";
+import { createClient } from "../../sdk/typescript/client.ts";
 import { createWorker, type Middleware, type Worker } from "../../sdk/typescript/worker.ts";
 import { eventually } from "../support/eventually.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
@@ -45,6 +46,19 @@ Deno.test("the manual's examples work on a real node", async (test) => {
       assert.deepEqual(sent, ["invoice 7"]);
     } finally {
       await stop();
+    }
+
+    const injected = await page.import<{ worker: Worker }>("welcome(services)", {
+      exports: ["worker"],
+      scope: { createWorker, url, services: scope },
+    });
+    await injected.worker.start();
+    try {
+      const { id } = await client.submit({ name: "welcome", payload: { email: "ann" } });
+      assert.equal((await client.finish(id)).error, null);
+      assert.equal(sent.at(-1), "ann");
+    } finally {
+      await injected.worker.stop();
     }
 
     const seen: unknown[] = [];
@@ -102,6 +116,11 @@ Deno.test("the manual's examples work on a real node", async (test) => {
     }
     await page.import('hello: "world"', { scope: { console } });
     assert.deepEqual(printed.at(-1), { hello: "world" });
+    const { outcomes } = await page.import<{ outcomes: { kind: string }[] }>("welcome-$", {
+      scope: { client: createClient({ url }), users: [{ id: 1 }, { id: 2 }] },
+      exports: ["outcomes"],
+    });
+    assert.deepEqual(outcomes.map(({ kind }) => kind), ["accepted", "accepted"]);
     await page.import("./client.mjs", {
       scope: { console, url, key: undefined },
       imports: { "./client.mjs": import.meta.resolve("../../gateway/client.ts") },

@@ -188,6 +188,9 @@ testPage("queues.md", async (page, setup) => {
   await sh(page.block("--priority"));
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ priority }) => priority), [9]);
 
+  await sh(page.block("orrery queue sms"));
+  assert.deepEqual((await client.queues.get("sms")).rate, { limit: 5, per: "second" });
+
   await sh(page.block("--weight"));
   assert.equal((await client.queues.get("critical")).weight, 4);
 
@@ -265,6 +268,10 @@ testPage("context.md", async (page, setup) => {
   assert.equal(state, "completed");
   assert.match((await client.job(id).logs()).lines[0]!.text, / imported {"rows":120}$/);
   assert.deepEqual((await ended("status")).status, { stage: "paid" });
+  const download = failing(0, "saved");
+  const limited = await page.import<HandlerFile>('name: "download"', { scope: { download } });
+  const downloaded = await setup([limited.default]).ended("download", { url: "report.pdf" });
+  assert.deepEqual([downloaded.result, download.calls[0]?.[0]], ["saved", "report.pdf"]);
   // This one is for the compiler only.
   page.block("interface Register");
 });
@@ -323,13 +330,34 @@ testPage("api.md", async (page, setup) => {
   await client.submit("echo", null, { queue: "mail", delay: "1h" });
   await sh(page.block("cancel-all"));
   assert.deepEqual((await jobs({ queue: "mail" })).map(({ state }) => state), ["cancelled"]);
+
+  const [later = ""] = await sh(page.block('"runAt"'));
+  assert.equal(JSON.parse(later).runAt, "2027-03-01T08:00:00.000Z");
+  const [first, second] = (await sh(page.block("idempotency-key").repeat(2)))
+    .map((text) => JSON.parse(text).id);
+  assert.ok(first !== undefined && second === first);
 });
 
 testPage("unique-jobs.md", async (page, setup) => {
-  const { sh } = setup();
+  const { sh, pass, jobs } = setup();
   const unique = page.block('"unique"');
   const [first, second] = (await sh(unique + unique)).map((text) => JSON.parse(text).id);
   assert.equal(second, first);
+
+  const completedAfter = async (
+    span: string,
+  ) => (await pass(span), (await jobs({ state: "completed" })).length);
+  await sh(page.block('"debounce"').repeat(3));
+  assert.deepEqual([await completedAfter("4s"), await completedAfter("2s")], [0, 1]);
+  await pass("5m");
+  const before = await completedAfter("1s");
+  await sh(page.block('"throttle"'));
+  assert.equal(await completedAfter("1s"), before + 1);
+  await sh(page.block('"throttle"').repeat(3));
+  assert.deepEqual([await completedAfter("50s"), await completedAfter("5m")], [
+    before + 1,
+    before + 2,
+  ]);
 });
 
 testPage("schedules.md", async (page, setup) => {
