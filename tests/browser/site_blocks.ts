@@ -47,7 +47,8 @@ export async function differencesFromMarkdown(
 async function labelsNotDrawn(page: Page, diagrams: readonly string[]): Promise<string[]> {
   await page.locator(".diagram[aria-busy]").first().waitFor({ state: "detached" });
   const drawn = await page.locator(".diagram svg").allTextContents();
-  const letters = (text: string) => text.replaceAll(/\s/g, "");
+  // A label that wraps may get a hyphen.
+  const letters = (text: string) => text.replaceAll(/[\s-]/g, "");
   return diagrams.flatMap((source, at) =>
     // A label stands behind a colon or the word "as".
     [...source.matchAll(/^ .*?(?:: | as )(.+)$/gm)].map(([, label = ""]) => label)

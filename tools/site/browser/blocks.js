@@ -6,7 +6,7 @@ import { element, loadScript } from "./document.js";
 
 const ANSWER_SHOWN_MS = 2_000;
 /** Labels wrap, so that a wide diagram stays readable in the column of the text. */
-const DIAGRAMS = { startOnLoad: false, sequence: { wrap: true, width: 150, actorMargin: 8 } };
+const DIAGRAMS = { startOnLoad: false, sequence: { wrap: true, width: 170, actorMargin: 30 } };
 
 export function addCopyButtons() {
   for (const block of document.querySelectorAll("pre")) {
