@@ -449,9 +449,9 @@ export type ChildOutcome<Result = unknown> =
 export interface FanOut<Result = unknown> extends AsyncIterable<ChildOutcome<Result>> {
   readonly total: number;
   readonly completed: number;
-  /** Children that failed or were cancelled. */
+  /** Items that failed, were cancelled or were skipped. */
   readonly failed: number;
-  /** With `maxFailures`: the items that have got no child. They count neither as completed nor as failed. */
+  /** With `maxFailures`: those of the failed items that have got no child. */
   readonly skipped?: number;
 }
 

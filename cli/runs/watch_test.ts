@@ -29,6 +29,19 @@ Deno.test("watch ID prints each change, and tells by its code how the job ended"
   assert.deepEqual([code, printed], [1, [JSON.stringify(failed)]]);
 });
 
+Deno.test("watch ID counts the ended items of each fan-out, and its skipped ones", async () => {
+  const counts = { total: 9, active: 1, completed: 2, failed: 1 };
+  const fanOuts = [
+    { name: "a", ...counts },
+    ...[0, 5].map((skipped) => ({ name: "b", ...counts, skipped })),
+  ];
+  const waiting = { at: AT, state: "scheduled", attempt: 1, progress: null, fanOuts };
+  const over = { at: AT, state: "completed", attempt: 1, progress: null };
+  const { printed } = await watched(["j1"], stream(waiting, over));
+  const texts = "a: 3 of 9 ended  b: 3 of 9 ended  b: 3 of 9 ended, 5 skipped";
+  assert.equal(printed[0], `${AT}  scheduled  attempt 1  ${texts}`);
+});
+
 Deno.test("watch ID prints all digits of a status", async () => {
   const data = `{"at":"${AT}","state":"completed","attempt":1,"status":{"id":1970670598291982290}}`;
   for (const flags of [[], ["--json"]]) {

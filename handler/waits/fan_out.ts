@@ -113,7 +113,7 @@ export function fanOutOf(
   return {
     total,
     completed: total - failed,
-    failed: failed - (skipped ?? 0),
+    failed,
     ...(skipped !== undefined && { skipped }),
     async *[Symbol.asyncIterator]() {
       for (let page = 0; page * OUTCOMES_PER_PAGE < children; page++) {

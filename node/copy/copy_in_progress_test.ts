@@ -119,7 +119,7 @@ Deno.test("waiting jobs, a fan-out and an ordered key go on in a copy, which has
   await copyStore({ source: old.store, target: store, shards: 1, clock: systemClock });
   const { client, time } = start({ startMs: old.time.nowMs, store }, done);
   await client.submit("note", IN_LINE, KEY);
-  assert.deepEqual((await client.job(limited.id).get()).result, [0, 1, 2]);
+  assert.deepEqual((await client.job(limited.id).get()).result, [0, 3, 2]);
   await client.job(limited.id).retry({ fromStep: "flaky", onlyFailed: true });
   await time.pass("3h");
   assert.deepEqual((await client.job(limited.id).get()).result, [3, 0, 0]);

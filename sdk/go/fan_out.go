@@ -73,7 +73,7 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 		}
 		ended, err := readStored[fanOutResult]("the fan-out's result", outcome.Result)
 		return &FanOut[R]{
-			Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed - ended.Skipped, Skipped: ended.Skipped,
+			Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, Skipped: ended.Skipped,
 			batch: ended.Batch, use: s.wait.use,
 		}, err
 	}}
@@ -161,8 +161,8 @@ func sendItems[P any](a *attempt, terms *newWait, items iter.Seq2[P, error]) err
 type FanOut[R any] struct {
 	Total     int
 	Completed int
-	Failed    int // or cancelled
-	Skipped   int `json:",omitempty"` // items that have got no child, because of MaxFailures
+	Failed    int // or cancelled, or skipped
+	Skipped   int `json:",omitempty"` // those of the failed items that have got no child, because of MaxFailures
 	batch     string
 	use       use
 }

@@ -204,7 +204,7 @@ type newWait struct {
 type fanOutResult struct {
 	Batch   string `json:"batch"`
 	Total   int    `json:"total"`
-	Failed  int    `json:"failed"` // with the skipped items
+	Failed  int    `json:"failed"`
 	Skipped int    `json:"skipped"`
 }
 

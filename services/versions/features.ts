@@ -534,9 +534,11 @@ function repairsFanOut({ head }: Snapshot): boolean {
 
 /** Version 0.9.0 would run all items of an open fan-out, and can't repair one that has skipped items. */
 function usesMaxFailures({ head, index }: Snapshot): boolean {
-  if (index.labels.includes(label.state("completed"))) return false;
   const { open = [], hasSkippedItems }: Partial<JobWaits> = JSON.parse(head).y ?? {};
-  return hasSkippedItems ?? open.some(({ fanOut }) => fanOut?.maxFailures !== undefined);
+  // A completed job can be repaired too.
+  if (hasSkippedItems) return true;
+  return !index.labels.includes(label.state("completed")) &&
+    open.some(({ fanOut }) => fanOut?.maxFailures !== undefined);
 }
 
 function hasCancelAfter({ sla }: Partial<JobSpec>): boolean {

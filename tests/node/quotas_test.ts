@@ -151,6 +151,27 @@ nodeSuite("limits of a key", { handlers: ["parent"], config: { security: { keys 
     const { id } = await client.submit({ name: "fan", queue: "shop" });
     assert.equal((await client.reach(id, "completed")).result, 3);
   },
+
+  "let a fan-out stop at maxFailures": async ({ node, workspace }) => {
+    await workspace.writeHandler(
+      "stops",
+      `export default { name: "stops", isolation: "inline", retry: { attempts: 1 },
+        async run(ctx, item) {
+          if (item !== null) throw new Error("down");
+          const options = { queue: "shop", concurrency: 2, maxFailures: 1 };
+          return (await ctx.callEach("stops", [1, 2, 3, 4], options)).skipped;
+        } };`,
+    );
+    await new Client(() => node().url, "root").send("/handlers/reload");
+    const client = new Client(() => node().url, "single");
+    // Its job is accepted as soon as a count shows that the earlier ones have ended.
+    const { id } = await eventually(async () => {
+      const json = { name: "stops", queue: "shop" };
+      const { status, body } = await client.send<{ id: string }>("/job", { json });
+      return status === 202 ? body : undefined;
+    }, { what: "room for it" });
+    assert.ok([2, 3].includes((await client.reach(id, "completed")).result as number));
+  },
 });
 
 /** Requests with a key. */

@@ -1,4 +1,4 @@
-/** A fan-out's `maxFailures` at and beside a node of 0.9.0, and before a rollback to it. */
+/** A fan-out's `maxFailures` at and beside a node of 0.9.0, with a library of 0.9.0, and before a rollback. */
 import assert from "node:assert/strict";
 import { examine } from "../../node/doctor/examine.ts";
 import { hasRedis } from "../../tools/redis.ts";
@@ -97,6 +97,22 @@ Deno.test("maxFailures beside 0.9.0", {
     assert.match(found, /a fan-out with maxFailures/);
     assert.ok(jobs.every(({ id }) => found.includes(id)), found);
   });
+
+  for (const [at, language] of LANGUAGES.entries()) {
+    await test.step(`a library of 0.9.0 in ${language.name} fails at skipped items`, async () => {
+      const { id, scene: fresh } = jobs[at]!;
+      await fresh[Symbol.asyncDispose]();
+      const command = await commandOf(language, folder);
+      await using scene = new Scene(
+        { nodes: [url], settings: language.settings, command },
+        fresh.queue,
+      );
+      await scene.worker();
+      await scene.api("POST", `/job/${id}/retry`, {});
+      const { error } = await scene.ends(id, "failed");
+      assert.match(error!.message, /the fan-out's outcomes could not be read/);
+    });
+  }
 
   await test.step("their repair is refused while an old node is back", async () => {
     await restartOld(folder);

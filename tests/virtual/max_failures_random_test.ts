@@ -112,7 +112,7 @@ class Trial {
     assert.deepEqual(this.#received, {
       total: this.#items.length,
       completed: this.#with("completed").length,
-      failed: this.#with("failed").length,
+      failed: this.#items.length - this.#with("completed").length,
       skipped: this.#with("skipped").length,
       outcomes: this.#fates.map((fate, item) => [item, fate === "completed" ? item : fate]),
     });

@@ -1,70 +1,11 @@
 /** `maxFailures` of `ctx.callEach`: what counts as a failure, what users see of skipped items, and what it means beside other options. */
 import assert from "node:assert/strict";
-import type { CallEachOptions, FanOut, HandlerContext } from "../../mod.ts";
+import { checkRollback } from "../../node/doctor/rollback.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { FEATURES } from "../../services/versions/features.ts";
+import { counts, countsOf, fanOutNode, FINAL, REPAIR } from "../support/fan_out_node.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { rerunNode } from "../support/rerun_node.ts";
-
-const REPAIR = "retry main --from-step item --only-failed";
-const FINAL = { retryable: false };
-
-interface Terms {
-  /** An item for each letter. Capitals fail while `isDown`; `w` waits for a signal, and `f` fails once. */
-  text: string;
-  options: CallEachOptions<string>;
-  isDown: boolean;
-  before?: (ctx: HandlerContext) => unknown;
-  after?: (ctx: HandlerContext, batch: FanOut) => unknown;
-}
-
-function fanOutNode(text: string, options: Terms["options"] = {}, config = {}) {
-  const terms: Terms = {
-    text,
-    options: { concurrency: 1, maxFailures: 1, ...options },
-    isDown: true,
-  };
-  const ran: string[] = [];
-  const node = rerunNode({ config }, () => ({
-    async main(ctx) {
-      await terms.before?.(ctx);
-      const batch = await ctx.callEach("item", [...terms.text], terms.options);
-      return terms.after ? await terms.after(ctx, batch) : countsOf(batch);
-    },
-    async item(ctx, letter: string) {
-      if (letter === "w") await ctx.waitFor("go");
-      ran.push(letter);
-      if (letter === "f" && ctx.attempt === 1) throw new Error("flaky");
-      if (terms.isDown && letter < "a") throw Object.assign(new Error("down"), FINAL);
-      return letter;
-    },
-  }));
-  const job = node.client.job("main");
-  const progress = async () =>
-    (await job.timeline()).entries.find(({ kind }) => kind === "each")!.children!;
-  return {
-    ...{ ...node, terms, job, progress },
-    start: (options = {}) => node.start(null, { id: "main", ...options }),
-    /** The items that have run since the last call. */
-    ran: () => ran.splice(0).join(""),
-    result: async () => (await job.get()).result,
-    child: async (index: number) => node.client.job(`${(await progress()).idPrefix}${index}`),
-    async repair() {
-      const answer = await node.orrery(REPAIR);
-      assert.equal(answer.code, 0, answer.err);
-      await node.pass("1s");
-      return answer;
-    },
-  };
-}
-
-function countsOf(batch: FanOut): object {
-  return Object.fromEntries(Object.entries(batch));
-}
-
-function counts(completed: number, failed: number, skipped: number) {
-  return { total: completed + failed + skipped, completed, failed, skipped };
-}
 
 Deno.test("of 1,000 failing items at most 30 get a child, and the repair runs each item once", async () => {
   const letters = Array.from({ length: 1_000 }, (_, at) => String.fromCharCode(0x400 + at));
@@ -94,7 +35,19 @@ Deno.test("the manual's example stops early, and logs the counts", async () => {
   const { terms, start, job } = fanOutNode("");
   terms.before = (ctx) => example(ctx, null as never);
   await start();
-  assert.match(JSON.stringify(await job.logs()), /2\d failed, so [78]\d were skipped/);
+  assert.match(JSON.stringify(await job.logs()), /100 items failed; [78]\d of them were skipped/);
+});
+
+Deno.test("code that doesn't know of skipped items never takes a stop for a success", async () => {
+  const { terms, start, result } = fanOutNode("aB" + "c".repeat(98));
+  terms.after = async (_, batch) => ({
+    isTolerable: batch.failed / batch.total < 0.05,
+    successes: batch.total - batch.failed,
+    unlisted: batch.failed -
+      (await Array.fromAsync(batch)).filter(({ state }) => state !== "completed").length,
+  });
+  await start();
+  assert.deepEqual(await result(), { isTolerable: false, successes: 1, unlisted: 0 });
 });
 
 Deno.test("a skipped item is read as cancelled, with an error, and never has a result", async () => {
@@ -149,9 +102,11 @@ Deno.test("the children that exist finish, and the timeline shows the skipped it
   const { value: event } = await job.events()[Symbol.asyncIterator]().next();
   assert.deepEqual(event && event.fanOuts, [{
     name: "item",
-    active: 1,
-    ...counts(0, 1, 2),
     total: 4,
+    active: 1,
+    completed: 0,
+    failed: 1,
+    skipped: 2,
   }]);
   await (await child(0)).signal("go");
   await pass("1s");
@@ -311,4 +266,19 @@ Deno.test("a rollback is prevented while the fan-out is open or has skipped item
   terms.isDown = false;
   await repair();
   assert.ok(!await prevents());
+});
+
+Deno.test("the doctor names a completed job until its skipped items have run", async () => {
+  for (const line of [REPAIR, "retry main --from-step item", "retry main --from-start"]) {
+    const { terms, start, world, job, orrery, pass } = fanOutNode("aBc");
+    const findings = async () =>
+      JSON.stringify(await Array.fromAsync(checkRollback(world.store, "0.9.0")));
+    await start();
+    assert.equal((await job.get()).state, "completed");
+    assert.match(await findings(), /a fan-out with maxFailures.*: main/);
+    terms.isDown = false;
+    await orrery(line);
+    await pass("1s");
+    assert.doesNotMatch(await findings(), /maxFailures/, line);
+  }
 });

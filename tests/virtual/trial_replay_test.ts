@@ -50,6 +50,7 @@ Deno.test("a trial judges edits alike in strict and other handlers, and does no 
     },
   };
   const order = program("a b ?ok", effect);
+  const limited = (ctx: HandlerContext) => ctx.callEach("child", items, { maxFailures: 1 });
   const cases: [string, string | Run, RegExp][] = [
     ["a b ?ok", "a b ?ok c", /^1$/],
     ["a b ?ok", "a ?ok", /^1 strays ReplayMismatchError.*step "b"/],
@@ -67,6 +68,8 @@ Deno.test("a trial judges edits alike in strict and other handlers, and does no 
       /^1$/,
     ],
     ["?ok", (ctx) => Promise.all([ctx.waitFor("ok"), ctx.callEach("child", items)]), /^1$/],
+    ["a b ?ok", limited, /^1 strays.*step "a"/],
+    ["?ok", (ctx) => Promise.all([ctx.waitFor("ok"), limited(ctx)]), /^1$/],
     ["a:1 a:2 ?ok", "a:2 a:1 ?ok", /^1$/],
     ["a:1 a:2 ?ok", "?ok", /^1 strays.*"a \[key 1\]"/],
     ["a:1 a:2 ?ok:2", "a:2 ?ok:2", /^0 skipped: its keys/],

@@ -213,7 +213,7 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
     };
     const results = [["a"], "Flaky", "ItemSkipped", "ItemSkipped"];
     assert.deepEqual((await scene.ends(id)).result, [
-      { total: 4, completed: 1, failed: 1, skipped: 2, indexes: [2, 3], results },
+      { total: 4, completed: 1, failed: 3, skipped: 2, indexes: [2, 3], results },
       whole(1),
       whole(),
     ]);

@@ -194,6 +194,8 @@ export type Statement =
     readonly source: "list" | "cursor";
     readonly size: number;
     readonly concurrency: number;
+    /** Only with a `concurrency` of 1, so that it is certain which items are skipped. */
+    readonly maxFailures?: number;
     readonly child: Block;
   }
   | All
@@ -331,6 +333,11 @@ export function needsRevision3({ body }: Program): boolean {
 /** It can't run on releases before 0.7.0, which have no cooldowns. */
 export function hasPostponingSteps({ body }: Program): boolean {
   return statementsOf(body).some((one) => "postpones" in one);
+}
+
+/** It can't run on releases before 0.10.0. */
+export function hasMaxFailures({ body }: Program): boolean {
+  return statementsOf(body).some((one) => "maxFailures" in one);
 }
 
 /** A copy in which neither the order of a loop nor the moment of a cancellation depends on chance. */

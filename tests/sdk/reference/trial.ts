@@ -12,12 +12,14 @@ import { folderOfRelease, type Release } from "../../support/previous_release.ts
 import { Workspace } from "../../support/workspace.ts";
 import type { Built, Dialect } from "./dialects.ts";
 import { drawLooseProgram } from "./draw_loose.ts";
+import { withStoppingFanOut } from "./draw_max_failures.ts";
 import { withPostponingSteps } from "./draw_postponements.ts";
 import { drawStrictProgram } from "./draw_strict.ts";
 import type { Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
 import {
+  hasMaxFailures,
   hasPostponingSteps,
   needsRevision2,
   needsRevision3,
@@ -61,7 +63,10 @@ export function drawPrograms(options: DrawOptions): Program[] {
   const abilities = { isAsync, keepsLosers, keptTraits, ...revisions, hasUnnoticeable };
   const drawn = (length: number, draw: typeof drawStrictProgram) =>
     Array.from({ length }, (_, at) => {
-      const program = draw(seed, at + 1, abilities);
+      const plain = draw(seed, at + 1, abilities);
+      const program = (at + 1) % 10 === 5
+        ? withStoppingFanOut(plain, new Random(seed).fork(`${plain.name} stops`))
+        : plain;
       if (!options.allPostpone && (at + 1) % 10 !== 0) return program;
       return withPostponingSteps(program, new Random(seed).fork(`${program.name} postpones`));
     });
@@ -77,11 +82,12 @@ export async function runTrial(
   options: TrialOptions,
 ): Promise<Judged[]> {
   const { dialect, seed, release, isCalm = false } = options;
-  const isBefore = (version: Release) => release !== undefined && isOlder(release, version);
+  const isBefore = (version: string) => release !== undefined && isOlder(release, version);
   const programs = drawn
     .filter((one) => !(isBefore("0.4.0") && needsRevision2(one)))
     .filter((one) => !(isBefore("0.5.0") && needsRevision3(one)))
     .filter((one) => !(isBefore("0.7.0") && hasPostponingSteps(one)))
+    .filter((one) => !(isBefore("0.10.0") && hasMaxFailures(one)))
     .map((one) => isCalm ? { ...one, body: withoutChance(one.body) } : one);
   if (programs.length === 0) return [];
   const source = release && await folderOfRelease(release);

@@ -32,6 +32,7 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 		"new item first":       {old: "pay/a wait", new: "pay/b pay/a wait", want: "skipped [its replay stopped before"},
 		"new step at the end":  {old: "wait", new: "start a wait", want: fits},
 		"new items at the end": {old: "wait", new: "start each wait", want: fits},
+		"new limited fan-out":  {old: "wait", new: "start limited wait", want: fits},
 		"new detached child":   {old: "wait", new: "start detached", want: fits},
 		"guess":                {old: "catch wait", new: "catch wait", want: "replayed 1, strays [], skipped [], warnings [ReplayWarning: errors.Is took"},
 		"checkpoint":           {old: "checkpoint wait", new: "panic", want: "skipped [it has a checkpoint"},
@@ -76,6 +77,9 @@ func (s *scene) program(words string, child orrery.JobType[string, string]) func
 				for one, err := range must(child.CallEach(ctx, items, nil)).Children(ctx) {
 					s.step(ctx, must(one, err).Result)
 				}
+			case word == "limited":
+				items := func(yield func(string, error) bool) { yield(s.effect("item")(ctx)) }
+				must(child.CallEach(ctx, items, &orrery.CallEachOptions{MaxFailures: 1}))
 			case word == "patched":
 				if must(orrery.Patched(ctx, "v2")) {
 					s.step(ctx, "new")

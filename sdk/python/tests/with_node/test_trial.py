@@ -35,6 +35,9 @@ def program(words: list[str], effects: Effects) -> Function:
                 await ctx.wait_for(name[1:], key=key or None)
             elif name == "each":
                 await ctx.call_each("echo", map(effects.do, [word]), key=key or None)
+            elif name == "limited":
+                items = map(effects.do, [word])
+                await ctx.call_each("echo", items, key=key or None, max_failures=1)
             elif name == "checkpoint":
                 await ctx.checkpoint(1)
             elif name == "postpone":
@@ -59,6 +62,8 @@ def program(words: list[str], effects: Effects) -> Function:
         ("a b ?ok", "a b:1 ?ok", 'not reached the step "b"'),
         ("a b ?ok", "", 'not reached the step "a"'),
         ("a b ?ok", "each", 'not reached the step "a"'),
+        ("a b ?ok", "limited", 'not reached the step "a"'),
+        ("a:1 ?ok:1", "limited:2", "its keys come in another order"),
         ("a b ?ok", "raise", "Caused by ValueError: no \n"),
         ("a b ?ok", "postpone", "its handler postponed it"),
         ("a postpone", "a", "it isn't at a wait"),

@@ -175,12 +175,16 @@ function statement(one: Statement, scope: Scope): Lines {
       ];
     }
     case "each": {
-      const { name, size, concurrency } = one;
+      const { name, size, concurrency, maxFailures } = one;
       const [child, place] = [`"${scope.program}_${name}"`, placeOf(name, scope)];
       const items = one.source === "list"
         ? `orrery.Items(jobs(${child}, ${size}, ${keyOf(scope)}))`
         : `cursor(${child}, ${place})`;
-      const rest = options("CallEachOptions", { Concurrency: concurrency, Key });
+      const rest = options("CallEachOptions", {
+        Concurrency: concurrency,
+        MaxFailures: maxFailures,
+        Key,
+      });
       return [
         ...assigned(name, `${scope.handler}Job.CallEach(ctx, ${items}, ${rest})`),
         `seen.note(${name}.Total, ${name}.Failed)`,

@@ -163,13 +163,14 @@ class Printer {
         return this.#either(`takes_new_way(facts, "${scope.program}"${patched})`, one, scope);
       }
       case "each": {
-        const { name, size, concurrency } = one;
+        const { name, size, concurrency, maxFailures } = one;
         const [child, place] = [`"${scope.program}_${name}"`, placeOf(name, scope)];
         const items = one.source === "list"
           ? `jobs(${child}, ${size}, ${keyOf(scope)})`
           : `${this.#async}cursor(${child}, ${place})`;
+        const limits = listOf({ concurrency, max_failures: maxFailures }, "=");
         return [
-          `${name} = ${wait}ctx.call_each("${scope.handler}", ${items}, concurrency=${concurrency}${key})`,
+          `${name} = ${wait}ctx.call_each("${scope.handler}", ${items}, ${limits}${key})`,
           keep(`[${name}.total, ${name}.failed]`),
           keep(`${wait}ctx.step("${name}", ${this.#async}close, ${name}, ${place}${key})`),
         ];

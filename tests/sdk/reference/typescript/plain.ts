@@ -69,11 +69,16 @@ export class PlainContext {
     return await this.call(handler, result.payload);
   }
 
-  async callEach(handler: string, items: Iterable<Payload> | AsyncIterable<Payload>) {
+  async callEach(
+    handler: string,
+    items: Iterable<Payload> | AsyncIterable<Payload>,
+    { maxFailures = Infinity } = {},
+  ) {
     const outcomes: { state: string; result?: unknown }[] = [];
+    const failed = () => outcomes.filter(({ state }) => state !== "completed").length;
     for await (const item of items) {
       outcomes.push(
-        await this.call(handler, item).then(
+        failed() >= maxFailures ? { state: "cancelled" } : await this.call(handler, item).then(
           (result) => ({ state: "completed", result }),
           () => ({ state: "failed" }),
         ),
@@ -81,7 +86,7 @@ export class PlainContext {
     }
     return {
       total: outcomes.length,
-      failed: outcomes.filter(({ state }) => state === "failed").length,
+      failed: failed(),
       async *[Symbol.asyncIterator]() {
         yield* outcomes;
       },

@@ -146,12 +146,12 @@ function statement(one: Statement, scope: Scope): Lines {
       return either(`takesNewWay(facts, "${scope.program}"${patched})`, one, scope);
     }
     case "each": {
-      const { name, size, concurrency } = one;
+      const { name, size, concurrency, maxFailures } = one;
       const child = `"${scope.program}_${name}"`;
       const items = one.source === "list"
         ? `jobs(${child}, ${size}, ${keyOf(scope)})`
         : `cursor(${child}, ${placeOf(name, scope)})`;
-      const [rest, key] = [options(one, scope, { concurrency }), options(one, scope)];
+      const [rest, key] = [options(one, scope, { concurrency, maxFailures }), options(one, scope)];
       return [
         `const ${name} = await ctx.callEach("${scope.handler}", ${items}${rest});`,
         `seen.push(${name}.total, ${name}.failed);`,

@@ -35,6 +35,7 @@ type (
 	}
 	CallEachOptions struct {
 		Concurrency int
+		MaxFailures int
 		Key         any
 	}
 	ChildError struct{ Message string }
@@ -201,10 +202,14 @@ func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOp
 	return start(func() (R, error) { return t.Call(ctx, payload, options) })
 }
 
-func (t JobType[P, R]) CallEach(ctx context.Context, items iter.Seq2[P, error], _ *CallEachOptions) (*FanOut[R], error) {
+func (t JobType[P, R]) CallEach(ctx context.Context, items iter.Seq2[P, error], options *CallEachOptions) (*FanOut[R], error) {
 	batch := &FanOut[R]{}
 	for item := range items {
-		result, err := t.Call(ctx, item, nil)
+		var result R
+		var err error = &ChildError{"skipped"}
+		if options.MaxFailures == 0 || batch.Failed < options.MaxFailures {
+			result, err = t.Call(ctx, item, nil)
+		}
 		batch.children = append(batch.children, Child[R]{result, err})
 		batch.Total++
 		if err != nil {

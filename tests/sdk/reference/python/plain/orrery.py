@@ -39,7 +39,13 @@ class FanOut(list[Child]):
 
     @property
     def failed(self) -> int:
-        return sum(child.state == "failed" for child in self)
+        return sum(child.state != "completed" for child in self)
+
+    def skips(self, options: dict[str, Any]) -> bool:
+        """Adds a skipped item if too many have failed."""
+        if is_stopped := "max_failures" in options and self.failed >= options["max_failures"]:
+            self.append(Child("cancelled"))
+        return bool(is_stopped)
 
     async def __aiter__(self) -> AsyncIterator[Child]:
         for child in self:
@@ -123,6 +129,8 @@ class Context(_Base):
     def call_each(self, handler: str, items: Iterable[object], **options: Any) -> FanOut:
         batch = FanOut()
         for item in items:
+            if batch.skips(options):
+                continue
             try:
                 batch.append(Child("completed", self.call(handler, item)))
             except Exception:
@@ -193,6 +201,8 @@ class AsyncContext(_Base):
     ) -> FanOut:
         batch = FanOut()
         for item in [one async for one in items] if isinstance(items, AsyncIterable) else items:
+            if batch.skips(options):
+                continue
             try:
                 batch.append(Child("completed", await self.call(handler, item)))
             except Exception:

@@ -118,11 +118,11 @@ class _BaseFanOut(Generic[R]):
             raise ChildError(outcome["error"])
         ended = json.loads(outcome.get("result", "{}"))
         self.total: int = ended.get("total", 0)
+        self.failed: int = ended.get("failed", 0)
+        """How many items failed, were cancelled or were skipped."""
         self.skipped: int = ended.get("skipped", 0)
-        """How many items have got no child, because of `max_failures`."""
-        self.failed: int = ended.get("failed", 0) - self.skipped
-        """How many children failed or were cancelled."""
-        self.completed = self.total - self.failed - self.skipped
+        """How many of the failed items have got no child, because of `max_failures`."""
+        self.completed = self.total - self.failed
         self._job = job
         self._batch = ended.get("batch")
 
