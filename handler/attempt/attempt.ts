@@ -316,7 +316,8 @@ export class Attempt implements StepHost, CheckpointHost {
       hasStartsRevision: this.#hasStartsRevision,
       valueBytesMax: this.valueBytesMax,
       mayUse: (feature) => this.mayUse(feature),
-      mayLimitFailures: () => this.#mayUseSince(MAX_FAILURES_REVISION, "maxFailures", "0.10.0"),
+      mayLimitChildren: (option) =>
+        this.#facts.waits?.isTrial || this.#mayUseSince(MAX_FAILURES_REVISION, option, "0.10.0"),
       signal,
       bigint,
       log,

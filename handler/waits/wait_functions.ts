@@ -45,8 +45,8 @@ export interface WaitFunctionParts extends WaitParts, ValueLimit {
   readonly warnOfUnit: (path: string, value: unknown) => void;
   /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
-  /** Likewise, for the `maxFailures` of a fan-out. */
-  readonly mayLimitFailures: () => boolean;
+  /** Likewise, for these options of a call or a fan-out. */
+  readonly mayLimitChildren: (option: "maxFailures" | "sla.cancelAfter") => boolean;
   readonly bigint?: BigIntChoice;
 }
 
@@ -123,13 +123,10 @@ export class WaitFunctions {
           const text = isNamed ? undefined : formerText(value);
           return text && checkOf(text);
         },
-        terms: () => ({
-          kind: "call",
-          request,
-          payload,
-          detached,
-          ...(undo && { undo: undo.request }),
-        }),
+        terms: () =>
+          this.#mayUseDeadline(job)
+            ? { kind: "call", request, payload, detached, ...(undo && { undo: undo.request }) }
+            : never(),
         valueOf: (outcome) => {
           if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
           else this.#parts.steps.noteFailure(name);
@@ -163,7 +160,8 @@ export class WaitFunctions {
           if (deliveries.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const fits = guard.before(key);
           if (fits !== undefined) await fits;
-          if (limit && !this.#parts.mayLimitFailures()) return never();
+          if (limit && !this.#parts.mayLimitChildren("maxFailures")) return never();
+          if (!this.#mayUseDeadline(job)) return never();
           const sent = await sendItems(items, { key, request, encode, ask });
           return sent.total === 0 && !hasRevision
             ? null
@@ -177,6 +175,10 @@ export class WaitFunctions {
         },
       };
     });
+  }
+
+  #mayUseDeadline({ sla }: Pick<CallOptions, "sla">): boolean {
+    return sla?.cancelAfter === undefined || this.#parts.mayLimitChildren("sla.cancelAfter");
   }
 
   #use<Value>(title: string, describe: () => WaitCall<Value>): Promise<Value> {

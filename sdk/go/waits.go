@@ -3,6 +3,7 @@ package orrery
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -112,7 +113,15 @@ func (a *attempt) checkWait(w *wait, fits bool) {
 		_ = a.beginFailure(a.changedWait(w.use))
 	case w.unsent != nil && w.unsent.Undo != "" && !a.hasHoldRevision():
 		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), holdRelease))
+	case w.unsent != nil && !a.hasMaxFailuresRevision() && !a.isTrial && hasCancelAfter(w.unsent.Request):
+		a.beginHalt(a.postponeForUpgrade("SLA.CancelAfter", maxFailuresRelease))
 	}
+}
+
+// hasCancelAfter tells whether a child's request has that deadline, which came in one revision with MaxFailures.
+func hasCancelAfter(request string) bool {
+	var job struct{ SLA struct{ CancelAfter any } }
+	return json.Unmarshal([]byte(request), &job) == nil && job.SLA.CancelAfter != nil
 }
 
 // wasCalledBefore tells whether a new wait is of an outdated suspension, or a rerun begins at it.

@@ -4,6 +4,8 @@ import { examine } from "../../node/doctor/examine.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { createWorker, defineJob } from "../../sdk/typescript/worker.ts";
 import { hasRedis } from "../../tools/redis.ts";
+import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
+import { Scene } from "../sdk/conformance/scene.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { startsRelease } from "../support/live_releases.ts";
@@ -26,22 +28,39 @@ Deno.test("cancelAfter beside 0.9.0", {
   });
   const old = rig.nodes[0] as RigNode;
 
-  await test.step("a worker that uses it at the older node learns the version", async () => {
-    const once = { retry: { attempts: 1 } };
-    const handlers = [
-      defineJob({ name: "calls", ...once, run: (ctx) => ctx.call("echo", 1, { sla }) }),
-      defineJob({ name: "submits", ...once, run: (ctx) => ctx.submit("echo", 1, { sla }) }),
-    ];
+  await test.step("a job that submits with it at the older node fails, and names the version", async () => {
+    const handlers = [defineJob({ name: "submits", run: (ctx) => ctx.submit("echo", 1, { sla }) })];
     const worker = createWorker({ url: old.process.url, handlers });
     await using _ = { [Symbol.asyncDispose]: () => worker.stop() };
-    const errors = new Map<string, string>();
-    worker.on("failed", ({ ctx, error }) => void errors.set(ctx.name, error.message));
     await worker.start();
-    for (const { name } of handlers) {
-      await old.client.submit({ name });
-      assert.match(await eventually(() => errors.get(name), { what: "the failure" }), NEEDS);
-    }
+    const { id } = await old.client.submit({ name: "submits", retry: { attempts: 1 } });
+    assert.match(`${(await old.client.finish(id)).error?.message}`, NEEDS);
   });
+
+  await using scenes = new AsyncDisposableStack();
+  const parents: { readonly scene: Scene; readonly ids: readonly string[] }[] = [];
+  for (const language of LANGUAGES) {
+    await test.step(`a parent in ${language.name} waits for the upgrade, and says so`, async () => {
+      const command = await commandOf(language);
+      const stage = { nodes: [old.process.url], settings: language.settings, command };
+      const scene = scenes.use(new Scene(stage, language.name));
+      const worker = await scene.worker();
+      const child = { op: "wait", name: "nobody", queue: scene.queue, cancelAfterMs: 50 };
+      const ids = [
+        await scene.script([{ ...child, kind: "call", payload: 1 }]),
+        await scene.script([{ ...child, kind: "each", items: [1] }]),
+      ];
+      for (const id of ids) {
+        await eventually(
+          async () => (await scene.log(id)).find((line) => /cancel_?after.*0\.10\.0/i.test(line)),
+          { what: `the log of ${id}` },
+        );
+        await old.client.reach(id, "scheduled");
+      }
+      await worker[Symbol.asyncDispose]();
+      parents.push({ scene, ids });
+    });
+  }
 
   const newer = await rig.add("new", { args: ["--handlers", folder.path("handlers")] });
   await rig.untilBalanced();
@@ -86,6 +105,14 @@ Deno.test("cancelAfter beside 0.9.0", {
     const client = createClient({ url: newer.process.url });
     const late = await client.submit("nobody", null, { sla: { cancelAfter: "100ms" } });
     assert.equal((await late.ended()).error?.name, "JobDeadlineExceeded");
+    for (const { scene, ids } of parents) {
+      await scene.worker({ url: newer.process.url });
+      for (const id of ids) {
+        // Saves the wait for its next look.
+        await newer.client.send(`/job/${id}/run`);
+        assert.match(JSON.stringify(await newer.client.finish(id)), /JobDeadlineExceeded/);
+      }
+    }
     await eventually(async () => {
       const schedule = await client.schedules.get("limited").catch(() => undefined);
       return schedule?.job?.sla.cancelAfter;

@@ -156,6 +156,8 @@ def start_wait(ctx: AnyContext, action: Action) -> Any:
         return getattr(ctx, f"start_{name}" if isinstance(ctx, orrery.Context) else name)
 
     options = options_of(action) | ({"name": action["as"]} if "as" in action else {})
+    if "cancelAfterMs" in action:
+        options["sla"] = {"cancel_after": timedelta(milliseconds=action["cancelAfterMs"])}
     match action["kind"]:
         case "signal":
             if "timeoutMs" in action:

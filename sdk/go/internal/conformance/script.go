@@ -43,6 +43,7 @@ type action struct {
 	Items            []json.RawMessage
 	Concurrency      int
 	MaxFailures      int
+	CancelAfterMs    milliseconds
 	Of               []action
 }
 

@@ -16,6 +16,9 @@ type begun struct {
 
 func start(ctx context.Context, a action) begun {
 	job := orrery.SubmitOptions{Queue: a.Queue}
+	if a.CancelAfterMs != 0 {
+		job.SLA = &orrery.SLA{CancelAfter: a.CancelAfterMs.duration()}
+	}
 	switch a.Kind {
 	case "signal":
 		future := orrery.StartWaitFor[any](ctx, a.Signal, &orrery.WaitOptions{Name: a.As, Key: a.key(), Timeout: a.TimeoutMs.duration()})

@@ -69,6 +69,7 @@ interface Action extends Submission {
   readonly items: readonly unknown[];
   readonly concurrency?: number;
   readonly maxFailures?: number;
+  readonly cancelAfterMs?: number;
   readonly of: readonly Action[];
   readonly undo?: { readonly name: string; readonly queue: string; readonly payload: unknown };
 }
@@ -147,7 +148,8 @@ function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unk
 function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
   const { as, queue, timeoutMs, untilMs, detached = false, concurrency = 100 } = action;
   const named = { ...(as !== undefined && { name: as }), ...(action.key && { key: action.key }) };
-  const child = { ...named, ...(queue !== undefined && { queue }) };
+  const sla = action.cancelAfterMs !== undefined && { cancelAfter: action.cancelAfterMs };
+  const child = { ...named, ...(queue !== undefined && { queue }), ...(sla && { sla }) };
   const limit = action.maxFailures !== undefined && { maxFailures: action.maxFailures };
   switch (action.kind) {
     case "signal":

@@ -28,7 +28,7 @@ R = TypeVar("R")
 
 _LINE_MAX = 4_096
 _STATUS_CHARS_MAX = 1_024
-_MAX_FAILURES_REVISION = 7
+_CHILD_LIMITS_REVISION = 7
 
 
 class HandlerSubmitOptions(JobOptions, total=False):
@@ -46,6 +46,14 @@ class Parent:
     # It is no field, so that a `Parent` is still written to JSON with three members.
     omitted = False
     """`result` and `error` are left out, because those of all parents are too large together."""
+
+
+def _limit_of_children(terms: Mapping[str, Any]) -> str | None:
+    """The option of a call or a fan-out that nodes before 0.10.0 don't know, if it has one."""
+    if "maxFailures" in terms:
+        return "max_failures"
+    sla = parse(terms.get("request", "{}")).get("sla")
+    return "cancel_after" if isinstance(sla, dict) and "cancelAfter" in sla else None
 
 
 def _parent_of(told: Mapping[str, Any]) -> Parent:
@@ -250,9 +258,9 @@ class BaseContext:
                 raise attempt.refuse_wait(f"{title}: {call.refusal}")
             if wait.is_new and "undo" in call.terms and not attempt.has_revision_3:
                 attempt.postpone_until_upgrade(f'the undo of the call "{call.name}"', "0.5.0")
-            lacks_max_failures = attempt.revision < _MAX_FAILURES_REVISION and not attempt.is_trial
-            if wait.is_new and "maxFailures" in call.terms and lacks_max_failures:
-                attempt.postpone_until_upgrade("max_failures", "0.10.0")
+            lacks_limits = attempt.revision < _CHILD_LIMITS_REVISION and not attempt.is_trial
+            if wait.is_new and lacks_limits and (option := _limit_of_children(call.terms)):
+                attempt.postpone_until_upgrade(option, "0.10.0")
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
             elif wait.is_new and attempt.is_before("emptyBelow"):
