@@ -42,6 +42,9 @@ const INDEX =
   `export default { name: "index", isolation: "inline", collect: { wait: "1h", size: 5 },
   run: (_ctx, items) => items };`;
 
+const LATE = `export default { name: "late", isolation: "inline", sla: { cancelAfter: "200ms" },
+  run: (ctx) => ctx.waitFor("never") };`;
+
 const MESSAGES = 10_000;
 /** The jobs that a node runs at once: so many may be published twice by one fault. */
 const SLOTS = 100;
@@ -71,6 +74,22 @@ export const NODE_STEPS: Steps = {
       "error connections.bad",
     ]);
     assert.match(`${findings[2]?.message} ${findings[3]?.message}`, /nowhere.*\/missing/s);
+  },
+
+  "a message's job has the deadline that its handler declares": async (server) => {
+    const { source, address } = await server.create("late");
+    await using workspace = await Workspace.create({
+      config: {
+        connections: { main: server.connection },
+        sources: { late: { connection: "main", ...source, job: { name: "late", queue: "in" } } },
+      },
+    });
+    await workspace.writeHandler("late", LATE);
+    const { client } = await workspace.serve({ env: server.env });
+    await publishAll(server, [messageOf(address(), { id: "late", body: "1" })]);
+    await untilCount(client, { queue: "in", state: "cancelled", count: 1 });
+    const errors = (await client.list("queue=in")).map(({ error }) => error?.name);
+    assert.deepEqual(errors, ["JobDeadlineExceeded"]);
   },
 
   "a job becomes a message, and the message a job": async (server) => {
