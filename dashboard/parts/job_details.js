@@ -57,7 +57,7 @@ export function details(job, start) {
     ["Start by", when(startBy)],
     ["Finish by", when(finishBy)],
     ["Succeed by", when(succeedBy)],
-    ["Cancelled unless ended by", when(job.sla.cancelAt ?? null)],
+    ["Cancel after", when(job.sla.cancelAt ?? null)],
     ["Deadlines missed", breached.join(", ")],
     // What was told last before a job completed is rarely 100 %.
     [
