@@ -36,7 +36,7 @@ Deno.test("a deadline passes in a restored backup and in a copied store", async 
   const [backup, restored, copied] = ["backup", "restored", "copied"]
     .map((name) => workspace.path(`${name}.db`)) as [string, string, string];
   // On a slow machine the deadline may pass before the backup. Then a longer one is tried.
-  let cancelAt: string | null | undefined;
+  let cancelAt: string | undefined;
   const node = await workspace.start();
   for (let cancelAfter = 3_000; cancelAt === undefined; cancelAfter *= 2) {
     const job = await createClient({ url: node.url })
@@ -44,7 +44,7 @@ Deno.test("a deadline passes in a restored backup and in a copied store", async 
     const { code, err } = await runCli("backup", backup, "--url", node.url);
     assert.equal(code, 0, err);
     const { state, sla } = await job.get();
-    if (state === "pending") cancelAt = sla.cancelAt;
+    if (state === "pending") cancelAt = sla!.cancelAt!;
     else await Promise.all([job.purge(), Deno.remove(backup)]);
   }
   await node.end();
@@ -57,7 +57,7 @@ Deno.test("a deadline passes in a restored backup and in a copied store", async 
   for (const path of [restored, copied]) {
     const other = await workspace.start({ store: `sqlite:${path}` });
     const { error, sla, finishedAt } = await createClient({ url: other.url }).job("a").ended();
-    assert.deepEqual([error?.name, sla.cancelAt], ["JobDeadlineExceeded", cancelAt]);
+    assert.deepEqual([error?.name, sla?.cancelAt], ["JobDeadlineExceeded", cancelAt]);
     assert.ok(finishedAt! > cancelAt!);
     await other.end();
   }
