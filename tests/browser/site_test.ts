@@ -22,7 +22,7 @@ const QUESTIONS: Readonly<Record<string, string>> = {
   "stalled job": "job-states",
   "graceful shutdown": "workers",
   "concurrencyKey": "queues",
-  "dead letter queue": "failures",
+  "dead letter queue": "questions",
   "prevent duplicate jobs": "unique-jobs",
   "priorities": "queues",
   "worker pull or push": "questions",
@@ -32,7 +32,7 @@ const QUESTIONS: Readonly<Record<string, string>> = {
   "delayed job process offline": "questions",
   "micro services results": "questions",
   "web hook when job is done": "webhooks",
-  "run jobs on heroku": "containers",
+  "run jobs on heroku": "questions",
   "kuberne": "kubernetes",
   "promethues": "metrics",
 };

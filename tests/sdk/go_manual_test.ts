@@ -29,6 +29,16 @@ Deno.test("in the workflows of the Go manual, a failing step repeats no other", 
   const recipe = new ManualExamples("go/retries.md").block("var newsletter");
   await Deno.writeTextFile(`${cwd}/rate_limit_test.go`, recipe, { append: true });
 
+  const basics = `${cwd}/basics_test.go`;
+  await Deno.writeTextFile(
+    basics,
+    (await Deno.readTextFile(basics))
+      .replace(
+        /\/\/ (go\/\S+\.md): (.*)/g,
+        (_, page, part) => new ManualExamples(page).block(part),
+      ),
+  );
+
   await run(["go", "mod", "edit", `-replace=orrery=${GO}`], { cwd });
   await run(["go", "test", "-count=1"], { cwd, env: { ORRERY_TEST_URL: node.url } });
 });

@@ -174,3 +174,34 @@ Deno.test("the minimal worker of docs/worker-protocol.md works", needs("node"), 
   const withoutPayload = await client.submit({ name: "greet", retry: { attempts: 1 } });
   assert.equal((await client.finish(withoutPayload.id)).error?.name, "TypeError");
 });
+
+/** Runs the handlers on the test node. The upload of the second page fails once. */
+const RESUMED = `
+from orrery.testing import TestNode
+uploads = []
+def upload(page):
+    uploads.append(page)
+    if uploads == [0, 1]:
+        raise ConnectionError
+with TestNode(defaults="0.10") as node:
+    node.client.submit(export, 3).result()
+    node.client.submit(close_order, "c-17").result()
+    node.advance("59m")
+    early = node.submitted(send_invoice)[0].state
+    node.advance("2m")
+    print(uploads, early, [job.state for job in node.submitted(send_invoice)])
+`;
+
+Deno.test(
+  "Python's export resumes at its checkpoint, and its follow-up job runs an hour later",
+  needs("python"),
+  async () => {
+    const page = new ManualExamples("python/client-and-worker.md");
+    const handlers = ["def send_invoice", "def export", "def close_order"]
+      .map((part) => page.block(part)).join("");
+    assert.equal(
+      await run(["python3", "-c", handlers + RESUMED], { env: { PYTHONPATH: `${PYTHON}/src` } }),
+      "[0, 1, 1, 2] scheduled ['completed']\n",
+    );
+  },
+);
