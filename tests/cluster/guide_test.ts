@@ -13,8 +13,9 @@ Deno.test("the application of cluster.md runs a job on two nodes", {
 }, async () => {
   await using redis = await RedisProcess.start();
   await using workspace = await Workspace.create();
-  const first = await workspace.start({ store: redis.url });
-  const second = await workspace.start({ store: redis.url });
+  const options = { store: redis.url, args: ["--defaults", "0.10"] };
+  const first = await workspace.start(options);
+  const second = await workspace.start(options);
   const code = new ManualExamples("cluster.md", first.url).block("createWorker")
     .replace("http://127.0.0.1:8081", second.url);
   const printed: unknown[] = [];
