@@ -38,6 +38,7 @@ Deno.test("a source must fit its connection", () => {
     [{ ...topic, topic: undefined }, "topic"],
     [{ ...topic, job: undefined }, "job"],
     [{ ...topic, job: { ...JOB, queue: "mail" } }, "job.queue"],
+    [{ ...topic, job: { ...JOB, signal: { name: "add" } } }, "job.signal"],
     [{ ...topic, group: "orrery.first" }, "group"],
     [{ ...queue, startAt: "latest" }, "startAt"],
     [{ ...queue, keyAsConcurrencyKey: true }, "keyAsConcurrencyKey"],

@@ -155,9 +155,30 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         [`'a', options => '{"retries": 3}'`, /retries is not an option/],
         [`'a', options => '{"retry": {"base": "soon"}}'`, /retry.base must be a duration/],
         [`'a', options => '{"debounce": {}}'`, /only supported by POST/],
+        [
+          `'a', options => '{"unique": {"key": "k"}, "signal": {"name": "a"}}'`,
+          /signal is only supported by POST/,
+        ],
         [`'a', queue => 'q', options => '{"queue": "r"}'`, /queue is given twice/],
       ] as const
     ) await assert.rejects(app.submit(args), message, args);
+  },
+
+  async "the node refuses a signal in a row that has passed no check"(scene) {
+    const { app, client } = scene;
+    await app.run("begin");
+    const id = await app.submit(
+      `'payload', queue => 'signals', options => '{"unique": {"key": "s"}}'`,
+    );
+    await app.run(
+      `update orrery.inbox set request = request::jsonb || '{"signal": {"name": "a"}}' where id = $1`,
+      id,
+    );
+    await app.run("commit");
+    await untilInboxIsEmpty(scene);
+    const [refused] = await failedJobs(scene, "signals");
+    assert.match(refused?.error?.message ?? "", /signal is only supported by POST/);
+    await client.send("/jobs/purge", { json: { ids: [refused!.id] } });
   },
 
   async "an idempotency key makes one job, also together with HTTP"(scene) {

@@ -1,4 +1,4 @@
--- Lets jobs from SQL have `sla.cancelAfter`. It locks no table.
+-- Lets jobs from SQL have `sla.cancelAfter`, and refuses `signal` by name. It locks no table.
 
 -- The function of collect.sql keeps the other options.
 alter function submit_check rename to submit_check_uncancelled;
@@ -6,7 +6,9 @@ alter function submit_check rename to submit_check_uncancelled;
 create function submit_check(path text, value jsonb) returns void
 language plpgsql set search_path from current as $$
 begin
-  if path <> 'sla.cancelAfter' then
+  if path = 'signal' then
+    perform submit_refuse(path, 'is only supported by POST /job');
+  elsif path <> 'sla.cancelAfter' then
     perform submit_check_uncancelled(path, value);
   elsif not submit_is_whole(value, 1, 315619200000) and not submit_matches(
     value,
