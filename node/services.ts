@@ -87,6 +87,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       clock,
       workers: options.workers,
       versions: options.versions,
+      log: options.log,
       isMissing,
     }),
     replays: new ReplayService(system, options.submissions.check, options.config),

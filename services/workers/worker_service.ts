@@ -38,8 +38,10 @@ import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { Log } from "../../runtime/telemetry/log.ts";
 import { Refused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
+import { announceKeptSignals } from "./kept_signals.ts";
 import { ReportRouter } from "./report_router.ts";
 import { TimedPoll } from "./timed_poll.ts";
 
@@ -126,6 +128,7 @@ export interface WorkerServiceDeps {
   readonly system: Pick<ActorSystem, "readAll" | "journal" | "labelCounts">;
   readonly workers: RemoteWorkers;
   readonly versions: VersionGate;
+  readonly log?: Log | undefined;
   /** Tells whether nobody runs jobs of this name in this queue. */
   readonly isMissing: (name: string, queue: string) => boolean;
 }
@@ -254,7 +257,10 @@ export class WorkerService {
 
   #apply({ worker, reports, heartbeat }: WorkRequest): Promise<Applied> {
     const sender = senderOf(worker);
-    const reported = this.#router.report(sender, reports);
+    // First, because a job may be deleted as soon as it has completed.
+    const announced = announceKeptSignals(this.#deps, worker, reports);
+    const reported = announced?.then(() => this.#router.report(sender, reports)) ??
+      this.#router.report(sender, reports);
     if (heartbeat === undefined) return reported.then((verdicts) => ({ verdicts }));
     return Promise.all([reported, this.#router.heartbeat(sender, heartbeat)])
       .then(([verdicts, stop]) => ({ verdicts, stop }));
