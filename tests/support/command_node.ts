@@ -5,16 +5,15 @@
 import { execute } from "../../cli/execute.ts";
 import { fakeWorld, type WorldParts } from "../../cli/testing/fake_world.ts";
 import type { JobDefinition } from "../../mod.ts";
-import { makeWorld } from "../../node/test_node/test_node.ts";
+import { makeWorld, type TestParts } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
-import type { Log } from "../../runtime/telemetry/log.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import type { Run } from "./workflow_node.ts";
 
 export function commandNode(
   runs: Record<string, Run>,
   config: Record<string, unknown> = {},
-  parts: { log?: Log } = {},
+  parts: Partial<Pick<TestParts, "log" | "store" | "startMs">> = {},
 ) {
   const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> => ({ name, run }));
   const world = makeWorld({
@@ -30,6 +29,7 @@ export function commandNode(
     world,
     client,
     send,
+    nowMs: () => time.nowMs,
     /** Also deletes what has expired by then, as a real node does at once. */
     async pass(span: string) {
       await time.pass(span);

@@ -5,37 +5,7 @@ import type { HandlerContext } from "../../mod.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { lossesOf } from "../../services/import/exported.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
-import { commandNode } from "../support/command_node.ts";
-
-type Json = Record<string, unknown>;
-
-/** The fields of the answers that these tests read. `how` is the header `Deduplicated`. */
-interface Answer extends Json {
-  readonly code: number;
-  readonly text: string;
-  readonly how: string | null;
-  readonly id: string;
-  readonly detail: string;
-  readonly warnings: string[];
-  readonly waiting: { reason: string };
-  readonly firstStartedAt: string;
-  readonly finishedAt: string;
-  readonly signals: Json & { unread: number; successor: string };
-  readonly jobs: [{ id: string }];
-  readonly outcomes: [{ id: string; status: number }];
-  readonly errors?: { status: number }[];
-}
-
-/** Takes signals until a minute passes without one, and then needs ten seconds to end. */
-async function takeAll(ctx: HandlerContext): Promise<unknown[]> {
-  const got = [];
-  await ctx.step("open", () => null);
-  for (let body; (body = await ctx.waitFor("add", { timeout: "1m" })) !== undefined;) {
-    got.push(body);
-  }
-  await ctx.sleep("10s");
-  return got;
-}
+import { type Json, request, signalShop, takeAll } from "../support/signal_shop.ts";
 
 const RUNS = {
   cart: takeAll,
@@ -60,50 +30,7 @@ const RUNS = {
   },
 };
 
-function shop(config: Json = {}) {
-  const logged: Json[] = [];
-  const node = commandNode(RUNS, config, {
-    log(level, message, fields) {
-      assert.notEqual(level, "error", message);
-      logged.push({ ...fields });
-    },
-  });
-  async function ask(line: string, body?: object | string, headers: Json = {}): Promise<Answer> {
-    const [method, path] = line.split(" ") as [string, string];
-    const answer = await node.send(`http://localhost${path}`, {
-      method,
-      headers: { "content-type": "application/json", ...headers },
-      body: typeof body === "object" ? JSON.stringify(body) : body ?? null,
-    });
-    const text = await answer.text();
-    return {
-      ...JSON.parse(text),
-      text,
-      code: answer.status,
-      how: answer.headers.get("deduplicated"),
-    };
-  }
-  const add = (body: unknown, options: Json = {}, headers: Json = {}) =>
-    ask("POST /job", request(body, options), headers);
-  return {
-    ...node,
-    logged,
-    ask,
-    add,
-    job: (id: string) => ask(`GET /job/${id}`),
-    /** A job that has read 1, and to which 2 and 3 come during its last ten seconds. */
-    async ending(options: Json = {}): Promise<string> {
-      const { id } = await add(1, options);
-      await node.pass("65s");
-      for (const body of [2, 3]) assert.equal((await add(body, options)).id, id);
-      return id;
-    },
-  };
-}
-
-function request(body: unknown, options: Json = {}): Json {
-  return { name: "cart", unique: { key: "k" }, signal: { name: "add", body }, ...options };
-}
+const shop = (config: Json = {}) => signalShop(RUNS, config);
 
 Deno.test("the first signal creates the key's job, and later ones reach it", async () => {
   const { add, pass, job } = shop();
@@ -221,7 +148,15 @@ for (const retry of [{}, { fromStart: true }]) {
     const { state, signals } = await job(id);
     assert.deepEqual([state, signals.unread, signals.interrupted], ["failed", 2, "add"]);
     assert.match((await log(id)).join(), /handling the signal "add", and with 2 unread signals/);
-    await ask(`POST /job/${id}/retry`, { ...retry, payload: { isMended: true } });
+    assert.match((await log(id)).join(), /With fromStart, it doesn't get that "add" again/);
+    const { warnings = [] } = await ask(`POST /job/${id}/retry`, {
+      ...retry,
+      payload: { isMended: true },
+    });
+    assert.equal(
+      /may not have handled the signal "add"/.test(warnings.join()),
+      "fromStart" in retry,
+    );
     assert.equal((await add(4, options)).id, id);
     await pass("2m");
     assert.deepEqual((await job(id)).result, "fromStart" in retry ? [2, 3, 4] : [1, 2, 3, 4]);
@@ -265,6 +200,17 @@ Deno.test("so does one that its deadline cancels, and a successor's deadline is 
   const id = await ending({ sla: { cancelAfter: "80s" } });
   await pass("3m");
   assert.deepEqual((await job((await job(id)).signals.successor)).result, [2, 3]);
+});
+
+Deno.test("neither signals nor continuing as new put off a job's deadline", async () => {
+  const { add, pass, job } = shop();
+  const options = { name: "twice", payload: {}, sla: { cancelAfter: "100s" } };
+  const { id } = await add(1, options);
+  await pass("90s");
+  await add(2, options);
+  await pass("11s");
+  assert.equal((await job(id)).state, "cancelled");
+  assert.notEqual((await add(3, options)).id, id);
 });
 
 Deno.test("until its successor exists, a job keeps its key and its signals", async () => {
@@ -351,6 +297,43 @@ for (const route of ["/jobs", "/jobs/batch"]) {
     );
   });
 }
+
+Deno.test("a mailbox that is full of other signals doesn't refuse the one that its job waits for", async () => {
+  const { add, ask, pass, job } = shop();
+  const other = request(0, { signal: { name: "other" } });
+  const { jobs: [{ id }] } = await ask("POST /jobs", Array(1_000).fill(other));
+  await pass("1s");
+  assert.equal((await add(1)).code, 202);
+  await pass("1s");
+  assert.equal((await ask("POST /job", other)).code, 429);
+  await pass("2m");
+  assert.deepEqual((await job(id)).result, [1]);
+});
+
+Deno.test("a fan-out that stops early leaves the later signals to its job", async () => {
+  for (const isCaught of [true, false]) {
+    const { add, pass, job } = signalShop({
+      item: () => Promise.reject(Object.assign(new Error("no"), { retryable: false })),
+      async cart(ctx) {
+        const body = await ctx.waitFor("add");
+        const { failed, skipped } = await ctx.callEach("item", [1, 2, 3], {
+          concurrency: 1,
+          maxFailures: 1,
+        });
+        assert.ok(isCaught);
+        return [body, failed, skipped];
+      },
+    });
+    const options = { delay: "1s", retry: { attempts: 1 } };
+    const { id } = await add(1, options);
+    await add(2, options);
+    await pass("1m");
+    const { result, signals } = await job(id);
+    if (isCaught) {
+      assert.deepEqual([result, (await job(signals.successor)).result], [[1, 1, 2], [2, 1, 2]]);
+    } else assert.deepEqual([signals.unread, signals.interrupted], [1, "add"]);
+  }
+});
 
 Deno.test("a signal needs room in the store, and a successor doesn't", async () => {
   const { ending, pass, world: { store } } = shop();

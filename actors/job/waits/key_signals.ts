@@ -57,17 +57,18 @@ export function receiveKeySignals(
   let taken = 0;
   for (const { name, body, strict } of signals) {
     const signal: Signal = { name, body, atMs: nowMs, byKey: true, ...(strict && { strict }) };
-    if (fillOf([...mailbox, signal]) > 1) break;
+    // The first needs no room if a wait takes it at once.
+    if (taken > 0 && fillOf([...mailbox, signal]) > 1) break;
     mailbox.push(signal);
     taken++;
   }
-  if (taken === 0) {
-    const why = whyFull(mailbox);
+  change.set({ mailbox });
+  if (change.isSuspended) change.settle(true);
+  if (fillOf(change.waits.mailbox) > 1) {
+    const why = whyFull(mailbox.slice(0, -taken));
     return unchanged(job, { kind: "refused", state: job.state, why, reason: "mailbox-full" });
   }
-  change.set({ mailbox });
   change.inserts.push(...signals.slice(0, taken).flatMap(({ receipt }) => receipt ?? []));
-  if (change.isSuspended) change.settle(true);
   const step = change.step({ kind: "done", taken });
   const keySignals = {
     ...job.keySignals,
@@ -161,5 +162,7 @@ export function whatIsLeft(job: JobState): string | undefined {
   ];
   return `the job ${job.state === "failed" ? "has failed" : "was cancelled"} ${
     parts.filter(Boolean).join(", and ")
-  }. No new job gets its signals. Its timeline lists them, and a retry lets this job go on with them`;
+  }. No new job gets its signals. Its timeline lists them, and a retry lets this job go on with them${
+    interrupted === undefined ? "" : `. With fromStart, it doesn't get that "${interrupted}" again`
+  }`;
 }

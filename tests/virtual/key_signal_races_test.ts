@@ -1,0 +1,170 @@
+/** The moments at which a signal for a key could be lost, repeated or overtaken, without any fault of a node. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { protocolNode } from "../support/protocol_node.ts";
+import { type Json, request, signalShop } from "../support/signal_shop.ts";
+
+type Note = (body: unknown) => Promise<void>;
+
+/** A shop whose cart notes in steps what it gets. */
+function shopOf(run: (ctx: HandlerContext, note: Note) => Promise<unknown>) {
+  const got: unknown[] = [];
+  const cart = (ctx: HandlerContext) =>
+    run(ctx, (body) => ctx.step("note", () => void got.push(body)));
+  return { got, ...signalShop({ cart }) };
+}
+
+const takeOne = async (ctx: HandlerContext, note: Note) => await note(await ctx.waitFor("add"));
+const numbers = (length: number) => Array.from({ length }, (_, at) => at);
+
+Deno.test("a repetition adds nothing after its job has completed or was cancelled", async () => {
+  const { got, add, ask, pass, count } = shopOf(takeOne);
+  const send = (body: number, options: Json) =>
+    add(body, options, { "idempotency-key": `${body}` });
+  const first = await send(1, {});
+  await pass("1m");
+  const second = await send(2, { delay: "1h" });
+  await ask(`DELETE /job/${second.id}`);
+  const again = [await send(1, {}), await send(2, { delay: "1h" })];
+  await pass("2h");
+  assert.deepEqual(again.map(({ code, id }) => [code, id]), [[200, first.id], [200, second.id]]);
+  assert.deepEqual([got, await count()], [[1], 2]);
+});
+
+for (const gap of ["0ms", "7ms", "10ms"]) {
+  Deno.test(`a job that continues after each signal gets all that come ${gap} apart`, async () => {
+    const { got, add, pass, count } = shopOf(async (ctx, note) => {
+      await takeOne(ctx, note);
+      await ctx.sleep(10);
+      return ctx.continueAsNew(null);
+    });
+    for (const body of numbers(60)) await add(body).then(() => pass(gap));
+    await pass("5m");
+    assert.deepEqual([got, await count()], [numbers(60), 1]);
+  });
+}
+
+Deno.test("senders that race with runs and with jobs keep their own orders", async () => {
+  const { got, add, pass } = shopOf(async (ctx, note) => {
+    const body = await ctx.waitFor<[string, number]>("add");
+    await note(body);
+    return body[1] % 3 === 0 ? undefined : ctx.continueAsNew(null);
+  });
+  await Promise.all([..."abc"].map(async (sender) => {
+    for (const number of numbers(20)) assert.equal((await add([sender, number])).code, 202);
+  }));
+  await pass("5m");
+  for (const sender of "abc") {
+    const own = (got as [string, number][]).filter(([name]) => name === sender);
+    assert.deepEqual(own.map(([, number]) => number), numbers(20));
+  }
+});
+
+Deno.test("a retry gets the first signal again, and later ones don't shorten its backoff", async () => {
+  const { got, add, pass } = shopOf(async (ctx, note) => {
+    const body = await ctx.waitFor("add");
+    await ctx.step("check", () => assert.ok(body !== 1 || ctx.attempt > 1));
+    await note(body);
+  });
+  await add(1, { retry: { attempts: 2, backoff: "fixed", base: "1h", jitter: 0 } });
+  await pass("1m");
+  await add(2);
+  await pass("50m");
+  assert.deepEqual(got, []);
+  await pass("20m");
+  assert.deepEqual(got, [1, 2]);
+});
+
+Deno.test("a signal without a delay doesn't start a delayed job early", async () => {
+  const { got, add, pass } = shopOf(takeOne);
+  await add(1, { delay: "1h" });
+  await add(2);
+  await pass("59m");
+  assert.deepEqual(got, []);
+  await pass("2m");
+  assert.deepEqual(got, [1, 2]);
+});
+
+const WAITS: Record<string, (ctx: HandlerContext) => Promise<unknown>> = {
+  "timed out": (ctx) => ctx.waitFor("add", { timeout: "5s" }),
+  "lost a race": (ctx) => Promise.race([ctx.waitFor("add"), ctx.sleep("5s")]),
+  "lost a race inside a function": (ctx) =>
+    Promise.race([(async () => await ctx.waitFor("add"))(), ctx.sleep("5s")]),
+};
+for (const [how, wait] of Object.entries(WAITS)) {
+  Deno.test(`waits that have ${how} keep no signal, whenever it comes`, async () => {
+    for (const first of ["1s", "16s", "21s", "27s"]) {
+      const { got, add, pass } = shopOf(async (ctx, note) => {
+        for (let round = 0; round < 5; round++) {
+          const body = await wait(ctx);
+          if (body !== undefined) await note(body);
+        }
+        await ctx.sleep("10s");
+      });
+      await add(0);
+      await pass(first);
+      for (const body of [1, 2, 3]) await add(body).then(() => pass("2s"));
+      await pass("5m");
+      assert.deepEqual(got, numbers(4), first);
+    }
+  });
+}
+
+for (const continues of [true, false]) {
+  Deno.test(`the loser of two signals goes to the next ${continues ? "run" : "job"}`, async () => {
+    const { got, ask, pass } = shopOf(async (ctx, note) => {
+      await note(await Promise.race([ctx.waitFor("add"), ctx.waitFor("remove")]));
+      await ctx.sleep("20s");
+      return continues ? ctx.continueAsNew(null) : undefined;
+    });
+    const names = ["remove", "add", "add", "remove", "add"];
+    await ask("POST /jobs", names.map((name, body) => request(body, { signal: { name, body } })));
+    await pass("5m");
+    assert.deepEqual(got, numbers(5));
+  });
+}
+
+Deno.test("two first signals make one job, and the one that is too early waits for its turn", async () => {
+  const { got, add, pass, count } = shopOf(async (ctx, note) => {
+    for (const name of ["booked", "paid"]) await note(await ctx.waitFor(name));
+  });
+  const names = ["paid", "booked"];
+  const answers = await Promise.all(names.map((name) => add(0, { signal: { name, body: name } })));
+  await pass("1m");
+  assert.deepEqual(answers.map(({ how }) => how).sort(), [null, "signalled"]);
+  assert.deepEqual([got, await count()], [["booked", "paid"], 1]);
+});
+
+Deno.test("the node's log names a job whose older worker returns a signal without its mark", async () => {
+  for (
+    const [version, byKey, lines] of [["0.9.0", true, 1], ["0.10.0", true, 0], [
+      "0.9.0",
+      false,
+      0,
+    ]] as const
+  ) {
+    const told: unknown[] = [];
+    const node = await protocolNode({}, [], {
+      log: (_, __, fields) =>
+        void (fields?.event === "job.signals-unread" && told.push(fields["job"])),
+    });
+    const { id } = await node.submit(byKey ? request(1, { name: "greet" }) : {});
+    if (!byKey) await node.ask(`POST /job/${id}/signal/add`, 1);
+    const worker = node.workerOf("w", { sdk: `orrery-js/${version}` });
+    const begin = [{ kind: "signal", name: "add", signal: "add", turn: 1 }];
+    const [attempt] = await worker.poll();
+    const verdicts = await worker.report(attempt!, {
+      kind: "wait",
+      known: 0,
+      begin,
+      awaited: ["signal:1:add"],
+    });
+    assert.equal(verdicts[0]?.verdict, "ok", verdicts[0]?.message);
+    await worker.report(attempt!, {
+      kind: "continued",
+      payload: "null",
+      unread: [{ name: "add", body: "1" }],
+    });
+    assert.deepEqual(told, Array(lines).fill(id));
+  }
+});
