@@ -13,7 +13,7 @@ import type { Run } from "./workflow_node.ts";
 export function commandNode(
   runs: Record<string, Run>,
   config: Record<string, unknown> = {},
-  parts: Partial<Pick<TestParts, "log" | "store" | "startMs">> = {},
+  parts: Partial<Pick<TestParts, "log" | "store" | "startMs" | "strict">> = {},
 ) {
   const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> => ({ name, run }));
   const world = makeWorld({

@@ -4,14 +4,14 @@ import type { HandlerContext } from "../../mod.ts";
 import { protocolNode } from "../support/protocol_node.ts";
 import { type Json, request, signalShop } from "../support/signal_shop.ts";
 
-type Note = (body: unknown) => Promise<void>;
+type Note = (body: unknown) => Promise<unknown>;
 
 /** A shop whose cart notes in steps what it gets. */
-function shopOf(run: (ctx: HandlerContext, note: Note) => Promise<unknown>) {
+function shopOf(run: (ctx: HandlerContext, note: Note) => Promise<unknown>, strict = false) {
   const got: unknown[] = [];
   const cart = (ctx: HandlerContext) =>
     run(ctx, (body) => ctx.step("note", () => void got.push(body)));
-  return { got, ...signalShop({ cart }) };
+  return { got, ...signalShop({ cart }, {}, { strict }) };
 }
 
 const takeOne = async (ctx: HandlerContext, note: Note) => await note(await ctx.waitFor("add"));
@@ -109,6 +109,50 @@ for (const [how, wait] of Object.entries(WAITS)) {
     }
   });
 }
+
+for (const strict of [true, false]) {
+  Deno.test(`signals that nobody awaited go to the successor in their order, with strict: ${strict}`, async () => {
+    const { got, ask, pass } = shopOf(async (ctx, note) => {
+      await takeOne(ctx, note);
+      const ahead = ["a", "b"].map((name) => ctx.waitFor("add", { name }));
+      await ctx.sleep("10s");
+      return ahead.length;
+    }, strict);
+    await ask("POST /jobs", numbers(5).map((body) => request(body)));
+    await pass("5m");
+    assert.deepEqual(got, numbers(5));
+  });
+}
+
+for (const continues of [true, false]) {
+  Deno.test(`a job that ${continues ? "continues" : "completes"} says that a signal which nobody awaited may be overtaken`, async () => {
+    const { got, ask, pass, log } = shopOf(async (ctx, note) => {
+      if (got.length > 0) return await takeOne(ctx, note);
+      void ctx.waitFor("add", { name: "forgotten" });
+      await ctx.sleep("1s");
+      await takeOne(ctx, note);
+      return continues ? ctx.continueAsNew(null) : undefined;
+    });
+    const { jobs: [{ id }] } = await ask("POST /jobs", numbers(2).map((body) => request(body)));
+    await pass("5m");
+    assert.deepEqual(got, [1, 0]);
+    assert.match((await log(id)).join(), /never awaited: "add" \(1\).*out of order/);
+  });
+}
+
+Deno.test("a signal that wakes a job which then is cancelled is named before and at a new start", async () => {
+  const { add, ask, pass, job } = shopOf(async (ctx, note) => {
+    for (;;) await takeOne(ctx, note);
+  });
+  const { id } = await add(1);
+  await pass("1m");
+  await ask("PUT /queue/default", { paused: true });
+  await add(2);
+  await ask(`DELETE /job/${id}`);
+  assert.equal((await job(id)).signals["interrupted"], "add");
+  const { warnings } = await ask(`POST /job/${id}/retry`, { fromStart: true });
+  assert.match(warnings.join(), /may not have handled the signal "add"/);
+});
 
 for (const continues of [true, false]) {
   Deno.test(`the loser of two signals goes to the next ${continues ? "run" : "job"}`, async () => {
