@@ -103,7 +103,7 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
   },
 
   async "a signal for a key goes to a successor if a wait took it that nobody awaited"(scene) {
-    const actions = [signal("add"), { ...signal("add", { name: "left" }), op: "start" }, sleep(1)];
+    const actions = [signal("add"), { ...signal("add"), op: "start" }, sleep(1)];
     const jobs = [1, 2].map((body) => ({
       name: scene.name("script"),
       queue: scene.queue,
@@ -116,8 +116,8 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await scene.api("POST", `/job/${id}/run`);
     await scene.ends(id);
     const { signals } = await scene.api<{ signals: { successor: string } }>("GET", `/job/${id}`);
-    // The `start` of these programs awaits the wait in the background, so their handlers have got the signal.
-    if (/^(node|python-async)-/.test(scene.queue)) return assert.equal(signals.successor, null);
+    // With asyncio, a wait runs only in a task, which receives the signal.
+    if (scene.queue.startsWith("python-async-")) return assert.equal(signals.successor, null);
     const mailbox = await until(async () => {
       const path = `/job/${signals.successor}/timeline`;
       return await scene.api<{ signals: { body: unknown }[] }>("GET", path).catch(() =>
@@ -125,6 +125,36 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       );
     }, () => "the successor");
     assert.deepEqual(mailbox.signals.map(({ body }) => body), [2]);
+  },
+
+  async "a signal for a key that a wait takes after the handler has gone on is passed on or named"(
+    scene,
+  ) {
+    const left = { ...signal("left"), op: "start" };
+    const send = (name: string) =>
+      scene.api<{ id: string }>("POST", "/job", {
+        name: scene.name("script"),
+        queue: scene.queue,
+        payload: { do: [left, sleep(1), signal("go")] },
+        unique: { key: `late-${scene.queue}` },
+        signal: { name },
+      });
+    const { id } = await send("other");
+    type Job = { waitingFor: { name: string }[] | null; signals: { successor: string | null } };
+    const job = () => scene.api<Job>("GET", `/job/${id}`);
+    await until(
+      async () => !!(await job()).waitingFor?.some(({ name }) => name === "go"),
+      () => "its last wait",
+    );
+    await scene.api("DELETE", `/job/${id}/signal/other`);
+    for (const name of ["left", "go"]) await send(name);
+    await scene.ends(id);
+    const isPassedOn = (await job()).signals.successor !== null;
+    const isNamed = /"left" of the job's unique key went to a wait_for in a task/.test(
+      `${await scene.log(id)}`,
+    );
+    const hasTasks = scene.queue.startsWith("python-async-");
+    assert.deepEqual({ isPassedOn, isNamed }, { isPassedOn: !hasTasks, isNamed: hasTasks });
   },
 
   async "the key of a failed step can come again after a checkpoint has skipped a wait"(scene) {

@@ -315,7 +315,9 @@ async function perform(
     case "wait":
       return await wait(ctx, action);
     case "start":
-      wait(ctx, action);
+      // A `then` would receive the signal.
+      if (action.kind === "signal") void ctx.waitFor(action.signal);
+      else wait(ctx, action);
       break;
     case "all":
       return await Promise.all(action.of.map((one) => wait(ctx, one)));

@@ -710,6 +710,7 @@ class Attempt:
         if self._calls or "steps" in self.data:
             report["submitted"] = self.calls.with_restored(self.steps.history)
         if "waits" in self.data or self._waits is not None:
+            self.waits.lost_signals.note_end()
             unread = self.waits.unread_signals()
             continues = report["kind"] == "continued"
             if returned := [signal for signal in unread if continues or "byKey" in signal]:

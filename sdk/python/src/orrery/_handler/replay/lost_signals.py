@@ -19,6 +19,8 @@ class LostSignals:
         self._unanswered: tuple[Wait, str] | None = None
         """A wait that the handler may have left behind, and the signal that it has just got."""
         self._lost: set[str] = set()
+        self._lost_by_key: dict[str, None] = {}
+        """The names of those that were sent to the job's unique key."""
 
     def note_use(self, wait: Wait | None = None, signal: str | None = None) -> None:
         self._moves += self._has_result
@@ -41,9 +43,20 @@ class LostSignals:
         if self._unanswered is not None:
             (taker, signal), self._unanswered = self._unanswered, None
             self._lost.add(signal)
+            if "byKey" in (taker.outcome or {}):
+                self._lost_by_key[signal] = None
             others = (wait for wait, (its, _) in self._pending.items() if its == signal)
             if taker.key is None and any(one.is_awaited and one.key is None for one in others):
                 self._explain(signal)
+
+    def note_end(self) -> None:
+        """asyncio doesn't tell whether a task's result was read, so these can't be handed back."""
+        for signal in self._lost_by_key:
+            self._attempt.explain_once(
+                f'the signal "{signal}" of the job\'s unique key went to a wait_for in a task. If'
+                " the handler never read that task's result, the signal is lost: no later run or"
+                " job gets it. Cancel the tasks that lose a race"
+            )
 
     def _explain(self, signal: str) -> None:
         self._lost.discard(signal)
