@@ -6,17 +6,6 @@ import type * as api from "../sdk/typescript/client/api_types.ts";
 
 export type * from "../sdk/typescript/client/api_types.ts";
 
-/** What a key with the scope `observe` gets in place of the values. */
-interface Observed {
-  readonly valuesHidden?: true;
-}
-
-/** A job, which may have come without its values. */
-export type Job = api.Job & Observed;
-
-/** A schedule, which may have come without its values. */
-export type Schedule = api.Schedule & Observed;
-
 /** The methods that the API uses. */
 export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 

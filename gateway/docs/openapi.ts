@@ -10,10 +10,15 @@ import type { AccessRequirement } from "../auth/access_requirements.ts";
 import { JSON_TYPES } from "../http/body.ts";
 import type { Route, RouteResponse } from "../http/route.ts";
 import { jobEventSchema } from "../jobs/job_view.ts";
+import { describeView } from "../observe/described_views.ts";
+import { VIEWS } from "../observe/observed_routes.ts";
 import { problemResponseSchema } from "../schemas/responses.ts";
 
 /** A piece of the document. */
 export type Json = Readonly<Record<string, unknown>>;
+
+/** Bodies by their media types. */
+type Content = Readonly<Record<string, { readonly schema: Json }>>;
 
 /** The document. */
 export interface OpenApiDocument extends Json {
@@ -77,17 +82,21 @@ function securityJson(access: AccessRequirement): Json[] {
 /** Every operation may be refused, so each has the problem document as its default answer. */
 function operationJson(
   route: Route,
-  { schemas, problem }: { schemas: SchemaWriter; problem: Json },
+  { schemas, problem }: { schemas: SchemaWriter; problem: Content },
 ): Json {
   const { id, tag, summary, description } = route;
   const body = route.body === undefined
     ? route.rawBody
     : { schema: route.body.shown ?? route.body.schema, types: JSON_TYPES };
-  const answers = Object.entries(route.responses).map(([status, answer]) => [status, {
-    description: answer.description,
+  const answers = Object.entries(route.responses).map(([status, answer]) => {
     // An error that declares no body of its own is a problem document.
-    content: contentOf(answer, schemas) ?? (Number(status) >= 400 ? problem : undefined),
-  }]);
+    const content = contentOf(answer, schemas) ?? (Number(status) >= 400 ? problem : undefined);
+    const view = status === "200" ? VIEWS[id]?.answer : undefined;
+    if (view === undefined) return [status, { description: answer.description, content }];
+    const observed = describeView(view, content!["application/json"]!.schema, schemas.components);
+    const description = `${answer.description.replace(/\.?$/, ".")} ${observed}`;
+    return [status, { description, content }];
+  });
   const requestSchema = body === undefined ? {} : schemas.write(body.schema, "input");
   return {
     operationId: id,
@@ -109,7 +118,7 @@ function operationJson(
 }
 
 /** The body that a response declares, by its media type. */
-function contentOf({ schema, type }: RouteResponse, schemas: SchemaWriter): Json | undefined {
+function contentOf({ schema, type }: RouteResponse, schemas: SchemaWriter): Content | undefined {
   if (schema === undefined) return type ? { [type]: { schema: { type: "string" } } } : undefined;
   return { [type ?? "application/json"]: { schema: schemas.write(schema, "output") } };
 }

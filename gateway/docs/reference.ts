@@ -113,8 +113,5 @@ function scopeSentence({ security }: Json): string {
   const forms = security as readonly { readonly bearer?: readonly string[] }[];
   const scopes = forms.flatMap(({ bearer = [] }) => bearer);
   if (scopes.length === 0) return forms.length === 0 ? "Needs no key." : "Needs any valid key.";
-  const needs = `Needs the scope ${scopes.map((scope) => `\`${scope}\``).join(" or ")}.`;
-  return scopes.includes("observe")
-    ? `${needs} With \`observe\`, the answer lacks all fields that may contain values of jobs, even required ones.`
-    : needs;
+  return `Needs the scope ${scopes.map((scope) => `\`${scope}\``).join(" or ")}.`;
 }

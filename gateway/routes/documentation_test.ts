@@ -72,6 +72,7 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
       "retry",
       "runAt",
       "schedule",
+      "signal",
       "sla",
       "tags",
       "throttle",

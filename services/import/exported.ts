@@ -10,7 +10,7 @@ import type * as api from "../../sdk/typescript/client/api_types.ts";
 
 /** What the API adds to a schedule that was asked for. The compiler asks for each such field. */
 const SCHEDULE_STATE_FIELDS: Readonly<
-  Record<Exclude<keyof api.Schedule, keyof api.ScheduleRequest>, true>
+  Record<Exclude<keyof api.Schedule, keyof api.ScheduleRequest | "valuesHidden">, true>
 > = {
   state: true,
   pauseNote: true,

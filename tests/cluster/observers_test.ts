@@ -7,6 +7,7 @@ import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/node_process.ts";
 import { check, everyRequest, type Findings, OPEN_STREAM } from "./observers/checker.ts";
+import { undocumented } from "./observers/document.ts";
 import { PLACES, placesIn, plant, QUEUE } from "./observers/planted.ts";
 
 const KEYS = {
@@ -106,6 +107,7 @@ Deno.test(
         const findings = await check(url, bearer("observer"), requests);
         assert.deepEqual(findings.leaks, []);
         assertAsDocumented(findings);
+        assert.deepEqual(await undocumented(root, findings), []);
       }
     });
 

@@ -2308,6 +2308,11 @@ export interface components {
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly ErrorReport: {
             readonly name: string;
@@ -2497,6 +2502,11 @@ export interface components {
             readonly version: number;
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         /** @description must be 1 to 150 characters from A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
         readonly ScheduleId: string;
@@ -3341,6 +3351,11 @@ export interface components {
             }[];
             /** @description Only if the page was cut at 8 MiB: pass it as `after` to get the following steps. */
             readonly next?: number;
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly JobUpdate: {
             readonly runAt?: components["schemas"]["Instant"];
@@ -3405,6 +3420,11 @@ export interface components {
                 /** Format: date-time */
                 readonly at: string;
             };
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly TimelineEntry: {
             /** @enum {string} */
@@ -4038,6 +4058,11 @@ export interface components {
             }[];
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         /** @description must be 1 to 99 characters from A-Z a-z 0-9 . _ : ~ + = - and not "." or ".." */
         readonly FlowId: string;
@@ -4191,6 +4216,11 @@ export interface components {
             readonly late?: boolean;
             /** @description Increases with every change. */
             readonly version: number;
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly FlowParents: {
             readonly parents: readonly {
@@ -6270,7 +6300,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.payload`, `Job.result`, `Job.checkpoint`, `ErrorReport.name`, `ErrorReport.message`, `Job.status`, `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6426,7 +6456,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The number of jobs by state and queue */
+            /** @description The number of jobs by state and queue. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6479,7 +6509,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The number of matching jobs */
+            /** @description The number of matching jobs. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6708,7 +6738,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The job */
+            /** @description The job. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.payload`, `Job.result`, `Job.checkpoint`, `ErrorReport.name`, `ErrorReport.message`, `Job.status`, `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6990,7 +7020,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The steps, in order */
+            /** @description The steps, in order. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobSteps.steps.result`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7273,7 +7303,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The timeline */
+            /** @description The timeline. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `TimelineEntry.result`, `TimelineEntry.resultOmitted`, `TimelineEntry.error.name`, `TimelineEntry.error.message`, `JobTimeline.signals.body`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7416,7 +7446,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All queues, sorted by name */
+            /** @description All queues, sorted by name. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7447,7 +7477,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The settings */
+            /** @description The settings. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7705,7 +7735,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobTemplate.payload`, `Schedule.pauseNote`, `Schedule.problems.message`, `Schedule.problems.advice`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7778,7 +7808,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The schedule */
+            /** @description The schedule. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobTemplate.payload`, `Schedule.pauseNote`, `Schedule.problems.message`, `Schedule.problems.advice`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7996,7 +8026,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The times, soonest first */
+            /** @description The times, soonest first. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8067,7 +8097,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8173,7 +8203,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All calendars, sorted by name */
+            /** @description All calendars, sorted by name. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8204,7 +8234,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The calendar */
+            /** @description The calendar. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8395,7 +8425,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8426,7 +8456,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The flow */
+            /** @description The flow. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Flow.jobs.error.name`, `Flow.jobs.error.message`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8684,7 +8714,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The groups */
+            /** @description The groups. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `ErrorReport.name`, `ErrorReport.message`, `FailureGroup.location`, `FailureGroup.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8715,7 +8745,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The group */
+            /** @description The group. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `ErrorReport.name`, `ErrorReport.message`, `FailureGroup.location`, `FailureGroup.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8981,7 +9011,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.first.message`, `Alert.last.message`, `Alert.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9010,7 +9040,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The number of incidents */
+            /** @description The number of incidents. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9074,7 +9104,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The incident */
+            /** @description The incident. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.first.message`, `Alert.last.message`, `Alert.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9481,7 +9511,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Totals for the whole cluster */
+            /** @description Totals for the whole cluster. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9513,7 +9543,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The queues that have jobs, most urgent first */
+            /** @description The queues that have jobs, most urgent first. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9704,7 +9734,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The handlers of the node that received the request */
+            /** @description The handlers of the node that received the request. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Handlers.problems.problem`, `Handlers.replayWarnings.text`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9762,7 +9792,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The cluster as this node sees it */
+            /** @description The cluster as this node sees it. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9898,7 +9928,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Of the whole cluster */
+            /** @description Of the whole cluster. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9927,7 +9957,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The pauses that are in effect */
+            /** @description The pauses that are in effect. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;

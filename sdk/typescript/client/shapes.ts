@@ -27,8 +27,6 @@ export interface Job<Payload = unknown, Result = unknown> extends
   > {
   readonly payload: Payload;
   readonly result: Result | null;
-  /** The key has the scope `observe`, so the payload, the result, the error's message and other values are missing. */
-  readonly valuesHidden?: true;
   /** `blockedBy`: the job that has the turn of its ordered key. */
   readonly waiting:
     | { readonly reason: string; readonly detail: string; readonly blockedBy?: string }
