@@ -12,6 +12,7 @@ import type { Slots } from "../../dispatch/slots.ts";
 import type { AnyJob } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
 import { describeProblems, loadConfig } from "../../config/load.ts";
+import { requiresAuthentication } from "../../config/relations.ts";
 import type { Config } from "../../config/schema.ts";
 import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
@@ -98,6 +99,7 @@ const log: Log = (level, message, fields) => {
 export function makeWorld({ handlers, config: given, startMs, ...parts }: TestParts): TestWorld {
   readCompat();
   const config = configOf(given);
+  if (requiresAuthentication(config.security)) warnOfOpenAccess();
   const clock = new TestClock(startMs);
   // Sessions use the monotonic clock: no jump of the wall clock ends one.
   const store = parts.store ??
@@ -183,6 +185,19 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
         attempts.unacknowledged === 0 && !declarations.isBusy && streamReads === 0;
     },
   };
+}
+
+let hasWarnedOfAccess = false;
+
+/** Once, because all tests of a file may share a project's configuration. */
+function warnOfOpenAccess(): void {
+  if (hasWarnedOfAccess) return;
+  hasWarnedOfAccess = true;
+  console.warn(
+    "orrery: a test node ignores security.keys, security.jwt and security.oidc, so its client may do and see " +
+      "everything. To test scopes or namespaces of keys, start a real node. To end this warning, leave these " +
+      "fields out of `config`",
+  );
 }
 
 function configOf(given: TestParts["config"]): Config {
