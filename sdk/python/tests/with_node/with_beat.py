@@ -97,6 +97,12 @@ def empty() -> Iterator[None]:
     import_schedules()
 
 
+def test_arguments_in_a_name_that_celery_has_made_stay_out_of_the_id() -> None:
+    add(f"{clean.name}(4111)", "interval", WEEKLY, args="[4111]")
+    (imported,) = import_schedules()
+    assert (imported.action, imported.id.partition("-")[2]) == ("created", "with_beatclean")
+
+
 def test_rules_keep_their_meaning() -> None:
     def cron(name: str, **rule: str) -> str:
         return add(name, "crontab", {"minute": "0", "hour": "9", **rule}, start_time=LATER)

@@ -84,7 +84,7 @@ def import_schedules(*, id_prefix: str = "beat:", dry_run: bool = False) -> list
     report = []
     for row in _rows():
         before = by_row.get(str(row.pk), {})
-        schedule_id = before.get("id") or f"{id_prefix}{row.pk}-{slugify(row.name)[:40]}"
+        schedule_id = before.get("id") or f"{id_prefix}{row.pk}-{_label_of(row)}"
         try:
             if schedule_id in foreign:
                 raise ValueError(f"another project has the schedule {schedule_id}: {_OWN_PREFIX}")
@@ -144,6 +144,11 @@ def _imported_before(id_prefix: str) -> Iterator[Any]:
         if page["cursor"] is None:
             return
         query["cursor"] = page["cursor"]
+
+
+def _label_of(row: Any) -> str:
+    """Celery names an unnamed entry after its call. Ids aren't hidden, so arguments stay out."""
+    return slugify(row.task if row.name.startswith(f"{row.task}(") else row.name)[:40]
 
 
 def _skipped(schedule_id: str, name: str, error: Exception) -> Imported:
