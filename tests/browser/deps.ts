@@ -4,4 +4,4 @@
  */
 export { marked } from "marked";
 export { chromium } from "playwright-core";
-export type { Browser, Locator, Page, Route } from "playwright-core";
+export type { Browser, Locator, Page, Response, Route } from "playwright-core";

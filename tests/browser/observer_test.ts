@@ -1,5 +1,7 @@
 /** The dashboard in a real browser, with keys from which values are hidden. */
 import assert from "node:assert/strict";
+import { VIEWS } from "../../gateway/observe/observed_routes.ts";
+import { shownBy } from "../../gateway/observe/view.ts";
 import { openPage, picture, setLook } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
 import {
@@ -195,6 +197,25 @@ async function findsJobs(tab: Watched): Promise<void> {
   assert.deepEqual(await tab.badAnswers(), []);
 }
 
+async function seesWarnings(tab: Watched, ask: Ask): Promise<void> {
+  const { page } = tab;
+  await go(tab, "/handlers/order");
+  await page.getByRole("table", { name: "Replay warnings" }).getByRole("row")
+    .filter({ hasText: "(text hidden)" }).getByRole("link", { name: "order" }).waitFor();
+  // A problem takes minutes to arise.
+  const problem = { kind: "blocked", since: new Date().toISOString(), jobId: "stuck" };
+  const problems = [{ ...problem, message: PLANTED, advice: PLANTED }];
+  const schedules = [{ ...await ask("GET /schedule/nightly") as object, problems }];
+  const json = shownBy(VIEWS.listSchedules!.answer, { schedules, cursor: null });
+  await page.route(/schedules\?problems=true/, (route) => route.fulfill({ json }));
+  await go(tab, "/");
+  await page.getByText(/^The schedule nightly is blocked. The details are hidden/)
+    .getByRole("link", { name: "Open the job" }).click();
+  await page.getByText(/^Waiting: .*paused/).waitFor();
+  await page.unrouteAll();
+  assert.deepEqual(await tab.badAnswers(), []);
+}
+
 async function followsChanges(tab: Watched, ask: Ask): Promise<void> {
   const { page } = tab;
   await go(tab, "/jobs?queue=shop.mail");
@@ -217,6 +238,7 @@ browserTest(
       "every page": () => showsEveryPage(support),
       "the failing handler, step and tenant are found": () => findsFailure(support),
       "jobs are found without a search": () => findsJobs(support),
+      "a replay warning and a blocked schedule are shown": () => seesWarnings(support, shop.ask),
       "pages follow changes without events": () => followsChanges(support, shop.ask),
     });
     await support.page.close();

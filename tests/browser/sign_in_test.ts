@@ -2,9 +2,16 @@
 import assert from "node:assert/strict";
 import { createHash, X509Certificate } from "node:crypto";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
-import type { Page } from "./deps.ts";
+import type { Page, Response } from "./deps.ts";
 import { tryRequest } from "../support/api_reference.ts";
-import { findBrowser, openPage, startBrowser, THRIFTY, violations } from "../support/browser.ts";
+import {
+  findBrowser,
+  openPage,
+  picture,
+  startBrowser,
+  THRIFTY,
+  violations,
+} from "../support/browser.ts";
 import { newCertificate } from "../support/certificate.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
@@ -184,6 +191,45 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     assert.equal((await ask(page, "/jobs")).status, 401);
   },
 
+  async "an observer with write or admin from another group acts, but sees no value"(setting) {
+    const { page, provider, url } = setting;
+    const secret = "ann-4111";
+    provider.people.set("dora", ["support", "senders", "admins"]);
+    await signInAnew(setting, "dora");
+    await page.getByText("dora@example.com").waitFor();
+    const verdicts: Promise<string[]>[] = [];
+    const judge = (response: Response) => {
+      const text = response.text().catch(() => "");
+      const isBad = (text: string) => response.status() >= 400 || text.includes(secret);
+      verdicts.push(text.then((text) => isBad(text) ? [`${response.url()}: ${text}`] : []));
+    };
+    page.on("response", judge);
+    await ask(page, `${url}/job`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ id: "d", name: "echo", queue: "shop", payload: secret, delay: "1h" }),
+    });
+    await page.goto(`${url}/#/jobs/d`);
+    await page.reload();
+    await page.getByText("Values are hidden.").waitFor();
+    await page.getByRole("button", { name: "Run now" }).waitFor();
+    assert.equal(
+      await page.getByText(/^(Change…|Duplicate)$/).filter({ visible: true }).count(),
+      0,
+    );
+    await picture(page, "observer-who-writes");
+    await page.getByRole("button", { name: "Run now" }).click();
+    await page.locator(".page-head .badge.completed").waitFor();
+    for (const path of ["", "jobs", "failures", "queues", "schedules", "workers", "keys"]) {
+      await page.goto(`${url}/#/${path}`);
+      await page.locator("main h1").waitFor();
+      await page.waitForSelector("main .loading", { state: "detached" });
+      await picture(page, `observer-who-writes-${path}`);
+    }
+    page.off("response", judge);
+    assert.deepEqual((await Promise.all(verdicts)).flat(), []);
+  },
+
   async "who may do nothing is told which groups he has, and whom to ask"(setting) {
     const { page, provider, url } = setting;
     provider.people.set("bob", ["guests", "<b>bold</b>"]);
@@ -290,6 +336,9 @@ Deno.test({
       groups: {
         ops: { scopes: ["read", "write", "admin"] },
         billing: { scopes: ["read", "write"], namespaces: ["billing"] },
+        support: { scopes: ["observe"], namespaces: ["shop"] },
+        senders: { scopes: ["write"] },
+        admins: { scopes: ["admin"] },
       },
     };
     const keys = [{ name: "programs", sha256: hashOfKey(KEY), scopes: ["read"] }];

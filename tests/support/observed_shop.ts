@@ -44,6 +44,7 @@ const SHOP_HANDLERS: Record<string, Run> = {
   },
   "order": async (ctx, payload) => {
     const { card } = payload as { card: string };
+    ctx.log(`ReplayWarning: the step of ${card} may have got another result`);
     await ctx.step("check", () => card, { undo: "digest" });
     await ctx.call("invoice", { card }, { name: "deposit" });
     const items = [{ card }, { card, fails: "CardError" }];

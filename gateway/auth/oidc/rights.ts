@@ -51,7 +51,11 @@ export function grantFor(
   const given = SCOPES.filter((scope) => giving(scope).length > 0);
   const held = given.filter((scope) => scope !== "observe" || !given.includes("read"));
   const placesOf = (scope: Scope) => placesIn(giving(scope));
-  const all = { scopes: new Set(held), namespaces: placesIn(giving(held[0]!)) };
+  // The dashboard takes these for the namespaces in which he sees jobs.
+  const all = {
+    scopes: new Set(held),
+    namespaces: placesOf(held.includes("observe") ? "observe" : held[0]!),
+  };
   if (typeof access === "string") return all;
   const observes = access.isObservable && held.includes("observe");
   const [wanted = observes ? "observe" : undefined] = [

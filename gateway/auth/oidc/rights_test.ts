@@ -59,6 +59,7 @@ Deno.test("observe counts in its own namespaces, and only for somebody without r
     scopes: new Set(["write", "observe"]),
     namespaces: ["shop"],
   });
+  assert.deepEqual(grantFor(["support", "senders"], rights, "known").namespaces, ["shop"]);
   for (const access of [viewed, READ, "known"] as const) {
     assert.deepEqual(
       grantFor(["support", "billing"], rights, access),
