@@ -175,7 +175,7 @@ Deno.test("two first signals make one job, and the one that is too early waits f
   const names = ["paid", "booked"];
   const answers = await Promise.all(names.map((name) => add(0, { signal: { name, body: name } })));
   await pass("1m");
-  assert.deepEqual(answers.map(({ how }) => how).sort(), [null, "signalled"]);
+  assert.deepEqual(answers.map(({ how }) => how).sort(), ["kept", null]);
   assert.deepEqual([got, await count()], [["booked", "paid"], 1]);
 });
 

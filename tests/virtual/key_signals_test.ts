@@ -316,12 +316,12 @@ Deno.test("a fan-out that stops early leaves the later signals to its job", asyn
       item: () => Promise.reject(Object.assign(new Error("no"), { retryable: false })),
       async cart(ctx) {
         const body = await ctx.waitFor("add");
-        const { failed, skipped } = await ctx.callEach("item", [1, 2, 3], {
+        const { total, skipped } = await ctx.callEach("item", [1, 2, 3], {
           concurrency: 1,
           maxFailures: 1,
         });
         assert.ok(isCaught);
-        return [body, failed, skipped];
+        return [body, total, skipped];
       },
     });
     const options = { delay: "1s", retry: { attempts: 1 } };
@@ -330,7 +330,7 @@ Deno.test("a fan-out that stops early leaves the later signals to its job", asyn
     await pass("1m");
     const { result, signals } = await job(id);
     if (isCaught) {
-      assert.deepEqual([result, (await job(signals.successor)).result], [[1, 1, 2], [2, 1, 2]]);
+      assert.deepEqual([result, (await job(signals.successor)).result], [[1, 3, 2], [2, 3, 2]]);
     } else assert.deepEqual([signals.unread, signals.interrupted], [1, "add"]);
   }
 });
