@@ -13,8 +13,9 @@ export const WANTED = Deno.env.get("ORRERY_CASES") ?? "";
 const keys = [
   { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
   { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
-  { name: "observer", sha256: hashOfKey(KEYS.observer), scopes: ["observe"] },
 ];
+/** Nodes before 0.10.0 don't start with this key. */
+const observer = { name: "observer", sha256: hashOfKey(KEYS.observer), scopes: ["observe"] };
 
 /** The options of a cluster that accepts the keys of the scenes. */
 export const WITH_KEYS = { key: KEYS.user, config: { security: { keys } } };
@@ -22,7 +23,8 @@ export const WITH_KEYS = { key: KEYS.user, config: { security: { keys } } };
 /** Starts two nodes, and waits until they have shared the shards. */
 export async function startCluster(): Promise<ClusterRig> {
   await using owned = new AsyncDisposableStack();
-  const rig = owned.use(await ClusterRig.start(["a", "b"], WITH_KEYS));
+  const config = { security: { keys: [...keys, observer] } };
+  const rig = owned.use(await ClusterRig.start(["a", "b"], { ...WITH_KEYS, config }));
   await rig.untilBalanced();
   owned.move();
   return rig;
