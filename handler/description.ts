@@ -13,6 +13,7 @@ import {
   defaultOptionsIn,
 } from "../actors/job/default_options.ts";
 import { RETRY_RULES } from "../actors/job/spec.ts";
+import { insteadOf } from "../actors/job/unknown_fields.ts";
 import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define.ts";
 import {
   parseDuration,
@@ -60,8 +61,9 @@ export interface Description {
 const NAME_CHARS_MAX = 200;
 const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._:/-]*$/;
 const QUEUE_PATTERN = /^(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/;
-const FIELDS: ReadonlySet<string> = new Set([
+const FIELDS: readonly string[] = [
   "name",
+  "run",
   "timeout",
   "grace",
   "permissions",
@@ -75,8 +77,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   "schema",
   "schedule",
   ...DEFAULT_OPTIONS,
-]);
-const RETRY_FIELDS: ReadonlySet<string> = new Set(RETRY_RULES);
+];
 const ERROR_LIST = "must be a list of error names; a handler or a step may also list classes";
 
 /** The handler, or every problem with it. */
@@ -113,7 +114,7 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
       ? []
       : ['`unwind` must be "end", "always" or "never"']),
     ...declarationProblems(raw.fields),
-    ...unknownFields(raw.fields, FIELDS).map((field) => `unknown field \`${field}\``),
+    ...unknownFields(raw.fields, FIELDS),
   ];
   if (problems.length > 0) return rejected(problems);
   const options = defaultOptionsIn(raw.fields);
@@ -189,7 +190,7 @@ function permissionProblems(permissions: unknown): string[] {
 /** What is wrong with these retry rules. */
 export function retryProblems(retry: unknown): string[] {
   if (retry === undefined) return [];
-  if (!isRecord(retry)) return ["`retry` must be an object"];
+  if (!isRecord(retry)) return ["`retry` must be an object, such as { attempts: 3 }"];
   const { attempts, backoff, base, factor, max, jitter, on, notOn } = retry;
   const rules: readonly (readonly [string, boolean])[] = [
     [
@@ -212,12 +213,16 @@ export function retryProblems(retry: unknown): string[] {
   ];
   return [
     ...rules.filter(([, holds]) => !holds).map(([problem]) => problem),
-    ...unknownFields(retry, RETRY_FIELDS).map((field) => `unknown field \`retry.${field}\``),
+    ...unknownFields(retry, RETRY_RULES, "retry."),
   ];
 }
 
-function unknownFields(fields: Record<string, unknown>, known: ReadonlySet<string>): string[] {
-  return Object.keys(fields).filter((field) => !known.has(field));
+/** The advice is in brackets, because a handler's problems are joined with semicolons. */
+function unknownFields(fields: object, known: readonly string[], path = ""): string[] {
+  return Object.keys(fields).filter((field) => !known.includes(field)).map((field) => {
+    const advice = insteadOf(field, known);
+    return `unknown field \`${path}${field}\`${advice === undefined ? "" : ` (${advice})`}`;
+  });
 }
 
 function within(value: unknown, [least, most]: readonly [number, number]): boolean {

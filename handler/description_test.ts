@@ -128,3 +128,44 @@ Deno.test("describe() checks a declared queue, schema and schedule", () => {
   assert.match(problemsOf({ schema: { type: "object" } }).join(), /^`schema` must be a Standard/);
   assert.match(problemsOf({ schedule: "0 2 * * *" }).join(), /^`schedule` must be an object/);
 });
+
+Deno.test("an option of BullMQ, Celery, Inngest or Temporal is answered with ours", () => {
+  const answers = {
+    "retry.attempts?": "attempts maximumAttempts",
+    "retry.attempts? It counts the first run too": "retries max_retries",
+    "retry.backoff?": "backoff retry_backoff",
+    "retry.on?": "autoretry_for",
+    "retry.notOn?": "dont_autoretry_for",
+    "mean retry?": "retryPolicy",
+    "mean name?": "id",
+    "mean run?": "handler processor",
+    "mean queue?": "taskQueue routing_key",
+    "mean timeout?": "startToCloseTimeout time_limit timeOut",
+    "mean expires?": "scheduleToStartTimeout",
+    "mean collect?": "batchEvents",
+    "sla.cancelAfter": "timeouts scheduleToCloseTimeout workflowExecutionTimeout",
+    "schedule.cron": "cron repeat cronSchedule triggers",
+    "retention.completed?": "removeOnComplete",
+    "--concurrency": "concurrency",
+    "--rate": "limiter rateLimit rate_limit throttle",
+    "option undo": "onFailure",
+    "option unique": "singleton idempotency deduplication",
+    "option debounce": "debounce",
+    "option delay": "delay",
+    "option lease": "lockDuration heartbeatTimeout",
+    "remove it": "acks_late bind",
+  };
+  for (const [answer, options] of Object.entries(answers)) {
+    for (const option of options.split(" ")) {
+      const said = problemsOf({ [option]: 1 }).join();
+      assert.ok(said.startsWith(`unknown field \`${option}\` (`) && said.includes(answer), said);
+    }
+  }
+  const retry = { maximumAttempts: 1, initialInterval: 1, backoffCoefficient: 1, colour: 1 };
+  assert.deepEqual(problemsOf({ retry }), [
+    "unknown field `retry.maximumAttempts` (did you mean attempts?)",
+    "unknown field `retry.initialInterval` (did you mean base?)",
+    "unknown field `retry.backoffCoefficient` (did you mean factor?)",
+    "unknown field `retry.colour`",
+  ]);
+});

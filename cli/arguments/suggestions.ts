@@ -2,7 +2,7 @@
  * Suggestions: "did you mean", for commands, options and their values.
  * @module
  */
-import { nearestName } from "../../services/jobs/missing_handler.ts";
+import { nearestName } from "../../runtime/nearest_name.ts";
 
 /** What other programs call our words. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map(Object.entries({

@@ -6,7 +6,7 @@ import type { z } from "../../deps.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
 import { expectedForm } from "./expected_forms.ts";
 import type { FieldCode, FieldError } from "./field_errors.ts";
-import { unknownField } from "./unknown_fields.ts";
+import { unknownField } from "../../actors/job/unknown_fields.ts";
 
 export type { FieldError };
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { asksFor08 } from "../../runtime/compat_driver.ts";
-import { nearestName } from "../jobs/missing_handler.ts";
+import { nearestName } from "../../runtime/nearest_name.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { JOB_FIELDS } from "./job_fields.ts";
 import type { ColumnType } from "./cells.ts";

@@ -8,9 +8,8 @@
  * @module
  */
 import type { HandlersStatus } from "../../dispatch/executor.ts";
+import { nearestName } from "../../runtime/nearest_name.ts";
 
-/** Of a longer name, so many characters may be wrong in one that is meant: one in three. */
-const RIGHT_PER_WRONG = 3;
 /** Built-in handlers that only nodes with such a connection have. */
 const BROKER_HANDLERS: readonly string[] = ["kafka", "amqp", "sqs"];
 
@@ -58,35 +57,4 @@ function explainMissingHandler(
   return `no handler named "${name}" is loaded on node ${node}${
     meant || "; the job runs once the handler is deployed"
   }${coming}`;
-}
-
-/** The one of `names` that `name` was probably to be; undefined when none is near. */
-export function nearestName(name: string, names: readonly string[]): string | undefined {
-  const wanted = normalizedName(name);
-  let best: { readonly name: string; readonly wrong: number } | undefined;
-  for (const one of names) {
-    const wrong = editDistance(wanted, normalizedName(one));
-    const most = Math.max(wanted.length, one.length) / RIGHT_PER_WRONG;
-    if (wrong <= most && wrong < (best?.wrong ?? Infinity)) best = { name: one, wrong };
-  }
-  return best?.name;
-}
-
-/** Without what is easily mixed up: capitals, and how words are joined. */
-function normalizedName(name: string): string {
-  return name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
-}
-
-/** Characters to insert, delete or replace until one is the other (Levenshtein). Cost: O(lengths' product). */
-function editDistance(one: string, other: string): number {
-  let row = Array.from({ length: other.length + 1 }, (_, at) => at);
-  for (let at = 1; at <= one.length; at++) {
-    const next = [at];
-    for (let to = 1; to <= other.length; to++) {
-      const replaced = (row[to - 1] ?? 0) + (one[at - 1] === other[to - 1] ? 0 : 1);
-      next.push(Math.min(replaced, (row[to] ?? 0) + 1, (next[to - 1] ?? 0) + 1));
-    }
-    row = next;
-  }
-  return row[other.length] ?? 0;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { HandlerInfo, HandlersStatus } from "../../dispatch/executor.ts";
-import { missingHandlerExplainer, nearestName } from "./missing_handler.ts";
+import { missingHandlerExplainer } from "./missing_handler.ts";
 
 const handler = (name: string): HandlerInfo => ({
   name,
@@ -46,20 +46,6 @@ Deno.test("missingHandlerExplainer() looks once, and only when somebody asks", (
   assert.equal(looks, 0);
   for (const name of ["x", "y", "x"]) said(name);
   assert.equal(looks, 1);
-});
-
-Deno.test("nearestName() forgives capitals, joints and a third of the characters", () => {
-  const names = ["echo", "send-invoice", "noop"];
-  const cases = [
-    ["Echo", "echo"],
-    ["ecko", "echo"],
-    ["send_invoice", "send-invoice"],
-    ["sendinvoices", "send-invoice"],
-    ["invoice", "send-invoice"],
-    ["x", undefined],
-    ["report", undefined],
-  ] as const;
-  for (const [name, nearest] of cases) assert.equal(nearestName(name, names), nearest, name);
 });
 
 Deno.test("a job for a broker without a connection is told what its handler needs", () => {

@@ -215,6 +215,8 @@ export const LAYERS: readonly Layer[] = [
     files: ["tools/**"],
     mayImport: [
       "tools/**",
+      "actors/job/default_options.ts",
+      "actors/job/unknown_fields.ts",
       "config/**",
       "cli/commands.ts",
       "gateway/docs/*.ts",

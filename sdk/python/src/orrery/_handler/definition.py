@@ -6,6 +6,7 @@ import contextlib
 import functools
 import inspect
 import logging
+import re
 import typing
 import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -25,6 +26,7 @@ from .._values.records import Record
 from .._values.sets import in_stable_order
 from .._values.shapes import ANY, Items, Shape
 from .hooks import Hooks
+from .other_options import ADVICE
 
 logger = logging.getLogger("orrery")
 
@@ -222,8 +224,17 @@ def declared_of(**arguments: object) -> dict[str, Any]:
 
 def checked_defaults(defaults: JobDefaults, decorator: str) -> JobDefaults:
     if unknown := defaults.keys() - JobDefaults.__annotations__.keys():
-        raise TypeError(f"{decorator}() got an unexpected keyword argument {min(unknown)!r}")
+        first = f"{decorator}() got an unexpected keyword argument {min(unknown)!r}"
+        advice = [f"  {one}: {text}" for one in sorted(unknown) if (text := instead_of(one))]
+        raise TypeError("\n".join([first, *advice]))
     return defaults
+
+
+def instead_of(option: str) -> str | None:
+    """A sentence about an option of another system; `None` if it is of none that we know."""
+    plain = option.lower().replace("_", "")
+    advice = next((advice for theirs, advice in ADVICE if re.search(theirs, plain)), None)
+    return advice if advice is None or advice.endswith("?") else f"{advice}."
 
 
 def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any]]:

@@ -6,6 +6,7 @@ Warnings go to the log, because `warnings.warn` raises in programs that run with
 import logging
 from collections.abc import Mapping
 
+from .._handler.definition import instead_of
 from .._protocol.options import JobDefaults
 from .job_rules import why_wrong_name
 
@@ -66,6 +67,11 @@ def refuse_celery_options(options: Mapping[str, object]) -> None:
         first = (
             f"task() got an unexpected keyword argument {unknown[0]!r}. Replace Celery's options:"
         )
+        advice += [
+            f"  {one}: {text}"
+            for one in unknown
+            if one not in _INSTEAD_OF_OPTION and (text := instead_of(one))
+        ]
         last = "To leave the task unchanged, keep Celery, with orrery.celery as its broker."
         raise TypeError("\n".join([first, *advice, last]))
 

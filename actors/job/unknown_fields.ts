@@ -1,0 +1,150 @@
+/**
+ * UnknownFields: which field of a request or a handler was probably meant.
+ *
+ * Python's decorators answer from the same tables: run `deno task docs` after a change.
+ * @module
+ */
+import { nearestName } from "../../runtime/nearest_name.ts";
+import { refusalOfPriority } from "../queue/weight.ts";
+
+/** What to do instead of the fields that match, in lower case and without separators. */
+type Advice = readonly [theirs: RegExp, advice: string];
+
+/** What other job systems call our fields, in lower case and without separators. */
+const OTHER_NAMES: readonly (readonly [theirs: RegExp, ...ours: string[]])[] = [
+  [/^(handler|fn|func|function|process|processor|execute|perform)$/, "run"],
+  [/^(name|type|kind|task|handler|class|(job|task)(name|type))$/, "name", "job.name"],
+  [/^(payload|data|args|kwargs|arguments|params|input|body)$/, "payload", "job.payload"],
+  [
+    /^(max|maximum)?(retries|attempts|tries|times)$|^retry(count|limit)$/,
+    "attempts",
+    "retry.attempts",
+  ],
+  [/^(limit|count|max)$/, "attempts", "count", "limit"],
+  [/^retry(policy|kwargs)$/, "retry"],
+  [/^(retry)?backoff$/, "retry.backoff"],
+  [/^(type|strategy)$/, "backoff"],
+  [/^(delay|interval)$/, "base", "wait"],
+  [/^(default)?retrydelay$/, "retry.base"],
+  [/^initialinterval$/, "base", "retry.base"],
+  [/^backoffcoefficient$/, "factor", "retry.factor"],
+  [/^(maxdelay|maximuminterval|retrybackoffmax)$/, "max", "retry.max"],
+  [/^retryjitter$/, "retry.jitter"],
+  [/^autoretryfor$/, "on", "retry.on"],
+  [/^(dontautoretryfor|nonretryableerrortypes)$/, "notOn", "retry.notOn"],
+  [/^(at|eta|when|(scheduled?|process|start|perform)at)$/, "runAt"],
+  [/^(countdown|(run|perform)?in|after|startafter|delay(ms|seconds))$/, "delay"],
+  [/^(cron|crontab|cronschedule|repeat|pattern|schedule)$/, "cron", "schedule.cron"],
+  [/^(every|interval)$/, "every", "schedule.every"],
+  [/^(tz|zone|timezone)$/, "timezone", "schedule.timezone"],
+  [/^(job|task)id$/, "id"],
+  [/^(queue|queuename|taskqueue|routingkey|exchange)$/, "queue", "job.queue"],
+  [/^((soft)?timelimit|starttoclosetimeout)$/, "timeout"],
+  [/^(scheduletoclose|(workflow)?(execution|run))timeout$/, "sla.cancelAfter"],
+  [/^scheduletostarttimeout$/, "expires"],
+  [/^ttl$/, "expires", "window"],
+  [/^(ignoreresult|resultexpires)$/, "retention.completed"],
+  [/^batchevents$/, "collect"],
+  [/^searchattributes$/, "tags"],
+  [/^removeoncomplete$/, "retention.completed"],
+  [/^removeonfail$/, "retention.failed"],
+  [/^(deduplication|(unique|dedupe?|singleton)key)$/, "unique.key"],
+  [/^uniquefor$/, "unique.window"],
+  [/^id$/, "key"],
+  [/^(headers|meta|memo)$/, "metadata"],
+  [/^(limiter|ratelimit)$/, "rate"],
+  [/^(duration|period)$/, "per", "for"],
+  [/^(page|offset|skip)$/, "cursor"],
+  [/^step$/, "fromStep"],
+  [/^events$/, "states"],
+];
+
+/** What other job systems have in a job, and we elsewhere. */
+const NOT_OF_JOBS: readonly Advice[] = [
+  [/^(opts|options)$/, "options such as delay and retry stand beside name"],
+  [/^(concurrency|limiter|rate|ratelimit)$/, "set a queue's limits with PUT /queue/{name}"],
+  [/^weight$/, "give the job a priority, or its queue a weight with PUT /queue/{name}"],
+  [/^(parent|children|dependson|link|chain)$/, "use jobs[].dependsOn of POST /flow"],
+  [/^idempotencykey$/, "send it as the header Idempotency-Key"],
+];
+
+/** What other job systems have in a handler, and we elsewhere or with another meaning. It suits every language. */
+const NOT_OF_HANDLERS: readonly Advice[] = [
+  [/^id$/, "did you mean name?"],
+  [/^(max)?retries$/, "did you mean retry.attempts? It counts the first run too"],
+  [/^(opts|options|defaultjoboptions)$/, "options such as retry and priority stand beside name"],
+  [
+    /^concurrency$/,
+    "give the handler a queue, and limit that with `orrery queue NAME --concurrency 5`, " +
+    "or each tenant with `--key-concurrency 5`",
+  ],
+  [
+    /^(limiter|rate|ratelimit)$/,
+    "give the handler a queue, and limit that with `orrery queue NAME --rate 10/second`, " +
+    "or each tenant with `--key-rate 10/second`",
+  ],
+  [
+    /^throttle$/,
+    "to slow jobs down, limit their queue with `orrery queue NAME --rate 10/second`; " +
+    "to merge them, submit them with the option throttle",
+  ],
+  [/^debounce$/, "submit its jobs with the option debounce"],
+  [
+    /^(unique|singleton|idempotency|deduplication)$/,
+    "submit its jobs with the option unique, or with an id",
+  ],
+  [/^(job|task|workflow)id$/, "submit its jobs with the option id"],
+  [/^(delay|startdelay|countdown|eta)$/, "submit its jobs with the option delay or runAt"],
+  [
+    /^(triggers?|event)$/,
+    "submit its jobs by the handler's name, or run them periodically with schedule.cron",
+  ],
+  [/^timeouts$/, "use expires for a job's start, and sla.cancelAfter for its end"],
+  [
+    /^(onfailure|onfailed|onerror|linkerror)$/,
+    "to clean up after a failure, give steps the option undo; " +
+    "to hear of failed jobs, add an alert rule or a webhook",
+  ],
+  [/^cancelon$/, "submit its jobs with an id or with tags, and cancel them by these"],
+  [/^(middleware|interceptors)$/, "give the worker the option middleware"],
+  [/^connection$/, "give the worker the option url"],
+  [
+    /^(lockduration|stalledinterval|heartbeattimeout)$/,
+    "workers send heartbeats by themselves, and their option lease says how long these may be missing",
+  ],
+  [
+    /^(ackslate|rejectonworkerlost)$/,
+    'remove it: a job whose worker dies runs again, unless delivery is "at-most-once"',
+  ],
+  [/^bind$/, "remove it: a handler always gets its context as the first argument"],
+];
+
+/** For an object that has the fields `known`. The first that matches applies. */
+export function adviceFor(known: readonly string[]): readonly Advice[] {
+  const hasName = known.includes("name");
+  return [
+    ...hasName && known.includes("payload") ? NOT_OF_JOBS : [],
+    ...hasName && known.includes("grace") ? NOT_OF_HANDLERS : [],
+    ...OTHER_NAMES.flatMap(([theirs, ...ours]): Advice[] => {
+      const meant = ours.find((one) => known.includes(one.split(".")[0]!));
+      return meant === undefined ? [] : [[theirs, `did you mean ${meant}?`]];
+    }),
+  ];
+}
+
+/** What to do instead of `field`, in an object that has the fields `known`; undefined: nothing is like it. */
+export function insteadOf(field: string, known: readonly string[]): string | undefined {
+  const plain = field.toLowerCase().replaceAll(/[_-]/g, "");
+  const advice = adviceFor(known).find(([theirs]) => theirs.test(plain));
+  if (advice !== undefined) return advice[1];
+  const meant = nearestName(field, known);
+  return meant && `did you mean ${meant}?`;
+}
+
+/** The message for `field` in an object of a request that has the fields `known`. */
+export function unknownField(field: string, known: readonly string[]): string {
+  const ofQueue = known.includes("perKey") && refusalOfPriority(field);
+  if (ofQueue) return ofQueue;
+  const advice = insteadOf(field, known);
+  return advice === undefined ? "unknown field" : `unknown field; ${advice}`;
+}
