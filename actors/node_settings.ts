@@ -16,5 +16,6 @@ export interface NodeSettings {
   readonly inherit: { readonly ordered: boolean; readonly retry: boolean };
   readonly schedules: { readonly flowDeadlinesFromFire: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
+  readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
   readonly alerts: { readonly keepRequireTls: boolean };
 }

@@ -158,7 +158,11 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...waitRoutes(bodies),
     ...eventRoutes({ clock, streams }),
     streamRoute({ clock, streams }),
-    ...queueRoutes(pausesOf(services, clock), parts.configuredQueue),
+    ...queueRoutes({
+      pausesOf: pausesOf(services, clock),
+      configuredOf: parts.configuredQueue,
+      namespaces: parts.settings.namespaces,
+    }),
   ];
 }
 

@@ -4,6 +4,12 @@
  */
 import { type Answer, readNumber, type RequestCommand, type Values } from "../command.ts";
 import { table } from "../table.ts";
+import {
+  allLimitsText,
+  keyLines,
+  type QueueLimitsAnswer,
+  type RateAnswer,
+} from "./queue_limits_text.ts";
 
 /** All queues. */
 export const QUEUES_COMMAND: RequestCommand = {
@@ -195,7 +201,7 @@ function readRate(option: string, text: string): { limit: number; per: string } 
 /** Nodes before 0.3.0 send no `paused`. */
 function queuesText({ queues, paused = {} }: Answer): string {
   const rows = (queues as QueueAnswer[])
-    .map((one) => [one.name, stateText(one), String(one.inUse.running), ownText(one)]);
+    .map((one) => [one.name, stateText(one), String(one.inUse.running), allLimitsText(one)]);
   return [
     table(rows, ["NAME", "STATE", "RUNNING", "LIMITS"]),
     ...pausesLines(paused as Answer),
@@ -218,19 +224,10 @@ function stateText({ paused, pausedBy, pausedUntil, cooldownUntil }: QueueAnswer
 
 function queueText(answer: Answer): string {
   const queue = answer as unknown as QueueAnswer;
-  const { name, perKey, keys = {}, inUse } = queue;
+  const { name, inUse } = queue;
   return [
-    `${name}  ${stateText(queue)}  ${ownText(queue)}`,
-    `each key  ${
-      perKey.ordered ? `in order, ${limitsText({ ...perKey, concurrency: 1 })}` : limitsText(perKey)
-    }${perKey.inherit ? ", inherited by child jobs" : ""}`,
-    ...Object.entries(keys).map(([key, own]) => {
-      const limits = {
-        concurrency: own.concurrency ?? perKey.concurrency,
-        rate: own.rate ?? perKey.rate,
-      };
-      return `key ${key}  ${limitsText(limits)}`;
-    }),
+    `${name}  ${stateText(queue)}  ${allLimitsText(queue)}`,
+    ...keyLines(queue),
     `in use  ${inUse.running} running` +
     (inUse.starts === null ? "" : `, ${inUse.starts} starts counted toward the rate limit`),
   ].join("\n");
@@ -246,41 +243,13 @@ function changesText(answer: Answer, isDryRun: boolean): string {
   return `${heading}:\n${table(rows, ["SETTING", "FROM", "TO"])}`;
 }
 
-/** The settings of the queue as a whole. */
-function ownText(queue: QueueAnswer): string {
-  return `${limitsText(queue)}${queue.weight === undefined ? "" : `, weight ${queue.weight}`}`;
-}
-
-function limitsText({ concurrency, rate }: LimitsAnswer): string {
-  const pace = rate === null ? "no rate limit" : rateText(rate);
-  return `${concurrency === null ? "any number" : `at most ${concurrency}`} at once, ${pace}`;
-}
-
-function rateText({ limit, per, burst }: RateAnswer): string {
-  return `${limit}/${per}${burst === undefined ? "" : `, burst ${burst}`}`;
-}
-
-interface RateAnswer {
-  readonly limit: number;
-  readonly per: string | number;
-  readonly burst?: number;
-}
-
-interface LimitsAnswer {
-  readonly concurrency: number | null;
-  readonly rate: RateAnswer | null;
-}
-
 /** What is shown of a queue. */
-interface QueueAnswer extends LimitsAnswer {
+interface QueueAnswer extends QueueLimitsAnswer {
   readonly name: string;
   readonly paused: boolean;
-  readonly weight?: number;
   readonly pausedBy?: string;
   readonly pausedUntil?: string;
   readonly cooldownUntil?: string;
-  readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
-  readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly inUse: { readonly running: number; readonly starts: number | null };
   readonly changes?: readonly Readonly<Record<"setting" | "from" | "to", string>>[];
   readonly warnings?: readonly string[];

@@ -25,7 +25,7 @@ import {
   table,
   toast,
 } from "../parts/dom.js";
-import { count } from "../parts/format.js";
+import { count, many } from "../parts/format.js";
 import { pauseNotes } from "../parts/pause_notes.js";
 import { lengthField, pauseAllButton } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
@@ -156,7 +156,17 @@ function stateBadge({ paused, pausedBy, cooldownUntil }) {
  * @param {api.Queue} settings
  */
 function limits(settings) {
-  const { concurrency, rate, weight, perKey, inUse, warnings = [] } = settings;
+  const {
+    concurrency,
+    rate,
+    weight,
+    perKey,
+    keys = {},
+    namespaceSlots = {},
+    inUse,
+    warnings = [],
+  } = settings;
+  const limitedKeys = Object.keys(keys).length;
   const each = [
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
@@ -167,6 +177,9 @@ function limits(settings) {
     concurrency !== null && use(inUse.running, concurrency, " at once"),
     rate !== null && use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),
     each.length > 0 && el("div", {}, `Per tenant: ${each.join(", ")}`),
+    limitedKeys > 0 && el("div", {}, `Own limits for ${many(limitedKeys, "tenant")}`),
+    ...Object.entries(namespaceSlots)
+      .map(([name, slots]) => el("div", {}, `Namespace ${name}: ${count(slots)} at once`)),
   ];
   return [
     all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit"),

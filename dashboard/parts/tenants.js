@@ -179,12 +179,14 @@ function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
    * @template Limit
    * @param {Limit | null | undefined} value
    * @param {Limit | null} usual
-   * @param {(limit: Limit) => string} text
+   * @param {{ text: (limit: Limit) => string, shared: string | undefined }} words `shared`: whose limit applies
    */
-  const limit = (value, usual, text) => {
+  const limit = (value, usual, { text, shared = "no limit" }) => {
     if (value) return text(value);
-    return el("span", { class: "muted" }, usual === null ? "no limit" : `${text(usual)} (default)`);
+    return el("span", { class: "muted" }, usual === null ? shared : `${text(usual)} (default)`);
   };
+  /** @param {unknown} value */
+  const ofQueue = (value) => value === null ? undefined : "the queue's";
   /** @param {string} verb */
   const named = (verb) => ({ "aria-label": `${verb} of ${key} in ${queue.name}` });
   const remove = () =>
@@ -208,8 +210,11 @@ function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
       el("span", {}, link(jobs, key), pause !== undefined && [" ", badge("paused")]),
       queue.name,
       ...STATES.map(at),
-      limit(own?.concurrency, queue.perKey.concurrency, count),
-      limit(own?.rate, queue.perKey.rate, rateText),
+      queue.perKey.ordered ? "1 (in order)" : limit(own?.concurrency, queue.perKey.concurrency, {
+        text: count,
+        shared: ofQueue(queue.concurrency) ?? (queue.namespaceSlots && "the namespace's"),
+      }),
+      limit(own?.rate, queue.perKey.rate, { text: rateText, shared: ofQueue(queue.rate) }),
       buttons,
     ],
   };

@@ -12,6 +12,7 @@ const QUEUE: Fields = {
   ...LIMITS,
   perKey: { ...LIMITS, ...plain("ordered inherit") },
   keys: { [EACH]: LIMITS },
+  namespaceSlots: { [EACH]: true },
   inUse: plain("running starts"),
 };
 

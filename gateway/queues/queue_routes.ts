@@ -13,7 +13,8 @@ import {
   sameKeyLimits,
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
-import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
+import type { NodeSettings } from "../../actors/node_settings.ts";
+import { covers, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import {
   detachWarning,
@@ -74,25 +75,27 @@ const OLDER_NODE =
   "the limits for individual keys were not stored, because a node with an older version " +
   "manages this queue's settings. Upgrade all nodes first";
 
-/** The settings that a queue has without stored ones. */
-type ConfiguredOf = (name: string) => QueueSettings;
+/** What the routes need of the node. */
+interface QueueParts {
+  readonly pausesOf: ServiceOf;
+  /** The settings that a queue has without stored ones. */
+  readonly configuredOf: (name: string) => QueueSettings;
+  readonly namespaces: NodeSettings["namespaces"];
+}
 
 /** The routes. A queue that nobody has set or used has the default settings. */
-export function queueRoutes(
-  pausesOf: ServiceOf,
-  configuredOf: ConfiguredOf,
-): Route[] {
+export function queueRoutes(parts: QueueParts): Route[] {
   return [
-    listRoute(pausesOf, configuredOf),
-    getRoute(pausesOf, configuredOf),
-    setRoute(pausesOf, configuredOf),
-    resetRoute(pausesOf, configuredOf),
-    pauseAllRoute(pausesOf, true),
-    pauseAllRoute(pausesOf, false),
+    listRoute(parts),
+    getRoute(parts),
+    setRoute(parts),
+    resetRoute(parts),
+    pauseAllRoute(parts.pausesOf, true),
+    pauseAllRoute(parts.pausesOf, false),
   ];
 }
 
-function listRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
+function listRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   return route({
     method: "GET",
     path: "/queues",
@@ -119,14 +122,14 @@ function listRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
         const inUse = settings.rate === null
           ? counted
           : await jobs.queueUse(settings, counted.running);
-        queues.push(view(settings, { inUse, patterns, timed, configured }));
+        queues.push(view(settings, { inUse, patterns, timed, configured, namespaces }));
       }
       return { queues, paused: pausesView(patterns) };
     },
   });
 }
 
-function getRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
+function getRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   return route({
     method: "GET",
     path: "/queue/{name}",
@@ -138,12 +141,12 @@ function getRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
     handle: async ({ params: { name } }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
-      return await currentView(await jobs.queue(name), { jobs, pauses, configured });
+      return await currentView(await jobs.queue(name), { jobs, pauses, configured, namespaces });
     },
   });
 }
 
-function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
+function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -176,7 +179,7 @@ function setRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       if (paused === false) await pauses.pauseQueues(name, 0);
       const wanted = updatedQueue({ ...update, keys: settings.keys });
       if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
-      const answer = await currentView(settings, { jobs, pauses, configured });
+      const answer = await currentView(settings, { jobs, pauses, configured, namespaces });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
       const texts = [
         ...isDetached ? [detachWarning(settings, configured)] : answer.warnings ?? [],
@@ -211,7 +214,7 @@ async function lateOrderWarnings(name: string, jobs: JobService): Promise<string
   ];
 }
 
-function resetRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
+function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   return route({
     method: "POST",
     path: "/queue/{name}/reset",
@@ -233,7 +236,7 @@ function resetRoute(pausesOf: ServiceOf, configuredOf: ConfiguredOf): Route {
       const before = await jobs.queue(name);
       const settings = dryRun ? before : await jobs.setQueue({ ...configured, only: "reset" });
       const changes = resetChanges(before, configured);
-      return { ...await currentView(settings, { jobs, pauses, configured }), changes };
+      return { ...await currentView(settings, { jobs, pauses, configured, namespaces }), changes };
     },
   });
 }
@@ -290,10 +293,11 @@ function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> 
 
 async function currentView(
   settings: QueueSettings,
-  { jobs, pauses, configured }: {
+  { jobs, pauses, configured, namespaces }: {
     readonly jobs: JobService;
     readonly pauses: PauseService;
     readonly configured: QueueSettings;
+    readonly namespaces: QueueParts["namespaces"];
   },
 ) {
   const [inUse, known] = await Promise.all([
@@ -305,6 +309,7 @@ async function currentView(
     patterns: pausedPatterns(known, pauses),
     timed: pauses.timed("queue"),
     configured,
+    namespaces,
   });
 }
 
@@ -330,8 +335,9 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
 
 function view(
   settings: QueueSettings,
-  { inUse, patterns, timed, configured }: {
+  { inUse, patterns, timed, configured, namespaces }: {
     readonly configured: QueueSettings;
+    readonly namespaces: QueueParts["namespaces"];
     readonly inUse: QueueUse;
     readonly patterns: readonly string[];
     readonly timed: readonly TimedPause[];
@@ -339,6 +345,8 @@ function view(
 ): z.output<typeof queueResponseSchema> {
   const { name, paused, weight, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
+  const shared = Object.entries(namespaces)
+    .flatMap(([one, { slots }]) => slots !== null && covers([one], name) ? [[one, slots]] : []);
   const pausedBy = patternOver(patterns, name);
   const warning = overrideWarning(settings, configured);
   const [pausedUntil, cooldownUntil] = [false, true].map((isCooldown) => {
@@ -362,6 +370,7 @@ function view(
       ...(perKey.inherit && { inherit: true }),
     },
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
+    ...(shared.length > 0 && { namespaceSlots: Object.fromEntries(shared) }),
     inUse,
     ...(isSetByConfiguration(configured) &&
       { limitsFrom: settings.followsConfiguration ? "configuration" : "store" }),

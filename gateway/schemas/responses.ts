@@ -67,6 +67,11 @@ export const queueResponseSchema = z.strictObject({
       description:
         "Concurrency keys with their own limits; null means that the `perKey` limit applies.",
     }),
+  namespaceSlots: z.record(z.string(), z.int()).optional().meta({
+    description:
+      "The `slots` of the namespaces that it is in, by their names: how many jobs of all their " +
+      "queues may run at once. Absent if none has that limit.",
+  }),
   inUse: z.strictObject({
     running: z.int().meta({ description: "Attempts running across all nodes." }),
     starts: z.int().nullable().meta({

@@ -27,6 +27,7 @@ export const PLAIN_SETTINGS: NodeSettings = {
   inherit: { ordered: true, retry: false },
   schedules: { flowDeadlinesFromFire: false },
   workers: { probation: true, retryOnProbation: false },
+  namespaces: {},
   alerts: { keepRequireTls: false },
 };
 

@@ -3516,6 +3516,10 @@ export interface components {
                     } | null;
                 };
             };
+            /** @description The `slots` of the namespaces that it is in, by their names: how many jobs of all their queues may run at once. Absent if none has that limit. */
+            readonly namespaceSlots?: {
+                readonly [key: string]: number;
+            };
             readonly inUse: {
                 /** @description Attempts running across all nodes. */
                 readonly running: number;
