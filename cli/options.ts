@@ -75,6 +75,7 @@ export const OPTIONS = {
   "submit-changed": flag("with --from-step: also submit jobs whose payload has changed"),
   "with-worker": flag("run the handler in a worker of your own, instead of the node's sandbox"),
   "typescript": flag("as --with-worker, but write the worker, handler and test in TypeScript"),
+  "python": flag("write a handler for orrery-worker, and its test, in Python"),
   "retry-inherit": flag("take the retry rules that aren't given from the handler"),
   "whole-list": flag("the payload is a whole list for a handler that collects, not an item"),
   "accept-change": flag("let a held job go on with its new code"),

@@ -1,14 +1,16 @@
 /**
- * InitCommand: `init [DIR]`: a first handler, its test, `cluster.json`, the lines of `package.json` that run them, and
- * `AGENTS.md`.
+ * InitCommand: `init [DIR]`: a first handler, its test, `cluster.json`, `AGENTS.md`, and except for Python the lines of
+ * `package.json` that run them.
  *
  * Invariant: cli.IN1. What is there stays as it is: it may be repeated in any project.
  * @module
  */
 import { existsSync, readdirSync } from "node:fs";
 import { readTextFileIfAny } from "../../runtime/files/text_file_driver.ts";
-import { EXIT, type ProgramCommand } from "../command.ts";
-import { rulesFor } from "./init_rules.ts";
+import { IS_FROM_PIP, RECOMMENDED_INIT } from "../../runtime/installation_driver.ts";
+import { EXIT, type ProgramCommand, type Values } from "../command.ts";
+import { FOR_PYTHON, PYTHON_RULES } from "./init_python.ts";
+import { JAVASCRIPT_RULES, rulesFor } from "./init_rules.ts";
 import {
   DEFAULTS,
   FOR_NODE,
@@ -22,21 +24,34 @@ const SIGNS_OF_USE = ["cluster.json", "handlers", ".orrery", "data/orrery.db"];
 const RULES_FILE = "AGENTS.md";
 const INSTALL_NOTE =
   'They need Orrery in this project, installed from git or a tarball: "orrery" on npm is another project.';
+const PYTHON_NOTE =
+  'They need pytest, and Orrery\'s library from a clone or a wheel: "orrery" on PyPI is another project.';
+const PIP_NOTE = "These files need Node.js. For a project in Python, run `orrery init --python`.";
 /** What `npm init` writes for want of anything better. */
 const NO_TEST = /no test specified/;
 
 /** The command. */
 export const INIT_COMMAND: ProgramCommand = {
   takes: "[DIR]",
-  summary: "create an example handler, its test and npm scripts (works offline)",
+  summary: "create an example handler and its test; in Python with --python (works offline)",
   details:
     `It also writes ${RULES_FILE}, with the rules for coding assistants. It never changes an ` +
     `existing ${RULES_FILE}. Nor does it change other files, except to add scripts to package.json.`,
-  options: ["with-worker", "typescript"],
-  examples: ["init", "init --with-worker", "init --typescript"],
+  options: ["with-worker", "typescript", "python"],
+  examples: [
+    ...new Set([
+      RECOMMENDED_INIT,
+      "init",
+      "init --with-worker",
+      "init --typescript",
+      "init --python",
+    ]),
+  ],
   run: ({ operands: [dir = "."], values }, world) => {
     const inJavaScript = values["with-worker"] ? FOR_WORKER : FOR_NODE;
-    const template = values.typescript ? FOR_TYPESCRIPT_WORKER : inJavaScript;
+    const forNodeJs = values.typescript ? FOR_TYPESCRIPT_WORKER : inJavaScript;
+    const template = values.python ? FOR_PYTHON : forNodeJs;
+    if (values.python) checkForPython(dir, values);
     const { files, needs, scripts, usage } = template;
     world.print(writeDefaults(dir));
     for (const [name, text] of Object.entries(files)) {
@@ -45,13 +60,27 @@ export const INIT_COMMAND: ProgramCommand = {
       if (writeNew(path, text)) world.print(`created ${name}`);
       else world.print(need && readTextFileIfAny(path) !== text ? `${kept}. ${need}` : kept);
     }
-    world.print(writeRules(dir, template));
-    world.print(extendManifest(`${dir}/package.json`, scripts));
+    world.print(
+      writeRules(dir, rulesFor(template, values.python ? PYTHON_RULES : JAVASCRIPT_RULES)),
+    );
+    if (scripts !== undefined) world.print(extendManifest(`${dir}/package.json`, scripts));
     world.print(usage);
-    world.print(INSTALL_NOTE);
+    world.print(values.python ? PYTHON_NOTE : INSTALL_NOTE);
+    if (IS_FROM_PIP && !values.python) world.print(PIP_NOTE);
     return Promise.resolve(EXIT.done);
   },
 };
+
+/** Throws before anything is written. */
+function checkForPython(dir: string, { typescript }: Values): void {
+  if (typescript) throw new Error("--python and --typescript can't be used together");
+  if (existsSync(`${dir}/jobs.py`)) { // (cli.IN1)
+    throw new Error(
+      "nothing was written, because a new package jobs/ would hide your jobs.py from Python. " +
+        "Run init in an empty folder, and copy what you need",
+    );
+  }
+}
 
 /** Gives a new project the recommended defaults; says what was done. */
 function writeDefaults(dir: string): string {
@@ -65,13 +94,13 @@ function writeDefaults(dir: string): string {
 }
 
 /** Says what was done. The project works without this file, so a folder that refuses it fails nothing. */
-function writeRules(dir: string, template: Template): string {
+function writeRules(dir: string, rules: string): string {
   try {
     // Two names that differ only in case can't be checked out on macOS or Windows.
     const existing = readdirSync(dir).find((name) =>
       name.toLowerCase() === RULES_FILE.toLowerCase()
     );
-    if (existing === undefined && writeNew(`${dir}/${RULES_FILE}`, rulesFor(template))) {
+    if (existing === undefined && writeNew(`${dir}/${RULES_FILE}`, rules)) {
       return `created ${RULES_FILE}`;
     }
     return `${existing ?? RULES_FILE} already exists: left unchanged. ` +
@@ -94,7 +123,7 @@ function writeNew(path: string, text: string): boolean {
 }
 
 /** Adds the scripts that are missing; says what was done. */
-function extendManifest(path: string, wanted: Template["scripts"]): string {
+function extendManifest(path: string, wanted: NonNullable<Template["scripts"]>): string {
   const before = readTextFileIfAny(path);
   const manifest = before === undefined
     ? { private: true, type: "module" }

@@ -102,7 +102,7 @@ Deno.test("init leaves an AGENTS.md of any kind as it is, and says so (cli.IN1)"
       await Deno.writeTextFile(`${dir}/notes.md`, "mine");
       await create(`${dir}/${name}`);
       const before = state();
-      for (const flags of KINDS) {
+      for (const flags of [...KINDS, ["--python"]]) {
         assert.ok((await init(dir, ...flags)).includes(`${name} already exists: left unchanged`));
         assert.deepEqual(state(), before);
       }
@@ -145,6 +145,48 @@ Deno.test("init --typescript says what it needs of a project's own tsconfig.json
     assert.equal(await Deno.readTextFile(`${dir}/tsconfig.json`), own);
     const { scripts } = JSON.parse(await Deno.readTextFile(`${dir}/package.json`));
     assert.equal(scripts.check, "tsc --noEmit");
+  } finally {
+    await Deno.remove(dir, { recursive: true });
+  }
+});
+
+Deno.test("init --python writes nothing for Node.js, and changes nothing that is there (cli.IN1)", async () => {
+  const dir = await Deno.makeTempDir();
+  const files = [
+    "AGENTS.md",
+    "cluster.json",
+    "jobs/__init__.py",
+    "jobs/hello.py",
+    "jobs/test_hello.py",
+  ];
+  const read = (name: string) => Deno.readTextFileSync(`${dir}/${name}`);
+  try {
+    const said = await init(dir, "--python");
+    assert.deepEqual(readdirSync(dir, { recursive: true }).sort(), [...files, "jobs"].sort());
+    assert.doesNotMatch(said + read("AGENTS.md"), /npx|package\.json|ctx\.[a-z]+[A-Z]/);
+    assert.deepEqual(JSON.parse(read("cluster.json")), { defaults: "0.10" });
+    assert.match(read("jobs/test_hello.py"), /defaults="0\.10"/);
+    assert.match(read("AGENTS.md"), /`orrery-worker jobs --defaults 0\.10`/);
+    for (const name of files) await Deno.writeTextFile(`${dir}/${name}`, "mine");
+    assert.doesNotMatch(await init(dir, "--python", "--with-worker"), /created/);
+    for (const name of files) assert.equal(read(name), "mine");
+  } finally {
+    await Deno.remove(dir, { recursive: true });
+  }
+});
+
+Deno.test("init --python refuses a second language, and to hide a jobs.py (cli.IN1)", async () => {
+  const dir = await Deno.makeTempDir();
+  try {
+    await Deno.writeTextFile(`${dir}/jobs.py`, "mine");
+    for (
+      const [flags, why] of [[["--typescript"], /used together/], [[], /hide your jobs/]] as const
+    ) {
+      const { world, complaints } = fakeWorld();
+      assert.equal(await execute(["init", dir, "--python", ...flags], world, { version: "1" }), 2);
+      assert.match(complaints.join(), why);
+      assert.deepEqual(readdirSync(dir), ["jobs.py"]);
+    }
   } finally {
     await Deno.remove(dir, { recursive: true });
   }

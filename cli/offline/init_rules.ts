@@ -6,7 +6,7 @@
  */
 import { DEFAULTS, type Template } from "./init_templates.ts";
 
-const RULES = `## Rules for handlers
+export const JAVASCRIPT_RULES = `## Rules for handlers
 
 - **A job runs at least once**, and even a step can run twice, so make every effect safe to repeat.
   Give other services \`ctx.idempotencyKey\`, or in a step \`ctx.currentStep().idempotencyKey\`.
@@ -40,6 +40,6 @@ was installed with pip, that folder is in \`site-packages/orrery_server/\`. If i
 always give \`npx\` the flag \`--no-install\`.
 `;
 
-export function rulesFor({ layout, usage }: Template): string {
-  return `# Background jobs with Orrery\n\n${layout}\n\n${usage}\n\n${RULES}`;
+export function rulesFor({ layout, usage }: Template, rules: string): string {
+  return `# Background jobs with Orrery\n\n${layout}\n\n${usage}\n\n${rules}`;
 }

@@ -1,5 +1,5 @@
 /**
- * InitTemplates: the files and scripts that `orrery init` writes.
+ * InitTemplates: the files and scripts that `orrery init` writes for JavaScript and TypeScript.
  * @module
  */
 import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
@@ -54,7 +54,8 @@ export interface Template {
   readonly files: Readonly<Record<string, string>>;
   /** By name, what the other files need of one that the project already has with another text. */
   readonly needs?: Readonly<Record<string, string>>;
-  readonly scripts: Readonly<Record<string, string>>;
+  /** For `package.json`; absent: the project has none. */
+  readonly scripts?: Readonly<Record<string, string>>;
   /** Says how to go on. */
   readonly usage: string;
   /** Tells a coding assistant where handlers go, and what runs them. */

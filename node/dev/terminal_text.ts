@@ -9,6 +9,7 @@ import { CONTINUED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
 import { waitingFor } from "../../services/jobs/timeline.ts";
 import { decodedUrl } from "../../executor/stack_url.ts";
+import { RECOMMENDED_INIT } from "../../runtime/installation_driver.ts";
 import { styleText } from "node:util";
 import type { AttemptRecord, JobState } from "../../actors/job/state.ts";
 
@@ -22,7 +23,7 @@ export const PLAIN: Paint = (_colour, text) => text;
 
 const RESULT_CHARS_SHOWN = 200;
 const FRAMES_SHOWN = 3;
-const NO_HANDLER = "none yet: run `orrery init` to create one, or start a worker";
+const NO_HANDLER = `none yet: run \`orrery ${RECOMMENDED_INIT}\` to create one, or start a worker`;
 /** Log events that are obvious to a user who has just started or stopped the node. */
 const HIDDEN: ReadonlySet<unknown> = new Set(["node.draining", "node.stopped", "keys.read"]);
 

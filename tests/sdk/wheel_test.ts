@@ -7,6 +7,7 @@ import { cpSync, globSync } from "node:fs";
 import { dirname } from "node:path";
 import { brokenLinks, readPages } from "../../tools/manual_links.ts";
 import { isInstalled } from "../../tools/programs.ts";
+import { eventually } from "../support/eventually.ts";
 import { ROOT } from "../support/node_process.ts";
 import { Workspace } from "../support/workspace.ts";
 import { PYTHON, pythonWithTools, run } from "./conformance/languages.ts";
@@ -101,6 +102,51 @@ Deno.test("pip alone installs a node", { ignore: !isInstalled("python3") }, asyn
     assert.match(await (await fetch(url)).text(), /dashboard\/\w+\/deps\.js/);
     node.kill("SIGTERM");
     assert.equal((await node.status).code, 0);
+  });
+  await test.step("`orrery init --python` writes a project whose commands work as it prints them", async () => {
+    const project = { cwd: workspace.path("project"), env: { ...env, PATH: bin } };
+    await Deno.mkdir(project.cwd);
+    const said = await run([`${bin}/orrery`, "init", "--python"], project);
+    const [tests, dev, work, submit] = Array.from(said.matchAll(/`(.+?)`/g), ([, line]) => line!);
+    const inShell = (line: string, more = {}) =>
+      new Deno.Command("/bin/sh", {
+        args: ["-c", `exec ${line}`],
+        cwd: project.cwd,
+        env: { ...project.env, ...more },
+        stdin: "null",
+        stdout: "piped",
+      }).spawn();
+    assert.match(await new Response(inShell(`${tests} -Werror`).stdout).text(), /= 1 passed in/);
+    await using node = inShell(`${dev} --http 127.0.0.1:0`);
+    let printed = "";
+    const reading = node.stdout.pipeThrough(new TextDecoderStream())
+      .pipeTo(new WritableStream({ write: (text) => void (printed += text) }));
+    const ORRERY_URL = await eventually(() => /(http:\S+) is the dashboard/.exec(printed)?.[1], {
+      what: "the node's address",
+    });
+    await using worker = inShell(work!, { ORRERY_URL });
+    const job = await inShell(submit!, { ORRERY_URL }).output();
+    assert.ok(job.success);
+    assert.match(new TextDecoder().decode(job.stdout), /Hello, world!/);
+    worker.kill("SIGTERM");
+    assert.ok((await worker.output()).success);
+    node.kill("SIGTERM");
+    await reading;
+    assert.match(printed, /run `orrery init --python`/);
+
+    // What the rules for assistants name exists.
+    const rules = await Deno.readTextFile(`${project.cwd}/AGENTS.md`);
+    const names = rules.match(/\b(ctx|orrery|node)\.\w+/g)!;
+    const check =
+      "import orrery, orrery.testing; ctx = orrery.Context; node = orrery.testing.TestNode";
+    await run([`${bin}/python`, "-c", [check, ...names].join("\n")], project);
+    const folder = /`(site-packages\S+)`/.exec(rules)![1];
+    assert.equal(globSync(`venv/lib/*/${folder}docs/python/README.md`, { cwd }).length, 1);
+  });
+  await test.step("plain `orrery init` and its help recommend --python", async () => {
+    const orrery = (...args: string[]) => run([`${bin}/orrery`, ...args], { cwd, env });
+    assert.match(await orrery("init", workspace.path("javascript")), /run `orrery init --python`/);
+    assert.equal(/^ +orrery (init.*)/m.exec(await orrery("init", "--help"))?.[1], "init --python");
   });
   await test.step("it has the manual and llms.txt, with everything that these link to", () => {
     const [folder] = globSync("venv/lib/*/*/orrery_server/node_modules/orrery", { cwd });
