@@ -4,6 +4,7 @@
  */
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
+import { pathOf } from "../parts/alert_lines.js";
 import { settingsCards } from "../parts/alert_settings.js";
 import { ask } from "../parts/dialogs.js";
 import {
@@ -185,21 +186,6 @@ function delivery(name, { state, error, jobId }) {
     jobId ? link(`/jobs/${part(jobId)}`, text) : text,
     error && el("div", { class: "excerpt error", title: error }, error),
   );
-}
-
-/**
- * The page on which it is mended.
- * @param {api.Alert} alert
- */
-function pathOf({ kind, labels: { queue, schedule }, subjects, first, open }) {
-  const ofQueue = queue === undefined ? "" : `?queue=${part(queue)}`;
-  const subject = subjects.at(-1) ?? first?.subject ?? "";
-  if (kind === "failure-rate" || (kind === "job.failed" && open > 1)) return `/failures${ofQueue}`;
-  if (/^(job|sla)\./.test(kind)) return `/jobs/${part(subject)}`;
-  if (kind.startsWith("schedule.")) return `/schedules/${part(schedule ?? subject)}`;
-  if (kind === "connection.down" || kind === "source.backlog") return "/connections";
-  if (kind === "queue.backlog") return "/queues";
-  return kind === "webhook.paused" ? "/webhooks" : "/cluster";
 }
 
 /**

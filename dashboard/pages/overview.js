@@ -11,8 +11,8 @@ import { paced } from "../history/pace.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory, storedRange } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
+import { alertLine } from "../parts/alert_lines.js";
 import {
-  badge,
   card,
   editorLink,
   el,
@@ -25,7 +25,7 @@ import {
   show,
   table,
 } from "../parts/dom.js";
-import { count, many, moment } from "../parts/format.js";
+import { count, moment } from "../parts/format.js";
 import { errorText } from "../parts/job_error.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
 import { scheduleProblemsNote } from "../parts/schedule_problems.js";
@@ -200,18 +200,13 @@ async function showFiring(page, node) {
   if (keyLacks("cluster")) return;
   const { alerts } = await get("/alerts", { status: "firing", limit: 3 }, page.signal)
     .catch(() => ({ alerts: [] }));
+  const lines = await Promise.all(alerts.map((one) => alertLine(one, page.signal)));
   if (page.signal.aborted || alerts.length === 0) return show(node);
-  const lines = alerts.map((one) =>
-    el(
-      "div",
-      { class: "row" },
-      badge(one.severity),
-      `${one.kind} · ${many(one.count, "event")} · ${one.rule}`,
-      el("span", { class: "muted" }, moment(one.openedAt)),
-    )
-  );
   const all = link("/alerts", "All alerts");
-  show(node, el("div", { class: "note bad row" }, el("div", {}, lines), all));
+  refresh(
+    node,
+    el("div", { class: "note bad row" }, el("div", { class: "alert-lines" }, lines), all),
+  );
 }
 
 /**

@@ -170,6 +170,19 @@ async function findsFailure(tab: Watched): Promise<void> {
   assert.deepEqual(await tab.badAnswers(), []);
 }
 
+/** `error` is what this key may see of it. */
+async function readsAlerts(tab: Watched, error: RegExp, name: string): Promise<void> {
+  const { page, complaints } = tab;
+  await go(tab, "/");
+  await page.locator(".alert-line").first().waitFor();
+  for (const text of await page.locator(".alert-line a").allInnerTexts()) assert.match(text, error);
+  for (const look of LOOKS) {
+    await setLook(page, look);
+    await picture(page, `${name}-alerts-${look.theme}`);
+    assert.deepEqual(await faults(page, complaints, { name: "overview" }), []);
+  }
+}
+
 async function findsJobs(tab: Watched): Promise<void> {
   const { page } = tab;
   const search = async (text: string) => {
@@ -237,6 +250,14 @@ browserTest(
     await runSteps(test, support, {
       "every page": () => showsEveryPage(support),
       "the failing handler, step and tenant are found": () => findsFailure(support),
+      "an alert on the overview names its handler and its error's class": async () => {
+        await readsAlerts(
+          support,
+          /^job\.failed invoice: (CardError|An error) \(message hidden\)$/,
+          "observer",
+        );
+        assert.deepEqual(await support.badAnswers(), []);
+      },
       "jobs are found without a search": () => findsJobs(support),
       "a replay warning and a blocked schedule are shown": () => seesWarnings(support, shop.ask),
       "pages follow changes without events": () => followsChanges(support, shop.ask),
@@ -245,6 +266,15 @@ browserTest(
     await test.step("an observer of one namespace", async () => {
       const tab = await tabOf(browser, "shop-support", node);
       assert.ok((await followLinks(tab, "observer-of-shop")).includes("/jobs/declined"));
+      await tab.page.close();
+    });
+    await test.step("a reader's alert has the error's message too", async () => {
+      const tab = await tabOf(browser, "boss", node);
+      await readsAlerts(
+        tab,
+        /^job\.failed invoice failed after .*: .+: .* was declined$/,
+        "reader",
+      );
       await tab.page.close();
     });
     await test.step("the same checks find the values that a reader gets, who can make such a key", async () => {

@@ -29,6 +29,7 @@ export const TENANT_STEPS: Record<string, Step> = {
     assert.deepEqual(await faults(page, complaints, { name: "queue-overrides" }), []);
     await click("Cancel");
     await client.queue("mail", { keys: { acme: { concurrency: 2 } } });
+    await page.getByText("Own limits for 1 tenant").waitFor();
     await click("Reset mail");
     await page.getByRole("row", { name: /keys.acme.concurrency.*2.*unset/ }).waitFor();
     assert.deepEqual(await faults(page, complaints, { name: "queue-reset" }), []);
