@@ -33,7 +33,7 @@ export async function alertLine(alert, signal) {
       el(
         "div",
         { class: "excerpt whole" },
-        `${events} · since `,
+        `${events} · began `,
         moment(alert.openedAt),
         ` · rule ${alert.rule}`,
       ),

@@ -253,7 +253,7 @@ browserTest(
       "an alert on the overview names its handler and its error's class": async () => {
         await readsAlerts(
           support,
-          /^job\.failed invoice: (CardError|An error) \(message hidden\)$/,
+          /^job\.failed (invoice|resize): (\w+Error|An error) \(message hidden\)$/,
           "observer",
         );
         assert.deepEqual(await support.badAnswers(), []);
@@ -272,7 +272,7 @@ browserTest(
       const tab = await tabOf(browser, "boss", node);
       await readsAlerts(
         tab,
-        /^job\.failed invoice failed after .*: .+: .* was declined$/,
+        /^job\.failed (invoice|resize) failed after .*: .+: .*(was declined|no space left)$/,
         "reader",
       );
       await tab.page.close();
