@@ -27,6 +27,7 @@ const INSTALL_NOTE =
 const PYTHON_NOTE =
   'They need pytest, and Orrery\'s library from a clone or a wheel: "orrery" on PyPI is another project.';
 const PIP_NOTE = "These files need Node.js. For a project in Python, run `orrery init --python`.";
+const EXAMPLES = ["init", "init --with-worker", "init --typescript", "init --python"];
 /** What `npm init` writes for want of anything better. */
 const NO_TEST = /no test specified/;
 
@@ -38,15 +39,7 @@ export const INIT_COMMAND: ProgramCommand = {
     `It also writes ${RULES_FILE}, with the rules for coding assistants. It never changes an ` +
     `existing ${RULES_FILE}. Nor does it change other files, except to add scripts to package.json.`,
   options: ["with-worker", "typescript", "python"],
-  examples: [
-    ...new Set([
-      RECOMMENDED_INIT,
-      "init",
-      "init --with-worker",
-      "init --typescript",
-      "init --python",
-    ]),
-  ],
+  examples: [RECOMMENDED_INIT, ...EXAMPLES.filter((one) => one !== RECOMMENDED_INIT)],
   run: ({ operands: [dir = "."], values }, world) => {
     const inJavaScript = values["with-worker"] ? FOR_WORKER : FOR_NODE;
     const forNodeJs = values.typescript ? FOR_TYPESCRIPT_WORKER : inJavaScript;
