@@ -527,10 +527,9 @@ export class Attempt implements StepHost, CheckpointHost {
     if (this.#next === undefined) {
       if (this.#fate !== undefined) return this.#judged(undefined, this.#fate);
       const result = encode(this.#write);
-      const [byKey, others] = [
-        unread.filter((one) => one.byKey),
-        unread.filter((one) => !one.byKey),
-      ];
+      if (unread.length === 0) return { kind: "ok", result };
+      const byKey = unread.filter((one) => one.byKey);
+      const others = unread.filter((one) => !one.byKey);
       if (others.length > 0) {
         const names = [...new Set(others.map(({ name }) => JSON.stringify(name)))].join(", ");
         this.#write(
