@@ -15,9 +15,6 @@ export interface FieldReference {
   readonly about: string;
 }
 
-const BEGIN = "<!-- fields: made by `deno task docs` -->";
-const END = "<!-- end of fields -->";
-
 /** The page's headings, each with the top-level fields that stand under it. */
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Recommended settings": ["defaults"],
@@ -36,14 +33,6 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Logs, metrics and traces": ["log", "telemetry", "dashboard"],
 };
 
-/** `page` with new tables between its two marks; unchanged when it has no marks. */
-export function withReferenceTable(page: string): string {
-  const from = page.indexOf(BEGIN);
-  const to = page.indexOf(END);
-  if (from === -1 || to < from) return page;
-  return `${page.slice(0, from)}${BEGIN}\n\n${referenceSections()}\n\n${page.slice(to)}`;
-}
-
 /** The text of the JSON Schema file. */
 export function schemaFileText(): string {
   return `${JSON.stringify(configJsonSchema(), null, 2)}\n`;
@@ -57,7 +46,7 @@ export function fieldReferences(): FieldReference[] {
 }
 
 /** A heading and a table for each section. Throws if a field is in none. */
-function referenceSections(): string {
+export function referenceSections(): string {
   return [...Map.groupBy(fieldReferences(), ({ path }) => sectionOf(path))]
     .map(([title, fields]) => `### ${title}\n\n${tableOf(fields)}`).join("\n\n");
 }

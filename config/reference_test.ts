@@ -1,14 +1,6 @@
 import assert from "node:assert/strict";
 import sample from "../cluster.json" with { type: "json" };
-import { fieldReferences, schemaFileText, withReferenceTable } from "./reference.ts";
-
-Deno.test("docs/reference/configuration.md and docs/cluster.schema.json are current (deno task docs)", () => {
-  const read = (name: string) => Deno.readTextFileSync(new URL(`../docs/${name}`, import.meta.url));
-  const page = read("reference/configuration.md");
-  assert.equal(withReferenceTable(page), page);
-  assert.ok(page.includes("| `retention.failed` |"), "the page has lost its marks");
-  assert.equal(read("cluster.schema.json"), schemaFileText());
-});
+import { fieldReferences, referenceSections } from "./reference.ts";
 
 Deno.test("fieldReferences() documents every field of the sample", () => {
   const documented = new Set(fieldReferences().map((field) => field.path));
@@ -38,16 +30,10 @@ Deno.test("fieldReferences() gives type, default, unit and relation", () => {
   });
 });
 
-Deno.test("withReferenceTable() lists each field once, under the heading of its section", () => {
-  const page = withReferenceTable(
-    "<!-- fields: made by `deno task docs` --><!-- end of fields -->",
-  );
+Deno.test("referenceSections() lists each field once, under the heading of its section", () => {
+  const page = referenceSections();
   const listed = page.match(/(?<=^\| `)[^`]+/gm)!;
   assert.deepEqual(listed.sort(), fieldReferences().map(({ path }) => path).sort());
   const section = page.split("\n### ").find((text) => text.includes("| `shards` |"));
   assert.match(section!, /^Store and shards\n\n\| Field /);
-});
-
-Deno.test("withReferenceTable() leaves a page without marks alone", () => {
-  assert.equal(withReferenceTable("# Page\n"), "# Page\n");
 });

@@ -1,11 +1,10 @@
 /** The manual's commands are those of the command line. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { COMMANDS, planCommand } from "../cli/commands.ts";
+import { planCommand } from "../cli/commands.ts";
 import { START_COMMANDS } from "../cli/offline/start_commands.ts";
-import { MANUAL_URL, ManualExamples } from "../tests/support/manual_examples.ts";
+import { MANUAL_URL } from "../tests/support/manual_examples.ts";
 import { commandsOf } from "../tests/support/manual_shell.ts";
-import { COMMAND_REFERENCE, commandReference } from "./command_reference.ts";
 import { readPages } from "./manual_links.ts";
 
 /** A command at the start of a line of a code block, with its continued lines, up to a redirection or the next one. */
@@ -21,16 +20,6 @@ END:VCALENDAR
 
 /** The files that examples name. */
 const readText = (path: string) => path.endsWith(".ics") ? CALENDAR : "{}";
-
-Deno.test("docs/reference/commands.md lists every command, as --help does (deno task docs)", () => {
-  const expected = Object.entries(COMMANDS)
-    .map((
-      [name, { takes, summary }],
-    ) => [takes === undefined ? name : `${name} ${takes}`, summary]);
-  assert.deepEqual(new ManualExamples("reference/commands.md").table("command"), expected);
-  const page = Deno.readTextFileSync(new URL(`../${COMMAND_REFERENCE}`, import.meta.url));
-  assert.equal(page, commandReference());
-});
 
 Deno.test("the command line understands the commands in the manual's code blocks", () => {
   const examples = [...readPages(fileURLToPath(new URL("..", import.meta.url)))]

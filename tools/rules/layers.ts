@@ -221,6 +221,8 @@ export const LAYERS: readonly Layer[] = [
       "cli/commands.ts",
       "gateway/docs/*.ts",
       "gateway/testing/setup.ts",
+      "node/log_events.ts",
+      "node/metrics/testing/every_metric.ts",
     ],
   },
   {
