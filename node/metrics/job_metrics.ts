@@ -42,7 +42,8 @@ export class JobMetrics {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #submitSeconds = new HistogramMetric({
     name: "orrery_job_submit_seconds",
-    help: "Duration of submissions, by outcome: `accepted` is durable, `fault` was not accepted.",
+    help: "Duration of submissions, by outcome: `accepted` is durable; `fault` was not " +
+      "accepted, or got 504 and may have been.",
     bounds: LAG_BOUNDS,
   });
   readonly #submits = new Map<SubmitOutcome["kind"] | "fault", Histogram>();
