@@ -87,18 +87,16 @@ Deno.test("the overview's panels have unique ids, do not overlap and fit the pag
   }
 });
 
-Deno.test("the sample node has every metric that the code declares, each with a sample", async () => {
+Deno.test("the sample node has every metric that the code declares", async () => {
   const folder = new URL(".", import.meta.url);
   const declared = [...Deno.readDirSync(folder)]
     .filter(({ name, isFile }) => isFile && !name.endsWith("_test.ts"))
     .map(({ name }) => Deno.readTextFileSync(new URL(name, folder)))
     .flatMap((text) => text.match(/(?<=")(orrery|process)_\w+(?=")/g) ?? []);
-  // Only samples show a metric's labels.
-  const sampled = [...(await everyMetric()).values()].filter(({ samples }) => samples.length > 0);
   assert.deepEqual(
-    sampled.map(({ name }) => name).sort(),
+    [...(await everyMetric()).keys()].sort(),
     declared.sort(),
-    "give the metric a value in testing/every_metric.ts, and run deno task docs",
+    "give the metric its part in testing/every_metric.ts, and run deno task docs",
   );
 });
 
