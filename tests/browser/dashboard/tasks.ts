@@ -335,7 +335,9 @@ async function seesBrokenChannel(user: User): Promise<void> {
   await user.press("New channel…");
   await user.fill({ Name: "gone", "Webhook URL": `${user.receiver.url}/gone` });
   await user.press("Save");
-  await user.sees(/^Add schedule.blocked, schedule.undeclared, schedule.failing to the rule gone/);
+  await user.sees(
+    /^Add sla.cancel, schedule.blocked, schedule.undeclared, schedule.failing to the rule gone/,
+  );
   await user.page.unrouteAll();
   await user.sees(/Last delivery failed.*404/);
   await user.client.submit({ name: "bill", queue: "late", payload: {}, retry: { attempts: 1 } });
@@ -475,6 +477,7 @@ export async function doesTasks(
   const others = complaints.splice(0).filter((text) => !text.includes("status of 400"));
   // The conflicts are those of the rule in `seesBrokenChannel`.
   assert.deepEqual(others.map((text) => /status of 409/.exec(text)?.[0] ?? text), [
+    "status of 409",
     "status of 409",
     "status of 409",
   ]);
