@@ -13,7 +13,7 @@ import { differencesFromMarkdown } from "./site_blocks.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** One of the first three results must be this guide, or its reference. */
+/** One of the first three results must be this guide or its reference, and the anchor must begin so. */
 const QUESTIONS: Readonly<Record<string, string>> = {
   "retry failed job": "failures",
   "exponential backoff": "retries",
@@ -22,17 +22,17 @@ const QUESTIONS: Readonly<Record<string, string>> = {
   "stalled job": "job-states",
   "graceful shutdown": "workers",
   "concurrencyKey": "queues",
-  "dead letter queue": "questions",
+  "dead letter queue": "questions#is-there-a-dead",
   "prevent duplicate jobs": "unique-jobs",
   "priorities": "queues",
-  "worker pull or push": "questions",
-  "add children to flow at runtime": "questions",
+  "worker pull or push": "questions#do-workers-pull",
+  "add children to flow at runtime": "questions#can-i-add-jobs",
   "schedule every 10 seconds": "schedules",
   "cron less than 60 seconds": "schedules",
-  "delayed job process offline": "questions",
-  "micro services results": "questions",
+  "delayed job process offline": "questions#is-a-delayed-job",
+  "micro services results": "questions#can-i-submit-jobs",
   "web hook when job is done": "webhooks",
-  "run jobs on heroku": "questions",
+  "run jobs on heroku": "questions#does-orrery-run-on-heroku",
   "kuberne": "kubernetes",
   "promethues": "metrics",
 };
@@ -152,7 +152,9 @@ browserTest("the manual's site", async (test, browser) => {
     for (const [words, guide] of Object.entries(QUESTIONS)) {
       const results = await search(page, words);
       const first = results.slice(0, 3).map(({ address }) => address);
-      if (!first.some((one) => one.includes(`/${guide}.html`))) missed.push(`${words}: ${first}`);
+      if (!first.some((one) => one.includes(guide.replace(/^[^#]*/, "/$&.html")))) {
+        missed.push(`${words}: ${first}`);
+      }
       assert.ok(results.every(({ manual }) => manual === "Server and TypeScript"), words);
     }
     assert.deepEqual(missed, []);
@@ -211,7 +213,7 @@ browserTest("the manual's site", async (test, browser) => {
       "BENCHMARKS.md",
       "docs/reference/configuration.md",
       "docs/cluster.md",
-      "ARCHITECTURE.md",
+      "design/remote-workers.md",
     ];
     for (const path of [...wide, ...MANUALS.map(({ index }) => index), "docs/tour.md"]) {
       await visit(path);

@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator
+from typing import Any
 
 import django
 import pytest
@@ -47,7 +48,7 @@ def observe() -> None:
 
 
 def hidden() -> pytest.RaisesExc[orrery.RefusedError]:
-    return pytest.raises(orrery.RefusedError, match="hidden.*the scope read")
+    return pytest.raises(orrery.RefusedError, match=r"hidden.*the scope read")
 
 
 def test_djangos_result_is_refused() -> None:
@@ -59,7 +60,7 @@ def test_djangos_result_is_refused() -> None:
 
 
 def test_celerys_result_has_a_state_but_no_value() -> None:
-    jobs = [same.delay(SECRET), decline.delay(SECRET)]
+    jobs: list[orrery.JobHandle[Any]] = [same.delay(SECRET), decline.delay(SECRET)]
     for job in jobs:
         job.wait(HANGS_AFTER_SECONDS)
     observe()

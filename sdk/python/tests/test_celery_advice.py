@@ -39,6 +39,18 @@ def test_options_beside_the_function_are_reported(caplog: pytest.LogCaptureFixtu
     assert "report ignores its options (bind, queue)" in message
 
 
+def test_a_handlers_options_beside_the_function_are_reported(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    def send(ctx: orrery.Context, payload: None) -> None: ...
+
+    untyped_handler: Any = orrery.handler
+    untyped_handler(send)
+    untyped_handler(send, retries=3, queue="mail")
+    (message,) = caplog.messages
+    assert "handler send ignores its options (queue, retries)" in message
+
+
 def test_update_state_names_its_replacement() -> None:
     with pytest.raises(AttributeError, match=r"current_context\(\)\.status"):
         untyped_task(report).update_state(state="PROGRESS")

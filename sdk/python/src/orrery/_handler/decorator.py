@@ -10,7 +10,7 @@ from .._protocol.task_settings import Delivery
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
-from .definition import Handler, Schedules, checked_defaults, declared_of
+from .definition import Handler, Schedules, checked_defaults, declared_of, warn_of_ignored_options
 from .lists import CollectingHandler
 
 if TYPE_CHECKING:
@@ -112,12 +112,8 @@ def handler(
         defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key`,
             `metadata` and `max_postponements`.
     """
-    if callable(name):
-        if collect is not None:
-            raise TypeError(
-                "handler(function) takes no options: write handler(collect=…)(function)"
-            )
-        return Handler(name, None, {})
+    if callable(name) and collect is not None:
+        raise TypeError("handler(function) takes no options: write handler(collect=…)(function)")
     declared = declared_of(
         queue=queue,
         retry=retry,
@@ -127,6 +123,10 @@ def handler(
         strict=strict,
         delivery=delivery,
         collect=collect,
-        **checked_defaults(defaults, "handler"),
+        **(defaults if callable(name) else checked_defaults(defaults, "handler")),
     )
+    if callable(name):
+        made: Handler[Any, Any] = Handler(name, None, {})
+        warn_of_ignored_options("handler", made.name, declared)
+        return made
     return _Decorator(name, declared)

@@ -87,14 +87,3 @@ def warn_of_wrong_name(name: str, function: object) -> None:
             name,
             rule,
         )
-
-
-def warn_of_ignored_options(name: str, options: Mapping[str, object]) -> None:
-    """Celery takes options in the same call as the function, but `task` doesn't."""
-    if options:
-        logger.warning(
-            "The task %s ignores its options (%s), because they were passed beside its function."
-            " Write task(…)(function) instead",
-            name,
-            ", ".join(sorted(options)),
-        )

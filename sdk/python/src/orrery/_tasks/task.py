@@ -40,6 +40,7 @@ from .._handler.definition import (
     declared_of,
     declared_tasks,
     note_task,
+    warn_of_ignored_options,
 )
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
@@ -50,7 +51,6 @@ from .._values.durations import Duration
 from .advice import (
     INSTEAD_OF_ATTRIBUTE,
     refuse_celery_options,
-    warn_of_ignored_options,
     warn_of_wrong_name,
     why_not_collected,
 )
@@ -450,7 +450,7 @@ def task(
         raise TypeError(why_not_collected("a task"))
     if callable(name):
         made = cast("Task[..., Any]", _Decorator(None, {})(name))
-        warn_of_ignored_options(made.name, declared)
+        warn_of_ignored_options("task", made.name, declared)
         return made
     refuse_celery_options(defaults)
     checked_defaults(defaults, "task")

@@ -148,7 +148,8 @@ def _imported_before(id_prefix: str) -> Iterator[Any]:
 
 def _label_of(row: Any) -> str:
     """Celery names an unnamed entry after its call. Ids aren't hidden, so arguments stay out."""
-    return slugify(row.task if row.name.startswith(f"{row.task}(") else row.name)[:40]
+    label: str = slugify(row.task if row.name.startswith(f"{row.task}(") else row.name)
+    return label[:40]
 
 
 def _skipped(schedule_id: str, name: str, error: Exception) -> Imported:
