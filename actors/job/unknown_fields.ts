@@ -70,7 +70,7 @@ const NOT_OF_JOBS: readonly Advice[] = [
 
 /** What other job systems have in a handler, and we elsewhere or with another meaning. It suits every language. */
 const NOT_OF_HANDLERS: readonly Advice[] = [
-  [/^id$/, "did you mean name?"],
+  [/^(fn)?id$/, "did you mean name?"],
   [/^(max)?retries$/, "did you mean retry.attempts? It counts the first run too"],
   [/^(opts|options|defaultjoboptions)$/, "options such as retry and priority stand beside name"],
   [
@@ -94,7 +94,12 @@ const NOT_OF_HANDLERS: readonly Advice[] = [
     "submit its jobs with the option unique, or with an id",
   ],
   [/^(job|task|workflow)id$/, "submit its jobs with the option id"],
-  [/^(delay|startdelay|countdown|eta)$/, "submit its jobs with the option delay or runAt"],
+  [
+    /^(workflow)?id(reuse|conflict)policy$/,
+    "submit its jobs with the option unique, which says when a key is free again, " +
+    "and what happens while it is taken",
+  ],
+  [/^(delay|startdelay|countdown|eta|runat)$/, "submit its jobs with the option delay or runAt"],
   [
     /^(triggers?|event)$/,
     "submit its jobs by the handler's name, or run them periodically with schedule.cron",
@@ -105,7 +110,8 @@ const NOT_OF_HANDLERS: readonly Advice[] = [
     "to clean up after a failure, give steps the option undo; " +
     "to hear of failed jobs, add an alert rule or a webhook",
   ],
-  [/^cancelon$/, "submit its jobs with an id or with tags, and cancel them by these"],
+  [/^oncancel(led|lation)?$/, "to clean up after a cancellation, give steps the option undo"],
+  [/^cancel(on)?$/, "submit its jobs with an id or with tags, and cancel them by these"],
   [/^(middleware|interceptors)$/, "give the worker the option middleware"],
   [/^connection$/, "give the worker the option url"],
   [

@@ -3,7 +3,7 @@
 # ruff: noqa: E501
 # fmt: off
 ADVICE: tuple[tuple[str, str], ...] = (
-    ("^id$", "did you mean name?"),
+    ("^(fn)?id$", "did you mean name?"),
     ("^(max)?retries$", "did you mean retry={\"attempts\": …}? It counts the first run too"),
     ("^(opts|options|defaultjoboptions)$", "options such as retry and priority stand beside name"),
     ("^concurrency$", "give the handler a queue, and limit that with `orrery queue NAME --concurrency 5`, or each tenant with `--key-concurrency 5`"),
@@ -12,11 +12,13 @@ ADVICE: tuple[tuple[str, str], ...] = (
     ("^debounce$", "submit its jobs with the option debounce"),
     ("^(unique|singleton|idempotency|deduplication)$", "submit its jobs with the option unique, or with an id"),
     ("^(job|task|workflow)id$", "submit its jobs with the option id"),
-    ("^(delay|startdelay|countdown|eta)$", "submit its jobs with the option delay or run_at"),
+    ("^(workflow)?id(reuse|conflict)policy$", "submit its jobs with the option unique, which says when a key is free again, and what happens while it is taken"),
+    ("^(delay|startdelay|countdown|eta|runat)$", "submit its jobs with the option delay or run_at"),
     ("^(triggers?|event)$", "submit its jobs by the handler's name, or run them periodically with schedule={\"cron\": …}"),
     ("^timeouts$", "use expires for a job's start, and sla={\"cancel_after\": …} for its end"),
     ("^(onfailure|onfailed|onerror|linkerror)$", "to clean up after a failure, give steps the option undo; to hear of failed jobs, add an alert rule or a webhook"),
-    ("^cancelon$", "submit its jobs with an id or with tags, and cancel them by these"),
+    ("^oncancel(led|lation)?$", "to clean up after a cancellation, give steps the option undo"),
+    ("^cancel(on)?$", "submit its jobs with an id or with tags, and cancel them by these"),
     ("^(middleware|interceptors)$", "give the worker the option middleware"),
     ("^connection$", "give the worker the option url"),
     ("^(lockduration|stalledinterval|heartbeattimeout)$", "workers send heartbeats by themselves, and their option lease says how long these may be missing"),
