@@ -226,7 +226,7 @@ function queueText(answer: Answer): string {
   const queue = answer as unknown as QueueAnswer;
   const { name, inUse } = queue;
   return [
-    `${name}  ${stateText(queue)}  ${allLimitsText(queue)}`,
+    `${name}  ${stateText(queue)}  ${allLimitsText(queue, { hasKeyLines: true })}`,
     ...keyLines(queue),
     `in use  ${inUse.running} running` +
     (inUse.starts === null ? "" : `, ${inUse.starts} starts counted toward the rate limit`),

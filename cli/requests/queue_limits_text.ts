@@ -25,18 +25,20 @@ export interface QueueLimitsAnswer extends LimitsAnswer {
   readonly namespaceSlots?: Readonly<Record<string, number>>;
 }
 
-/** Every limit on one line, but single keys only by their number. */
-export function allLimitsText(queue: QueueLimitsAnswer): string {
+/** Every limit on one line, but single keys only by their number. `hasKeyLines`: {@link keyLines} follow it. */
+export function allLimitsText(queue: QueueLimitsAnswer, { hasKeyLines = false } = {}): string {
   const { keys = {}, namespaceSlots = {}, weight } = queue;
   const [each, count] = [keyLimits(queue), Object.keys(keys).length];
-  const others = [
+  const ofKeys = [
     ...isLimited(each) ? [`each key: ${orderText(queue)}${setText(each)}`] : [],
     ...count === 0 ? [] : [`own limits for ${count} ${count === 1 ? "key" : "keys"}`],
-    ...Object.entries(namespaceSlots)
-      .map(([name, slots]) => `namespace ${name}: at most ${slots} at once`),
   ];
-  const own = others.length === 0 ? wholeText(queue) : setText(queue); // (cli.QL1)
-  const text = [own, ...others].filter((one) => one !== "").join("; ");
+  const ofNamespaces = Object.entries(namespaceSlots)
+    .map(([name, slots]) => `namespace ${name}: at most ${slots} at once`);
+  const hasOthers = ofKeys.length + ofNamespaces.length > 0;
+  const own = hasOthers ? setText(queue) : wholeText(queue); // (cli.QL1)
+  const text = [own, ...hasKeyLines ? [] : ofKeys, ...ofNamespaces].filter((one) => one !== "")
+    .join("; ") || "only the limits below";
   return weight === undefined ? text : `${text}, weight ${weight}`;
 }
 

@@ -39,7 +39,12 @@ Deno.test("a queue's text names each limit, and denies none (cli.QL1)", async ()
     for (const [flags] of set) if (flags !== "") await orrery(`queue ${name} ${flags}`);
     const row = (await orrery("queues")).split("\n").find((one) => one.startsWith(`${name} `))!;
     const [head, each, own] = (await orrery(`queue ${name}`)).split("\n");
-    for (const [, words] of set) assert.ok(row.includes(words) && head!.includes(words), row);
+    for (const [flags, words] of set) {
+      assert.ok(row.includes(words), row);
+      // A single queue has lines of their own for its keys.
+      if (flags.includes("--for-key")) assert.match(own!, /^key acme .*(most 2 at|20\/minute)/);
+      else assert.ok((flags.includes("--key-") ? each : head)!.includes(words), `${head}\n${each}`);
+    }
     const isForAll = ([flags]: typeof set[number]) => !flags.includes("--for-key");
     const lines = [[row, set], [head, set], [each, set.filter(isForAll)], [own, set]] as const;
     for (const [line, applying] of lines) {
