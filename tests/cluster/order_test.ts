@@ -94,7 +94,13 @@ Deno.test(
       await eventually(async () => {
         states = (await a.client.counts()).states;
         return states["completed"]! >= 2 * wave * KEYS.length || undefined;
-      }, { what: () => `wave ${wave} completed: ${JSON.stringify(states)}`, everyMs: 250 });
+      }, { what: () => `wave ${wave} completed: ${JSON.stringify(states)}`, everyMs: 250 })
+        .catch(async (error) => {
+          for (const { id, waiting, attempts } of await a.client.list("state=pending")) {
+            console.log(`${id}, after ${attempts.length} attempts: ${JSON.stringify(waiting)}`);
+          }
+          throw error;
+        });
     }
 
     const lines = (await rig.workspace.ledger()).map((line) => line.split(" "));
