@@ -536,7 +536,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     const body = carries?.body ?? this.#step!.carries?.bodyInMemory;
     this.#status = "recovering";
     this.host.readBehindFence(this.id, this.shard, (snapshot) => {
-      if (this.#status !== "recovering") {
+      if (snapshot === "unread" || this.#status !== "recovering") {
+        this.drop();
         this.#dropAhead();
         return envelope.settle({ kind: "unknown" });
       }

@@ -39,11 +39,14 @@ export interface CellHost<Effect> {
    * store refuses it only together with its `first` change (store.S9).
    */
   insert(blank: Snapshot, first: Pick<Transition, "needsRoom">): void;
-  /** Re-acquires the shard, reads the actor, then calls `done`; repeats until the store answers (system.C3). */
+  /**
+   * Re-acquires the shard, reads the actor, then calls `done`; repeats until the store answers (system.C3). `unread`: this
+   * node has lost the shard or is giving it up, so nothing is known of the actor.
+   */
   readBehindFence(
     id: ActorId,
     shard: ShardId,
-    done: (snapshot: Snapshot | undefined) => void,
+    done: (found: Snapshot | undefined | "unread") => void,
   ): void;
   /** The store refused a write under `epoch`. */
   fenced(shard: ShardId, epoch: number): void;

@@ -282,11 +282,11 @@ export class Directory {
 
   async #readBehindFence(
     actor: { id: ActorId; shard: ShardId },
-    done: (snapshot: Snapshot | undefined) => void,
+    done: (found: Snapshot | undefined | "unread") => void,
   ): Promise<void> {
     let snapshot: Snapshot | undefined;
     try {
-      if (!await this.#reacquire(actor.shard)) return done(undefined);
+      if (!await this.#reacquire(actor.shard)) return done("unread");
       [snapshot] = await this.#options.store.load([actor.id]);
     } catch (error) {
       reportIfBug(error);

@@ -122,6 +122,24 @@ Deno.test("the messages of one turn share a commit, in which a crash or a confli
   ]);
 });
 
+Deno.test("a node that is leaving doesn't take an actor whose write has an unknown outcome for missing (system.C3)", async () => {
+  for (const lane of ["user", "system"] as const) {
+    const { create, send, ends, wire, ownership, clock } = await setup();
+    await create("c");
+    wire.next("apply", { fault: "timeout-after", replyDelayMs: 10 });
+    send("c", ADD, lane);
+    await clock.pass(1);
+    // A renewal that is under way keeps the shards with this node for the moment.
+    wire.always(({ op }) => op === "apply" ? {} : { delayMs: 100 });
+    ownership.renewSoon();
+    await clock.pass(1);
+    const stopped = ownership.stop();
+    await clock.pass(1_000);
+    await stopped;
+    assert.deepEqual(ends, ["c unknown"]);
+  }
+});
+
 Deno.test("a batch is answered although what follows its effects throws (system.C1)", async () => {
   const { create, send, ends, directory } = await setup();
   directory.register({ ...counter, kind: "other" }, () => {}, () => assert.fail("broken"));

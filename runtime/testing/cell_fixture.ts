@@ -29,7 +29,7 @@ export function setup(behaviour = counter) {
   const clock = new VirtualClock();
   const events: string[] = [];
   const commits: { transition: Transition; done: (outcome: WriteOutcome | Fault) => void }[] = [];
-  const repairs: ((snapshot: Snapshot | undefined) => void)[] = [];
+  const repairs: ((found: Snapshot | undefined | "unread") => void)[] = [];
   const owned = { epoch: 1 as number | undefined, hasValidLease: true };
   const performing = { act: (_effect: string) => {} };
   const rounds: Rounds = new Rounds({
