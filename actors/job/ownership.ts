@@ -16,6 +16,7 @@ import { flowActorId } from "../flow/ids.ts";
 import { covers } from "../queue/namespaces.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
+import { isCancelledByDeadline } from "./deadlines/cancel_time.ts";
 import type { JobReply, OnBehalfOf } from "./messages.ts";
 import type { JobState } from "./state.ts";
 
@@ -64,7 +65,10 @@ export function hasStartedFor(snapshot: Snapshot | undefined, whose: OnBehalfOf)
   return job !== undefined && (job.startedAtMs !== null || job.attempts.length > 0);
 }
 
-/** How a run ended for its creator; undefined: it has not, was cancelled, or is unknown. */
+/**
+ * How a run ended for its creator. One that its deadline has cancelled has failed. Undefined: it has not ended, a user
+ * has cancelled it, or it is unknown.
+ */
 export function endFor(
   snapshot: Snapshot | undefined,
   whose: OnBehalfOf,
@@ -73,8 +77,8 @@ export function endFor(
   if (snapshot?.kind === FLOW_KIND) {
     return ends.find((end) => snapshot.index.labels.includes(flowStateLabel(end)));
   }
-  const state = ownJob(snapshot, whose)?.state;
-  return ends.find((end) => end === state);
+  const job = ownJob(snapshot, whose);
+  return job && isCancelledByDeadline(job) ? "failed" : ends.find((end) => end === job?.state);
 }
 
 /** Tells whether a message reached no job, or one that does not belong to the sender. */

@@ -122,6 +122,15 @@ Deno.test("cancelAfter frees a schedule from a run that hangs, and a backfill co
   assert.ok(Date.parse(only(await all("name=waits")).sla.cancelAt!) >= sinceMs + SPAN_MS);
 });
 
+Deno.test("runs that cancelAfter has cancelled count as failures of their schedule", async () => {
+  const { all, ask, pass } = await deadlineNode();
+  const job = { name: "waits", sla };
+  await ask("PUT /schedule/s", { cron: "* * * * *", pauseAfterFailures: 2, job });
+  await pass(300_000);
+  const { state, failures } = await ask<Json>("GET /schedule/s");
+  assert.deepEqual([state, failures, (await all("name=waits")).length], ["paused", 2, 2]);
+});
+
 for (const upfront of [false, true]) {
   Deno.test(`in ${upfront ? "an upfront" : "a"} flow, cancelAfter counts from the parents' end, also in a rerun`, async () => {
     const { ask, cancelsAt, job, nowMs, pass } = await deadlineNode([

@@ -1,7 +1,7 @@
 /**
  * Streak: counts the failed runs of a schedule in a row.
  *
- * A run counts when it has ended. A cancelled or missing one is neither a failure nor a success.
+ * A run counts when it has ended. One that a user has cancelled, or that is missing, is neither a failure nor a success.
  * @module
  */
 
