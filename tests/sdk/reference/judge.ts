@@ -49,7 +49,7 @@ const CLOCK_SLACK_MS = 2;
 
 /** Each begins with its kind and a colon. A job that `isRefused` need not get anywhere, but must have done no harm. */
 export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: boolean }): string[] {
-  const events = all.real.events.filter((event) => !isVoid(event, all.real));
+  const events = all.real.events.filter((event) => !isVoid(event, all));
   const runs = { ...all, real: { ...all.real, events }, reference: referenceOf(all) };
   if (isRefused) {
     const stopped = { ...runs, real: { ...runs.real, ending: { heldBy: "its refusal" } } };
@@ -327,10 +327,16 @@ function isOrdered(first: Event, second: Event): boolean {
   return !areInOneFanOut && laneBeside(one, other) === undefined;
 }
 
-/** It was undone before a retry by hand, or done by an unfinished child which that retry has replaced. */
-function isVoid(event: Event, { events, undone }: Outcome): boolean {
+/**
+ * It was undone before a retry by hand, or that retry has repeated it because it was never stored: its attempt was lost,
+ * or it was done by an unfinished child which the retry has replaced.
+ */
+function isVoid(event: Event, runs: Runs): boolean {
+  const { events, undone } = runs.real;
   if (undone.has(event)) return true;
-  if (undone.size === 0 || event.place.child === undefined || event.hasFailed) return false;
+  if (undone.size === 0 || event.hasFailed) return false;
+  const isLost = !isSleep(event) && !isUndo(event) && mayBeLost(event, runs);
+  if (event.place.child === undefined && !isLost) return false;
   const later = events.slice(events.indexOf(event) + 1);
   const again = later.findLastIndex(({ id }) => id === event.id);
   return later.slice(0, Math.max(0, again)).some(isUndo);
