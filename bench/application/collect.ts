@@ -10,7 +10,7 @@ import { Installation, type Run, totalUs } from "./installation.ts";
 import { EVENT_WAYS, type EventRound } from "./program/events.ts";
 import { STORES } from "./stores.ts";
 
-const EVENTS = { "one at a time": 3_000, "50 calls at once": 20_000, "batches of 1,000": 20_000 };
+const EVENTS = { "one at a time": 10_000, "50 calls at once": 60_000, "batches of 1,000": 60_000 };
 const WARM_UP_EVENTS = 2_000;
 
 type EventsRun = Run & { readonly bytes: number };

@@ -12,19 +12,19 @@ import type { CaseName } from "./program/cases.ts";
 import { type Build, buildsOf, CHECKOUT, PEERS } from "./project.ts";
 import { type StoreName, STORES } from "./stores.ts";
 
-const WARM_UP_JOBS = 2_000;
+const WARM_UP_JOBS = 5_000;
 
-/** The cases, and the number of jobs in each. */
+/** The cases, and the number of jobs in each. A run of under a few seconds would mostly time the compiler. */
 export const CASE_JOBS: Readonly<Record<CaseName, number>> = {
-  submit: 8_000,
-  serial: 1_500,
-  single: 6_000,
-  bulk: 20_000,
-  logged: 10_000,
-  limited: 10_000,
+  submit: 60_000,
+  serial: 12_000,
+  single: 50_000,
+  bulk: 50_000,
+  logged: 30_000,
+  limited: 30_000,
   due: 15_000,
-  drain: 20_000,
-  result: 300,
+  drain: 50_000,
+  result: 3_000,
 };
 
 interface Contestant {

@@ -21,7 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
-WARM_UP, CALLS, SLOW_TASKS, SINGLE_TASKS = 2_000, 2_000, 1_200, 100
+WARM_UP, CALLS, SLOW_TASKS, SINGLE_TASKS = 2_000, 8_000, 2_000, 100
 TIMES = struct.Struct("dd")
 PATIENCE_SECONDS = 120
 

@@ -18,7 +18,7 @@ import (
 const (
 	slots       = 100
 	connections = 20
-	backlog     = 14_000
+	backlog     = 44_000
 	warmUp      = 4_000
 )
 
@@ -61,9 +61,9 @@ func main() {
 	// These calls add up to the backlog.
 	rate(50, 3_000, queue.submit)
 	figures := map[string]float64{
-		"submissions a second, one at a time":    rate(1, 1_000, queue.submit),
-		"submissions a second, 50 at once":       rate(50, 6_000, queue.submit),
-		"submissions a second, ten transactions": rate(10, 4_000, commit),
+		"submissions a second, one at a time":    rate(1, 5_000, queue.submit),
+		"submissions a second, 50 at once":       rate(50, 24_000, queue.submit),
+		"submissions a second, ten transactions": rate(10, 12_000, commit),
 	}
 	drain.Check(queue.work())
 	rate(1, warmUp, awaitJob)
