@@ -18,6 +18,7 @@ import type { HandlerPermissions, HandlerRetry, HandlerSchedule } from "./define
 import {
   parseDuration,
   retryMaxWarnings,
+  slaWarnings,
   TIMEOUT_UNIT,
   unitWarnings,
 } from "../runtime/duration.ts";
@@ -134,6 +135,7 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
       warnings: [
         ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
         ...unitWarnings("expires", options?.expires, TIMEOUT_UNIT),
+        ...slaWarnings(options?.sla),
         ...unitWarnings("grace", grace, TIMEOUT_UNIT),
         ...retryMaxWarnings("retry.max", (retry as HandlerRetry | undefined)?.max),
       ],

@@ -61,12 +61,13 @@ Deno.test("describe() fills in defaults", () => {
 });
 
 Deno.test("describe() warns of durations so short that their unit may be missing, and accepts them", () => {
-  const described = describe(raw({ name: "h", timeout: 30, grace: 5 }));
+  const described = describe(raw({ name: "h", timeout: 30, sla: { cancelAfter: 600 }, grace: 5 }));
   assert.ok(described.kind === "handler");
   const { timeoutMs, graceMs, warnings } = described.description;
   assert.deepEqual([timeoutMs, graceMs], [30, 5]);
   assert.deepEqual(warnings, [
     'timeout: 30 is 30 milliseconds; "30s" is 30 seconds',
+    'sla.cancelAfter: 600 is 600 milliseconds; "600s" is 600 seconds',
     'grace: 5 is 5 milliseconds; "5s" is 5 seconds',
   ]);
 });

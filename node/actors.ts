@@ -36,7 +36,12 @@ export interface ActorsOptions extends
   >,
   Pick<
     JobTerms,
-    "failsOnMismatch" | "keyRules" | "runsAtMostOnce" | "maxPostponementsOf" | "collects"
+    | "failsOnMismatch"
+    | "keyRules"
+    | "runsAtMostOnce"
+    | "maxPostponementsOf"
+    | "collects"
+    | "cancelAfterOf"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
@@ -140,6 +145,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     runsAtMostOnce: options.runsAtMostOnce,
     maxPostponementsOf: options.maxPostponementsOf,
     collects: options.collects,
+    cancelAfterOf: options.cancelAfterOf,
   };
   host.register({
     behaviour: jobBehaviour(terms),

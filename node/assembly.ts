@@ -17,6 +17,7 @@ import type { Slots } from "../dispatch/slots.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { Nodes } from "../runtime/cluster/nodes_driver.ts";
+import { parseDuration } from "../runtime/duration.ts";
 import type { ActorId, InstanceId, NodeName } from "../runtime/ids.ts";
 import type { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { Store } from "../runtime/store/port.ts";
@@ -154,6 +155,11 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
     collects: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.collect !== undefined,
+    cancelAfterOf({ name, queue }): number | undefined {
+      const { cancelAfter } = declarations.optionsOf(name, queue) ?? {};
+      const applies = cancelAfter !== undefined && versions.allows("cancel-after");
+      return applies ? parseDuration(cancelAfter) : undefined;
+    },
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       isOrdered: (queue) => queues.isOrdered(queue),

@@ -68,6 +68,15 @@ function bounded(ms: number): number | undefined {
   return whole >= 0 && whole <= DURATION_MS_MAX ? whole : undefined;
 }
 
+/** A whole number of ms above 0 as people write it, such as `7d` or `1m30s`. {@link parseDuration} reads it back. */
+export function writtenDuration(ms: number): string {
+  // People write "14d" more often than "2w".
+  return UNITS.slice(1).map(([names, unitMs], at) => {
+    const count = Math.floor((at === 0 ? ms : ms % UNITS[at]![1]) / unitMs);
+    return count === 0 ? "" : `${count}${names.split("|")[0]}`;
+  }).join("");
+}
+
 /** The unit that people usually mean when they write none: a number below `leastMs` hardly means ms there. */
 export interface MeantUnit {
   readonly leastMs: number;
@@ -92,6 +101,24 @@ export function unitWarnings(
   const counted = (unit: string) => `${value} ${unit}${value === 1 ? "" : "s"}`;
   const other = `"${value}${unit.charAt(0)}" is ${counted(unit)}`;
   return [`${path}: ${value} is ${counted("millisecond")}; ${other}`];
+}
+
+/** 2 to 30 minutes, as people write them in seconds. */
+const USUAL_MINUTES_S = [120, 180, 300, 600, 900, 1_200, 1_800];
+const HOUR_S = 3_600;
+const WEEK_S = 604_800;
+const ANY_SECONDS: MeantUnit = { leastMs: Infinity, unit: "second" };
+
+/** For spans that usually last minutes or more: it also warns of a number that is round only as seconds. */
+export function spanWarnings(path: string, value: unknown, unit = TIMEOUT_UNIT): readonly string[] {
+  const isSeconds = typeof value === "number" && value % 1_000 !== 0 &&
+    (USUAL_MINUTES_S.includes(value) || value % HOUR_S === 0 && value <= WEEK_S);
+  return unitWarnings(path, value, isSeconds ? ANY_SECONDS : unit);
+}
+
+/** For the deadlines in the option `sla`, which may not be validated yet. */
+export function slaWarnings(sla: unknown): readonly string[] {
+  return Object.entries(Object(sla)).flatMap(([name, span]) => spanWarnings(`sla.${name}`, span));
 }
 
 /** For `retry.max`, which in other systems is a number of attempts. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DURATION_MS_MAX, parseDuration } from "./duration.ts";
+import { DURATION_MS_MAX, parseDuration, writtenDuration } from "./duration.ts";
 
 Deno.test("parseDuration() reads numbers as milliseconds", () => {
   assert.equal(parseDuration(0), 0);
@@ -56,4 +56,10 @@ Deno.test("parseDuration() refuses durations beyond its maximum", () => {
   assert.equal(parseDuration(DURATION_MS_MAX + 1), undefined);
   assert.equal(parseDuration("3654d"), undefined);
   assert.equal(parseDuration("P999999999W"), undefined);
+});
+
+Deno.test("writtenDuration() writes a span as people do", () => {
+  for (const text of ["30ms", "1s500ms", "1m30s", "10m", "1d1h", "7d", "30d"]) {
+    assert.equal(writtenDuration(parseDuration(text)!), text);
+  }
 });

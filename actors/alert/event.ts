@@ -13,7 +13,7 @@ export type AlertKind = typeof ALERT_KINDS[number];
 
 /** Every kind, for schemas. */
 export const ALERT_KINDS = [
-  /** A job failed for good; resolved when it completes after a retry by hand. */
+  /** A job failed for good; resolved when it completes after a retry by hand. Every `sla.cancel` is one too. */
   "job.failed",
   /** A job did not start in time; resolved when it starts, or ends. */
   "sla.start",
@@ -76,6 +76,8 @@ export interface AlertEvent {
   readonly lasts?: true;
   /** True for an end without a repair, such as a deletion: the incident is "Closed" instead of "Resolved". */
   readonly closes?: true;
+  /** The same is also told as an event of this kind. Rules for that kind hear only that one. */
+  readonly yieldsTo?: AlertKind;
   /** What it is about: the id of a job or schedule, the name of a queue or node. */
   readonly subject: string;
   readonly labels: AlertLabels;

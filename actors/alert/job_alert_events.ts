@@ -6,6 +6,7 @@
  * A hold is told like a failure, once, however often the job is tried meanwhile.
  * alert.AE2. Jobs in queues of the program's own raise nothing: an alert about an alert would never end. Only
  * relays do, with the labels of the job that they were to create.
+ * alert.AE3. A deadline switches off no rule: one for failures also hears of a job that its `sla.cancelAfter` has cancelled.
  * @module
  */
 import { decoded, ifReadable } from "../../runtime/unreadable.ts";
@@ -33,7 +34,12 @@ export function alertEventsOf(
   if (before === after || isExempt) return [];
   const events: AlertEvent[] = [];
   const trace = traceparentOf(spec);
-  const add = (kind: AlertKind, status: AlertStatus | "closed", message: string): void => {
+  const add = (
+    kind: AlertKind,
+    status: AlertStatus | "closed",
+    message: string,
+    yieldsTo?: AlertKind,
+  ): void => {
     const schedule = spec.scheduleId;
     const node = job.running?.node ?? job.attempts.at(-1)?.node;
     // An operator may have changed a relay's payload.
@@ -46,6 +52,7 @@ export function alertEventsOf(
       kind,
       ...(status === "closed" ? { status: "resolved", closes: true } : { status }),
       ...(LASTING.has(kind) && status === "firing" && { lasts: true as const }),
+      ...(yieldsTo && { yieldsTo }),
       // A later run of a schedule mends what an earlier one missed.
       subject: kind.startsWith("schedule.") ? schedule ?? id : id,
       labels: {
@@ -88,8 +95,10 @@ export function alertEventsOf(
   }
   const isCancelled = !after.purged && isCancelledByDeadline(after);
   if (isCancelled !== isCancelledByDeadline(before)) {
-    if (isCancelled) add("sla.cancel", "firing", cancelText(after));
-    else add("sla.cancel", "closed", `${spec.name} ${why}`);
+    const status = isCancelled ? "firing" : "closed";
+    const message = isCancelled ? cancelText(after) : `${spec.name} ${why}`;
+    add("sla.cancel", status, message);
+    add("job.failed", status, message, "sla.cancel"); // (alert.AE3)
   }
   const hasSucceeded = after.state === "completed" && before.state !== "completed";
   // A flow reports the success of its run itself.
@@ -147,8 +156,8 @@ function failureText(job: JobState): string {
   return `${spec.name} failed after ${counted} ${counted === 1 ? "attempt" : "attempts"}${why}`;
 }
 
-function cancelText({ spec: { name, sla } }: JobState): string {
-  return `${name} did not end within ${(sla.cancelAfterMs ?? 0) / 1_000} s, and was cancelled`;
+function cancelText({ spec, error }: JobState): string {
+  return `${spec.name} did not end in time${error === null ? "" : `: ${error.message}`}`;
 }
 
 function missText(level: ServiceLevel, { spec, state }: JobState): string {

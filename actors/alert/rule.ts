@@ -80,9 +80,9 @@ export function isAboutBrokers(
 /** Tells whether `rule` concerns `event`. */
 export function concerns(
   rule: AlertRule,
-  { kind, labels, tags = [] }: Pick<AlertEvent, "kind" | "labels" | "tags">,
+  { kind, labels, tags = [], yieldsTo }: Pick<AlertEvent, "kind" | "labels" | "tags" | "yieldsTo">,
 ): boolean {
-  if (!rule.on.includes(kind)) return false;
+  if (!rule.on.includes(kind) || yieldsTo && rule.on.includes(yieldsTo)) return false;
   return Object.entries(rule.match).every(([name, patterns]) => {
     const texts = name === "tag" ? tags : [labels[name as LabelName]];
     return texts.some((text) => text !== undefined && patterns.some((one) => fits(text, one)));

@@ -19,6 +19,7 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
+import { firstChanceMs } from "../job/deadlines/cancel_time.ts";
 import { expiresAtMs } from "../job/deadlines/expiry.ts";
 import { deadlinesOf, hasSla } from "../job/deadlines/sla.ts";
 import type { JobMessage } from "../job/messages.ts";
@@ -61,7 +62,7 @@ export function draftOfDeadline(
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   const dueMs = spec.keepsPlace && spec.runAtMs > nowMs ? spec.runAtMs : null;
   const { cancelAfterMs } = spec.sla;
-  const cancelMs = cancelAfterMs === undefined ? null : spec.runAtMs + cancelAfterMs;
+  const cancelMs = cancelAfterMs === undefined ? null : firstChanceMs(spec, nowMs) + cancelAfterMs;
   const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec), dueMs, cancelMs]
     .filter((ms) => ms !== null);
   if (moments.length === 0) return undefined;

@@ -463,6 +463,6 @@ export class FlowTransition {
 /** Tells whether one of the job's deadlines that count from its time has passed already. */
 function isTooLate({ runAtMs, expiry, sla }: JobSpec, nowMs: number): boolean {
   const expiresMs = expiry !== undefined && "afterMs" in expiry ? expiry.afterMs : null;
-  return [expiresMs, sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs, sla.cancelAfterMs]
+  return [expiresMs, sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]
     .some((withinMs) => runAtMs + (withinMs ?? Infinity) < nowMs);
 }

@@ -12,6 +12,7 @@ import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../ord
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
+import { takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
@@ -36,6 +37,8 @@ const STAGES: readonly Stage[] = [
   keepRerunOrder,
   // This follows `keepRerunOrder`, which can mark the job as one to be parked.
   parkOrRelease,
+  // This comes before `keepCancelTime`, which begins to count.
+  takeDeclaredDeadline,
   keepCancelTime,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,

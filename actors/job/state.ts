@@ -165,7 +165,7 @@ export interface JobState {
   readonly attempts: readonly AttemptRecord[];
   /** The missed service levels. */
   readonly breached: readonly ServiceLevel[];
-  /** From when `sla.cancelAfter` counts since it was run again, ms; `NEVER_MS`: from its parents' end. Absent: from its spec's time. */
+  /** From when `sla.cancelAfter` counts, ms; `NEVER_MS`: from its parents' end. Absent: from its spec's time, or its creation if that is later. */
   readonly cancelFromMs?: number;
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;

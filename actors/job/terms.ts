@@ -4,6 +4,7 @@
  */
 import type { ActorId } from "../../runtime/ids.ts";
 import type { IsOrdered } from "../order/turns.ts";
+import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { EndTerms } from "./ending.ts";
 import type { JobEvents } from "./events.ts";
 import type { StartMessage } from "./messages.ts";
@@ -16,6 +17,7 @@ export interface JobTerms extends StartTerms, EndTerms {
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;
   readonly isOrdered: IsOrdered;
+  readonly cancelAfterOf: DeclaredCancelAfter;
   readonly keyRules: KeyRules;
   /** Who hears of its changes. */
   readonly events: Pick<JobEvents, "withMessages">;

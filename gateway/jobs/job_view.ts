@@ -221,7 +221,7 @@ export const jobResponseSchema = z.strictObject({
     succeedBy: moment.nullable(),
     cancelAt: moment.nullable().optional().meta({
       description:
-        "When its `cancelAfter` runs out. Null while it waits for its parents in a flow.",
+        "When its `cancelAfter` runs out. Null while it waits for its parents in a flow, or for its unique key.",
     }),
     breached: z.array(z.enum(["start", "finish", "success"])),
     ...slaTermsShape,

@@ -15,10 +15,10 @@ import {
 } from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import {
-  type MeantUnit,
   parseDuration,
   RETENTION_UNIT,
   retryMaxWarnings,
+  spanWarnings,
   TIMEOUT_UNIT,
   unitWarnings,
 } from "../../runtime/duration.ts";
@@ -78,19 +78,6 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
 
 /** A part that whoever resolves an address on its way takes for a step through folders. */
 const STEP = /(^|\/)\.\.?(\/|$)/;
-
-/** 2 to 30 minutes, as people write them in seconds. */
-const USUAL_MINUTES_S = [120, 180, 300, 600, 900, 1_200, 1_800];
-const HOUR_S = 3_600;
-const WEEK_S = 604_800;
-const ANY_SECONDS: MeantUnit = { leastMs: Infinity, unit: "second" };
-
-/** For spans that usually last minutes or more: it also warns of a number that is round only as seconds. */
-function spanWarnings(path: string, value: unknown, unit = TIMEOUT_UNIT): readonly string[] {
-  const isSeconds = typeof value === "number" && value % 1_000 !== 0 &&
-    (USUAL_MINUTES_S.includes(value) || value % HOUR_S === 0 && value <= WEEK_S);
-  return unitWarnings(path, value, isSeconds ? ANY_SECONDS : unit);
-}
 
 /** About `job`, whose fields are at `at` in the request. */
 export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly string[] {

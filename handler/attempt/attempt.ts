@@ -31,7 +31,7 @@ import {
   STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
+import { slaWarnings, TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { type GuardParts, ReplayGuard, type Work } from "../replay/guard.ts";
 import { TrialGuard, unsafeCheckpoint } from "../replay/trial_guard.ts";
@@ -204,6 +204,18 @@ export class Attempt implements StepHost, CheckpointHost {
     if (warning !== undefined && this.#isFirst(path)) this.log(warning);
   }
 
+  /** The same for the options of a job that `method` creates. */
+  warnOfUnits(
+    method: string,
+    options: { readonly timeout?: unknown; readonly sla?: unknown } | undefined,
+  ): void {
+    this.warnOfUnit(`the timeout of ${method}`, options?.timeout);
+    if (options?.sla === undefined) return;
+    const warnings = slaWarnings(options.sla);
+    if (warnings.length === 0 || !this.#isFirst(`the sla of ${method}`)) return;
+    for (const warning of warnings) this.log(`${method}: ${warning}`);
+  }
+
   /** Logs once that a step can never get the time of its own timeout. */
   checkStepTimeout(name: string, ms: number): void {
     const attemptMs = this.#facts.timeoutMs ?? Infinity;
@@ -323,6 +335,7 @@ export class Attempt implements StepHost, CheckpointHost {
       log,
       warn,
       warnOfUnit: (path, value) => this.warnOfUnit(path, value),
+      warnOfUnits: (method, options) => this.warnOfUnits(method, options),
       after,
       ask: sink.wait,
       end: (outcome) => {

@@ -22,12 +22,12 @@ import { sentSignalOf } from "./sent_signal.ts";
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
-  attempt: Pick<Attempt, "warnOfUnit" | "isRepeated"> & ValueLimit,
+  attempt: Pick<Attempt, "warnOfUnits" | "isRepeated"> & ValueLimit,
   known: (options: unknown) => unknown = (options) => options,
 ): HandlerContext["submit"] {
   return (handler, payload, options) => {
     const name = handlerName(handler);
-    attempt.warnOfUnit("the timeout of ctx.submit", options?.timeout);
+    attempt.warnOfUnits("ctx.submit", options);
     const sent = known(withDeclaredRule(handler, options));
     const submitted = submit(
       callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),

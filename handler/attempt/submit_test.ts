@@ -9,7 +9,7 @@ function setup(answer: () => Promise<string> = () => Promise.resolve("j/~1")) {
   const submit = createSubmit((call) => {
     calls.push(call);
     return answer();
-  }, { isRepeated: false, warnOfUnit() {} });
+  }, { isRepeated: false, warnOfUnits() {} });
   return { calls, submit };
 }
 

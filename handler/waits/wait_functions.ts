@@ -43,6 +43,7 @@ import { never, Watched } from "./watched.ts";
 
 export interface WaitFunctionParts extends WaitParts, ValueLimit {
   readonly warnOfUnit: (path: string, value: unknown) => void;
+  readonly warnOfUnits: (method: string, options: Pick<CallOptions, "timeout" | "sla">) => void;
   /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
   /** Likewise, for these options of a call or a fan-out. */
@@ -108,7 +109,7 @@ export class WaitFunctions {
       if (typeof detached !== "boolean") throw new TypeError("detached must be true or false");
       const lost = lostIfRepeated(this.#waits.hasBegun("call", name));
       const request = requestOf(handler, job, lost);
-      this.#parts.warnOfUnit("the timeout of ctx.call", job.timeout);
+      this.#parts.warnOfUnits("ctx.call", job);
       const payload = this.#encode(value, "the payload", lost);
       const undo = undoing === undefined ? undefined : undoOf(undoing);
       if (undo?.payloadOf) throw new TypeError("undo takes no payload: it gets the child's result");
@@ -147,7 +148,7 @@ export class WaitFunctions {
       if (!isIterable(items)) throw new TypeError("the items must be an array or another iterable");
       const lost = lostIfRepeated(this.#waits.hasBegun("each", name));
       const request = requestOf(handler, job, lost);
-      this.#parts.warnOfUnit("the timeout of ctx.callEach", job.timeout);
+      this.#parts.warnOfUnits("ctx.callEach", job);
       const { deliveries, steps, guard, hasRevision } = this.#parts;
       const ask: Waits["ask"] = (asked) => deliveries.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);

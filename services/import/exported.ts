@@ -189,12 +189,11 @@ const SLA_MOMENTS = {
   startWithin: "startBy",
   finishWithin: "finishBy",
   succeedWithin: "succeedBy",
-  cancelAfter: "cancelAt",
 };
 
 /** The option `sla`, with no deadline before the original's. Nodes before 0.10.0 show only the moments. */
 function spansOf(sla: Document, fromMs: number): Document {
-  return Object.fromEntries(
+  const spans = Object.fromEntries(
     Object.entries(SLA_MOMENTS).flatMap(([span, name]) => {
       const moment = sla[name];
       if (typeof moment !== "string" && sla[span] === undefined) return [];
@@ -202,4 +201,7 @@ function spansOf(sla: Document, fromMs: number): Document {
       return [[span, `${Math.max(Number(sla[span] ?? 0), leftMs)}ms`]];
     }),
   );
+  // The copy gets its whole time in any case.
+  const { cancelAfter } = sla;
+  return cancelAfter === undefined ? spans : { ...spans, cancelAfter: `${cancelAfter}ms` };
 }

@@ -197,6 +197,7 @@ export class SimProcess {
       runsAtMostOnce: () => false,
       maxPostponementsOf: () => undefined,
       collects: () => false,
+      cancelAfterOf: () => undefined,
       keyRules: {
         inherits: () => false,
         isOrdered,

@@ -5,21 +5,11 @@ import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { deadlineNode, endOf, sla, SPAN_MS } from "../support/deadline_node.ts";
 import { type Json, only } from "../support/protocol_node.ts";
 
-Deno.test("cancelAfter counts from the time that was asked for, also after an early run", async () => {
-  const { add, ask, cancelsAt } = await deadlineNode();
-  for (const [id, keepPlace] of [["plain", false], ["kept", true], ["early", false]] as const) {
-    const atMs = endOf(await add(id, "waits", { delay: "30s", keepPlace }));
-    if (id === "early") await ask("POST /job/early/run");
-    await cancelsAt(id, atMs);
+Deno.test("cancelAfter counts from the time that was asked for", async () => {
+  const { add, cancelsAt } = await deadlineNode();
+  for (const [id, keepPlace] of [["plain", false], ["kept", true]] as const) {
+    await cancelsAt(id, endOf(await add(id, "waits", { delay: "30s", keepPlace })));
   }
-});
-
-Deno.test("a job whose cancelAfter has run out before it comes never starts (job.CA2)", async () => {
-  const { add, job, pass } = await deadlineNode();
-  await add("a", "quick", { runAt: "2026-12-31T00:00:00Z" });
-  await pass(2_000);
-  const { error, attempts } = await job("a");
-  assert.deepEqual([error?.name, attempts], ["JobDeadlineExceeded", []]);
 });
 
 Deno.test("a new time moves cancelAfter until the first start, and can't lie beyond it later", async () => {
@@ -74,12 +64,11 @@ Deno.test("a job that cancelAfter has ended is kept like a failed one, and frees
   assert.match(await refusal("GET /job/a", undefined), /404/);
 });
 
-Deno.test("a job that replaces, follows or is spaced from another counts from its own time", async () => {
+Deno.test("a job that replaces or is spaced from another counts from its own time", async () => {
   const rules: Json[] = [
     { unique: { key: "k", onConflict: "replace" }, delay: "10s" },
     { debounce: { key: "k", wait: "10s" } },
     { throttle: { key: "k", every: "1m" } },
-    { unique: { key: "k", onConflict: "queue-one" } },
   ];
   for (const rule of rules) {
     const { ask, cancelsAt, pass } = await deadlineNode();

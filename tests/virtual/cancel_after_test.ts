@@ -19,7 +19,8 @@ const STATES: Record<string, { run?: Run; job?: Json; before?: Request[]; state:
   "waits for a signal": { job: { name: "waits" }, state: "scheduled" },
   "waits for a retry": { job: { name: "broken", retry: { base: "1h" } }, state: "retrying" },
   "waits for the retry of a step": {
-    run: (ctx) => ctx.step("a", () => Promise.reject(new Error("no")), { retry: { base: "1h" } }),
+    run: (ctx) =>
+      ctx.step("a", () => Promise.reject(new Error("broken")), { retry: { base: "1h" } }),
     state: "scheduled",
   },
   "keeps postponing itself": {
@@ -61,9 +62,10 @@ for (
     assert.equal((await node.job("a")).state, state);
     const { error } = await node.cancelsAt("a", atMs);
     const time = new Date(atMs).toISOString();
+    const last = what.includes("retry") ? "; its last error was Error: broken" : "";
     assert.equal(
       error!.message,
-      `the job a was cancelled, because its sla.cancelAfter of 20 s ran out at ${time}`,
+      `the job a was cancelled, because its sla.cancelAfter of 20s ran out at ${time}${last}`,
     );
   });
 }
@@ -214,20 +216,27 @@ Deno.test("the retry of a parent, and the repair of a fan-out, give children the
   }
 });
 
-Deno.test("cancelAfter raises the alert sla.cancel, which a retry closes", async () => {
+for (const on of [["sla.cancel"], ["job.failed"], ["sla.cancel", "job.failed"]]) {
+  Deno.test(`cancelAfter raises one alert for a rule on ${on}, which a retry closes (alert.AE3)`, async () => {
+    const { add, ask, incidents, pass } = await alertingNode({ on });
+    await add("a", "broken", { retry: { base: "1h" } });
+    await add("b", "waits");
+    await ask("DELETE /job/b");
+    await pass(SPAN_MS + 5_000);
+    const incident = only(await incidents());
+    assert.deepEqual([incident["kind"], incident["status"]], [on[0], "firing"]);
+    assert.match(JSON.stringify(incident), /broken did not end in time: .* 20s .*Error: broken/);
+    await ask("POST /job/a/retry");
+    await pass(5_000);
+    assert.equal(only(await incidents())["status"], "resolved");
+  });
+}
+
+async function alertingNode(rule: Json) {
   const channels = { ops: { type: "slack", urlEnv: "ORRERY_NOT_SET" } };
   const silence = [{ from: "2026-01-01T00:00:00Z", to: "2028-01-01T00:00:00Z" }];
-  const rules = [{ on: ["sla.cancel", "job.failed"], channels: ["ops"], silence }];
-  const { add, ask, pass } = await deadlineNode([], { alerts: { channels, rules } });
-  const incidents = async () => (await ask<{ alerts: Json[] }>("GET /alerts")).alerts;
-  await add("a", "hangs");
-  await add("b", "waits");
-  await ask("DELETE /job/b");
-  await pass(SPAN_MS + 5_000);
-  const incident = only(await incidents());
-  assert.deepEqual([incident["kind"], incident["status"]], ["sla.cancel", "firing"]);
-  assert.match(JSON.stringify(incident), /hangs did not end within 20 s, and was cancelled/);
-  await ask("POST /job/a/retry");
-  await pass(5_000);
-  assert.equal(only(await incidents())["status"], "resolved");
-});
+  const rules = [{ ...rule, channels: ["ops"], silence }];
+  const node = await deadlineNode([], { alerts: { channels, rules } });
+  const incidents = async () => (await node.ask<{ alerts: Json[] }>("GET /alerts")).alerts;
+  return { ...node, incidents };
+}

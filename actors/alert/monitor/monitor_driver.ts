@@ -9,6 +9,7 @@
  */
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../../runtime/clock.ts";
+import { isCancelledByDeadline } from "../../job/deadlines/cancel_time.ts";
 import type { JobState } from "../../job/state.ts";
 import { OWN_PREFIX } from "../../queue/namespaces.ts";
 import { isOwnTraffic } from "../../queue/own_traffic.ts";
@@ -84,9 +85,10 @@ export class MonitorDriver {
   }
 
   /** A job came to its end here. */
-  ended({ state, spec }: JobState): void {
+  ended(job: JobState): void {
+    const { state, spec } = job;
     if (this.#ratesOf.length === 0 || isOwnTraffic(spec)) return;
-    if (state !== "completed" && state !== "failed") return;
+    if (state !== "completed" && state !== "failed" && !isCancelledByDeadline(job)) return;
     if (!this.#isRated(spec.queue)) return;
     const counts = this.#ends.get(spec.queue) ?? { ok: 0, failed: 0 };
     counts[state === "completed" ? "ok" : "failed"]++;

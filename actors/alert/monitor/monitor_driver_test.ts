@@ -86,6 +86,15 @@ Deno.test("ended jobs are counted by queue and told together", async () => {
   watch.close();
 });
 
+Deno.test("a job that its deadline has cancelled counts as failed", async () => {
+  const { watch, ends, pass } = setup([ruleOf({ on: ["failure-rate"] })]);
+  watch.start();
+  watch.ended(jobIn("cancelled", { spec: specOf({ queue: "mail" }), cancelledBy: "(deadline)" }));
+  await pass(CHECK_EVERY_MS);
+  assert.deepEqual(ends, [{ queue: "mail", ok: 0, failed: 1 }]);
+  watch.close();
+});
+
 Deno.test("an actor that was set aside is told with its shard", () => {
   const { watch, told } = setup([]);
   watch.quarantined({ actor: "order-7", shard: 3, error: "corrupt" });

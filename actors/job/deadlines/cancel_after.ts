@@ -10,16 +10,20 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import { writtenDuration } from "../../../runtime/duration.ts";
 import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
 import { cancel } from "../commands/commands.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobChange, type JobStep, unchanged, withInserts, withState } from "../step.ts";
 import { NEVER_MS } from "../waits/state.ts";
-import { BY_DEADLINE, cancelAtMs } from "./cancel_time.ts";
+import { BY_DEADLINE, cancelAtMs, firstChanceMs } from "./cancel_time.ts";
 import { expire, isExpired } from "./expiry.ts";
 
 /** The error of a job that has not ended in time. */
 export const DEADLINE_ERROR_NAME = "JobDeadlineExceeded";
+
+/** Characters of the last error that it repeats. */
+const LAST_ERROR_CHARS_MAX = 500;
 
 /** Tells whether the job has to be cancelled if it is still as it is at `atMs`. */
 export function isPastCancelTime(job: JobState, atMs: number): boolean {
@@ -31,10 +35,14 @@ export function isPastCancelTime(job: JobState, atMs: number): boolean {
 export function cancelLate(job: JobState, context: ReducerContext): JobStep {
   const atMs = cancelAtMs(job)!;
   if (isExpired(job, atMs)) return expire(job, context.nowMs);
+  const last = job.error === null
+    ? ""
+    : `; its last error was ${job.error.name}: ${job.error.message}`.slice(0, LAST_ERROR_CHARS_MAX);
   const error = {
     name: DEADLINE_ERROR_NAME,
     message: `the job ${context.id} was cancelled, because its sla.cancelAfter of ` +
-      `${job.spec.sla.cancelAfterMs! / 1_000} s ran out at ${new Date(atMs).toISOString()}`,
+      `${writtenDuration(job.spec.sla.cancelAfterMs!)} ran out at ${new Date(atMs).toISOString()}` +
+      last.toWellFormed(),
   };
   const step = cancel(job, context);
   return { ...withState(step, { ...step.state, error, cancelledBy: BY_DEADLINE }), reply: DONE };
@@ -49,26 +57,36 @@ export function withReminder(step: JobStep, context: ReducerContext): JobStep {
   return withInserts(committed, [draftOfMoment(job.spec, cancelAtMs(job)!, context)]);
 }
 
-/** Lets the time count anew for a job that runs again, and arranges for any new time to be told (job.CA3). */
-export function keepCancelTime(step: JobStep, { before, message, context }: JobChange): JobStep {
-  const { spec, finishedAtMs } = step.state;
+/** Lets the time count from the job's new first chance, if it has one, and arranges for that time to be told (job.CA3). */
+export function keepCancelTime(step: JobStep, change: JobChange): JobStep {
+  const { spec, finishedAtMs, createdAtMs } = step.state;
   if (spec.sla.cancelAfterMs === undefined || finishedAtMs !== null) return step;
-  const isAgain = before.finishedAtMs !== null || message.kind === "rerun";
-  const countsAnew = isAgain || before.cancelFromMs === NEVER_MS;
-  if (!countsAnew && spec.runAtMs === before.spec.runAtMs && spec.sla === before.spec.sla) {
-    const hasBegunToCount = cancelAtMs(before) === null && cancelAtMs(step.state) !== null;
-    if (!hasBegunToCount) return step;
-  }
+  if (!hasNewFirstChance(step.state, change)) return step;
+  const { context } = change;
+  const fromMs = firstChanceMs(step.state, context.nowMs);
   const { cancelFromMs: _, cancelledBy, ...rest } = step.state;
   const job: JobState = {
     ...rest,
-    ...(countsAnew && rest.runAtMs !== spec.runAtMs && { cancelFromMs: rest.runAtMs }),
+    ...(fromMs !== firstChanceMs(spec, createdAtMs) && { cancelFromMs: fromMs }),
     // Otherwise a later cancellation could pass for one by the deadline.
     ...(cancelledBy !== undefined && cancelledBy !== BY_DEADLINE && { cancelledBy }),
   };
   const atMs = cancelAtMs(job);
-  const isTold = job.cancelFromMs === undefined &&
+  const isTold = fromMs === firstChanceMs(spec, context.nowMs) &&
     step.carries?.inserts?.some(({ id }) => isDeadlineId(id));
   const timed = withState(step, job);
   return atMs === null || isTold ? timed : withInserts(timed, [draftOfMoment(spec, atMs, context)]);
+}
+
+function hasNewFirstChance(
+  job: JobState,
+  { before, message: { kind }, context }: JobChange,
+): boolean {
+  const runsAgain = before.finishedAtMs !== null || kind === "rerun";
+  const hasNewTerms = job.spec.runAtMs !== before.spec.runAtMs || job.spec.sla !== before.spec.sla;
+  if (runsAgain || hasNewTerms) return true;
+  const formerMs = cancelAtMs(before);
+  if (formerMs === null) return before.cancelFromMs === NEVER_MS || cancelAtMs(job) !== null;
+  const mayBeSooner = kind === "run-now" || kind === "hurry" || kind === "update";
+  return mayBeSooner && firstChanceMs(job, context.nowMs) + job.spec.sla.cancelAfterMs! < formerMs;
 }

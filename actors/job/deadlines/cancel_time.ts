@@ -1,24 +1,31 @@
 /**
  * CancelTime: when `sla.cancelAfter` cancels a job, and whether it has done so.
  *
- * Intuition: it counts from the requested time, like the other deadlines. But those only report, whereas this one would
- * make every late retry by hand useless. So it counts anew whenever a user, a parent or a flow runs the job again.
+ * Intuition: it counts from the moment at which the job can first run, so no job is created or released with less than
+ * its whole time. The other deadlines count from the requested time, but they only report. It counts anew whenever a
+ * user, a parent or a flow runs the job again.
  * Not here: the cancellation itself (cancel_after.ts).
  * @module
  */
-import { isUnreleased } from "../blockers.ts";
+import { isBlockedBy, isUnreleased } from "../blockers.ts";
 import type { JobState } from "../state.ts";
 import { NEVER_MS } from "../waits/state.ts";
 
 /** The `cancelledBy` of such a job. */
 export const BY_DEADLINE = "(deadline)";
 
-/** The last time at which the job may be unfinished, ms; null: it has none, or none yet, as it waits for its parents. */
+/** The last time at which the job may be unfinished, ms; null: it has none, or none yet, as it follows other jobs. */
 export function cancelAtMs(job: JobState): number | null {
-  const { sla: { cancelAfterMs }, runAtMs } = job.spec;
+  const { cancelAfterMs } = job.spec.sla;
   if (cancelAfterMs === undefined) return null;
-  const { cancelFromMs = runAtMs } = job;
-  return cancelFromMs === NEVER_MS || isUnreleased(job) ? null : cancelFromMs + cancelAfterMs;
+  const { cancelFromMs = firstChanceMs(job.spec, job.createdAtMs) } = job;
+  const follows = cancelFromMs === NEVER_MS || isUnreleased(job) || isBlockedBy(job, "unique-key");
+  return follows ? null : cancelFromMs + cancelAfterMs;
+}
+
+/** When a job can first run that gets the time `runAtMs` at `nowMs`. */
+export function firstChanceMs({ runAtMs }: Pick<JobState, "runAtMs">, nowMs: number): number {
+  return Math.max(runAtMs, nowMs);
 }
 
 /** Tells whether the job is cancelled, and its deadline was the cause. */

@@ -41,6 +41,7 @@ export const PLAIN_TERMS: JobTerms = {
   runsAtMostOnce: () => false,
   maxPostponementsOf: () => undefined,
   collects: () => false,
+  cancelAfterOf: () => undefined,
   lastPassed: () => undefined,
   failsOnMismatch: () => false,
   beginTrace: undefined,

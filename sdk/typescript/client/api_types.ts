@@ -2163,7 +2163,7 @@ export interface components {
                 readonly startBy: string | null;
                 readonly finishBy: string | null;
                 readonly succeedBy: string | null;
-                /** @description When its `cancelAfter` runs out. Null while it waits for its parents in a flow. */
+                /** @description When its `cancelAfter` runs out. Null while it waits for its parents in a flow, or for its unique key. */
                 readonly cancelAt?: string | null;
                 readonly breached: readonly ("start" | "finish" | "success")[];
                 /**
@@ -2619,7 +2619,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -3755,7 +3755,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -4123,7 +4123,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -5198,7 +5198,7 @@ export interface components {
                     readonly finishWithin?: number | string;
                     /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                     readonly succeedWithin?: number | string;
-                    /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                     readonly cancelAfter?: number | string;
                 };
                 /**

@@ -173,7 +173,8 @@ export class Promises {
       check(atMs > scene.site.nowMs - SETTLE_MS, "has outlived its cancelAfter");
       const hasNoTime = cancelAfter < Infinity && atMs === Infinity;
       check(
-        !hasNoTime || job.waiting?.reason === "flow-parents",
+        !hasNoTime || job.waiting?.reason === "flow-parents" ||
+          /same key has not finished/.test(JSON.stringify(job.waiting)),
         "has no time for its cancelAfter",
       );
       const isRetried = old !== undefined && !isOpen(old);
