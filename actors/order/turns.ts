@@ -100,7 +100,7 @@ export function takeTurn(
   const turn = { ticket, isHeld: false };
   if (!job.turn.isHeld) {
     // (order.T5)
-    return callsAgain || !isWatched(job, nowMs)
+    return callsAgain || nowMs >= (job.turn.watchedToMs ?? -Infinity)
       ? unchanged(job)
       : transitionTo(job, { turn }, { nowMs });
   }
@@ -109,9 +109,13 @@ export function takeTurn(
   return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs });
 }
 
-/** Tells whether the job's key would find out by itself, within seconds, that it has left. */
-export function isWatched({ turn }: JobState, nowMs: number): boolean {
-  return nowMs < (turn?.watchedToMs ?? -Infinity);
+/**
+ * Tells whether the job's key would find out by itself, within seconds, that it has left. A time before its turn began
+ * comes from a clock that was set back, and says nothing of that.
+ */
+export function isWatched({ turn }: Pick<JobState, "turn">, nowMs: number): boolean {
+  const leftMs = (turn?.watchedToMs ?? -Infinity) - nowMs;
+  return leftMs > 0 && leftMs <= WATCHED_MS;
 }
 
 /** The draft of a job, held with this ticket. */

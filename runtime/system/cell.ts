@@ -16,8 +16,7 @@
  *     outcome is still unknown, a user's message is answered `unknown`.
  *   system.C4. A cell that retires begins nothing more, but finishes the message under way, with its effects.
  *   system.C5. No fence protects an answer without a write, and another node may have changed the actor. So a message
- *     that changes nothing is handled again on the stored state if it doesn't fit the state; a system message also if the
- *     lease has run out.
+ *     that changes nothing is handled again on the stored state if it doesn't fit the state, or if the lease has run out.
  *   system.C6. A cell whose actor is not stored yet handles only its wake-up, and leaves the write to the inserter. That
  *     wake-up is never repeated: a stored actor of the same id may be another one.
  *   system.C7. A cell may assume, once, that its actor is blank (`Behaviour.blank`). It then sends the insert and its first
@@ -464,7 +463,7 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (this.#blank === "assumed") return true; // (system.C7)
     if (this.#readFor === envelope || this.#unstored) return false;
     const isDoubted = this.behaviour.mayBeOutdated?.(this.#state as State, envelope.message);
-    if (!isDoubted && (envelope.lane === "user" || this.host.hasValidLease())) return false;
+    if (!isDoubted && this.host.hasValidLease()) return false;
     this.#readFor = envelope;
     return true;
   }

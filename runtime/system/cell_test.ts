@@ -57,14 +57,16 @@ Deno.test("a message that changes nothing is answered without a commit", () => {
   assert.deepEqual(settled, ["get handled 0"]);
 });
 
-Deno.test("without a lease, a system message that changes nothing is answered from the stored state (system.C5)", () => {
-  const { cell, send, loaded, owned, settled, events } = setup();
-  owned.hasValidLease = false;
-  send(GET, "system");
-  cell.loaded(SNAPSHOT);
-  assert.deepEqual([settled, events], [[], ["load"]]);
-  loaded();
-  assert.deepEqual(settled, ["get handled 0"]);
+Deno.test("without a lease, a message that changes nothing is answered from the stored state (system.C5)", () => {
+  for (const lane of ["system", "user"] as const) {
+    const { cell, send, loaded, owned, settled, events } = setup();
+    owned.hasValidLease = false;
+    send(GET, lane);
+    cell.loaded(SNAPSHOT);
+    assert.deepEqual([settled, events], [[], ["load"]]);
+    loaded();
+    assert.deepEqual(settled, ["get handled 0"]);
+  }
 });
 
 Deno.test("a resident actor stays in memory", () => {
