@@ -12,13 +12,14 @@ function street() {
   const hub = new MemoryHub(clock);
   const ended = new Set<string>();
   const heard: string[] = [];
+  const errors: string[] = [];
   const open = (boot: string) => {
     const address = `${boot.charAt(0)}:1`;
     const transport = hub.open({
       node: boot.charAt(0) as NodeName,
       boot: boot as InstanceId,
       address,
-    }, { log: () => {} });
+    }, { log: (level, message) => void (level === "error" && errors.push(message)) });
     const calls = new InstanceCalls({
       clock,
       transport,
@@ -32,7 +33,7 @@ function street() {
     });
     return { calls, transport };
   };
-  return { clock, ended, heard, open };
+  return { clock, ended, heard, errors, open };
 }
 
 const B1 = "b1" as InstanceId;
@@ -55,7 +56,7 @@ Deno.test("ask() and tell() reach the instance that they are for", async () => {
 });
 
 Deno.test("a message for one instance is not handled by the next at its address (cluster.PC1)", async () => {
-  const { clock, heard, open } = street();
+  const { clock, heard, errors, open } = street();
   const { calls } = open("a1");
   await open("b1").transport.close();
   open("b2");
@@ -66,7 +67,7 @@ Deno.test("a message for one instance is not handled by the next at its address 
   );
   calls.tell(B1, "say", "bye");
   await clock.pass(10);
-  assert.deepEqual(heard, []);
+  assert.deepEqual([heard, errors], [[], []]);
 });
 
 Deno.test("askUntilHandled() goes on until the message was handled, or the instance has ended (cluster.PC2)", async () => {

@@ -96,6 +96,8 @@ export class InboundDriver {
     if (error instanceof Fault && answerable.correlation !== 0) {
       return this.#answer(answerable, KINDS.fault, bodyOfFault(error));
     }
+    // A message without an answer may be lost, as when it was meant for the process that had this address before.
+    if (error instanceof Fault && error.code === "unavailable") return;
     this.wiring.log("error", `the handler of ${answerable.channel} failed`, {
       event: "transport.handler",
       channel: answerable.channel,
