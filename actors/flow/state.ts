@@ -62,7 +62,7 @@ export interface FlowState {
   readonly late?: true;
   /** One of its jobs was given large results of its parents. */
   readonly hasLarge?: true;
-  /** The time in the place of the job that has ended last, for its later jobs; absent: that had none. */
+  /** The time in the place of its later jobs, from the job that has ended last; absent: that had none. */
   readonly placeMs?: number | undefined;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;

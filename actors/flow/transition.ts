@@ -23,7 +23,7 @@ import type { AtomicWrites, ReducerContext, Step } from "../../runtime/actor/beh
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { draftCountOf, draftsOfJob } from "../deadline/job_drafts.ts";
-import { placeInFlow } from "../job/kept_place.ts";
+import { placeAfterEnd, placeInFlow } from "../job/kept_place.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
@@ -102,13 +102,17 @@ export class FlowTransition {
   }
 
   /** Takes the known end of an open job (flow.F3), and skips what it forbids to run. */
-  settle({ node, end, taken, placeMs }: JobEnding): void {
+  settle({ node, end, taken, placeMs: endedMs }: JobEnding): void {
     if (!this.#isOpen(node)) return;
     if (taken) this.#state = { ...this.#state, taken: [...this.#state.taken ?? [], node] };
-    if (placeMs !== this.#state.placeMs) this.#state = { ...this.#state, placeMs };
     const { state } = this.#state;
     this.#nodes.set(node, end !== "gone" ? end : state === "cancelling" ? "x" : "f");
     this.#nodes.skipBelow([node]);
+    const placeMs = placeAfterEnd(this.#state, endedMs, {
+      hasOpenJobs: () => this.#nodes.text.includes("o"),
+      nowMs: this.context.nowMs,
+    });
+    if (placeMs !== this.#state.placeMs) this.#state = { ...this.#state, placeMs };
   }
 
   /** Takes the result of retrying a node's job. */

@@ -51,3 +51,16 @@ export function placeInFlow(atMs: number, jobs: number): Place | undefined {
   const starts = Math.floor(KEPT_STARTS_MAX / jobs);
   return starts === 0 ? undefined : { atMs, starts };
 }
+
+/**
+ * The time in the place of a flow's later jobs, once a job has ended with `endedMs` in its own; undefined: they go to
+ * the back. They stay behind the jobs that are still open (place.KP4).
+ */
+export function placeAfterEnd(
+  { placeMs, createdAtMs }: { readonly placeMs?: number | undefined; readonly createdAtMs: number },
+  endedMs: number | undefined,
+  { hasOpenJobs, nowMs }: { readonly hasOpenJobs: () => boolean; readonly nowMs: number },
+): number | undefined {
+  if ((endedMs ?? placeMs) === undefined || !hasOpenJobs()) return endedMs;
+  return Math.max(endedMs ?? nowMs, placeMs ?? createdAtMs) + 1;
+}

@@ -8,8 +8,8 @@
  *
  * Invariants: place.KP1. The jobs of a workflow or flow start in its place at most `KEPT_STARTS_MAX` times together.
  * place.KP2. After a delay, a retry, a postponement or a wait longer than `KEPT_WAIT_MS_MAX`, the work has the place of
- * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No item of a
- * fan-out gets an earlier place than the items before it.
+ * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No child
+ * gets an earlier place than an unfinished child that its parent has created before, and no job of a flow than an open one of it.
  * Not here: how a place becomes a wake time (kept_place.ts).
  * @module
  */
@@ -32,7 +32,7 @@ export function movePlace(step: JobStep, change: JobChange, { settings }: JobTer
   const job = step.state;
   let place = settings.jobs.finishStartedFirst ? placeAfter(job, change) : undefined;
   if (place === job.place) return step;
-  if (place && job.place && itemsToCome(job) > 0 && itemsToCome(change.before) > 0) {
+  if (place && job.place && keepsChildren(job, change.before)) {
     place = { ...place, atMs: Math.max(place.atMs, job.place.atMs) }; // (place.KP4)
   }
   const { place: _, ...rest } = job;
@@ -64,8 +64,10 @@ function placeAfter(job: JobState, change: JobChange): Place | undefined {
 function firstPlaceOf(job: JobState, { before, context }: JobChange): Place | undefined {
   if (job.waits === undefined || before.running === null) return undefined;
   if (isChildId(context.id) || job.spec.flowId !== undefined || job.upfront) return undefined;
-  const atMs = keepsPlace(before) ? job.createdAtMs : before.runAtMs;
-  return { atMs: atMs - 1, starts: KEPT_STARTS_MAX - 1 };
+  const starts = KEPT_STARTS_MAX - 1;
+  // The children that it has already have no place (place.KP4).
+  if (keepsChildren(job, before)) return { atMs: context.nowMs, starts };
+  return { atMs: (keepsPlace(before) ? job.createdAtMs : before.runAtMs) - 1, starts };
 }
 
 /** The parent goes on from the place of the child that has ended last, or from now if that had none. */
@@ -92,6 +94,14 @@ function awaits({ waits }: JobState, id: string): boolean {
     );
 }
 
+/** Tells whether a call or fan-out that was under way `before` still is. */
+function keepsChildren({ waits }: JobState, before: JobState): boolean {
+  const earlier = before.waits?.open.filter(({ child }) => child !== undefined) ?? [];
+  if (earlier.length === 0) return false;
+  const open = new Set(waits?.open.map(({ child }) => child));
+  return earlier.some(({ child }) => open.has(child));
+}
+
 function itemsToCome({ waits }: JobState): number {
   const open = waits?.open ?? [];
   return open.reduce((sum, { fanOut }) => sum + (fanOut ? itemsLeftOf(fanOut) : 0), 0);
@@ -105,21 +115,23 @@ function isPaused({ state }: JobState): boolean {
 export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const { state: job, carries } = step;
   const { place, waits } = job;
-  if (!place?.starts || waits === undefined || carries?.inserts === undefined) return step;
+  if (place === undefined || waits === undefined || carries?.inserts === undefined) return step;
   const isChild = ({ kind, id }: Omit<Draft, "shard">) => kind === JOB_KIND && awaits(job, id);
   const children = carries.inserts.filter(isChild);
   if (children.length === 0) return step;
   // One share stays with the job.
   const starts = Math.floor(place.starts / (children.length + itemsToCome(job) + 1));
   // These children go to the back, and so does all that follows them (place.KP4).
-  if (starts === 0) return withState(step, { ...job, place: { ...place, atMs: context.nowMs } });
+  if (starts === 0) {
+    return withState(step, { ...job, place: { ...place, atMs: context.nowMs + 1 } });
+  }
   const lent = { atMs: place.atMs, starts };
   const inserts = carries.inserts.map((draft) =>
     children.includes(draft)
       ? { ...draft, ...encodeJob({ ...decodeJob(draft as Snapshot), place: lent }) }
       : draft
   );
-  const left = { ...place, starts: place.starts - starts * children.length };
+  const left = { atMs: place.atMs + 1, starts: place.starts - starts * children.length }; // (place.KP4)
   return withState({ ...step, carries: { ...carries, inserts } }, { ...job, place: left });
 }
 

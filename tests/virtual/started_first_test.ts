@@ -62,6 +62,59 @@ for (const [items, concurrency] of [[12, 3], [60, 100], [70, 10]] as const) {
   });
 }
 
+for (const detached of [false, true]) {
+  for (const count of [5, 40]) {
+    Deno.test(`${count} ${detached ? "detached " : ""}calls with waits between them start in their order (place.KP4)`, async () => {
+      const numbers = [...Array(count).keys()];
+      const { submit, pass, ran } = setup(async (ctx) => {
+        const ends = [];
+        for (const key of numbers) {
+          ends.push(ctx.call("leaf", key, { key, detached }));
+          await ctx.sleep(key % 3 === 2 ? 1_500 : 100, { key });
+        }
+        await Promise.all(ends);
+        return "end";
+      }, { queue: "default" });
+      await submit("leaf", "earlier", 2);
+      await submit("main", null);
+      await pass("2m");
+      assert.deepEqual(ran, ["earlier", "earlier", ...numbers, "end"]);
+    });
+  }
+}
+
+for (const items of [12, 60]) {
+  Deno.test(`a call doesn't overtake an earlier fan-out of ${items} items (place.KP4)`, async () => {
+    const numbers = [...Array(items).keys()];
+    const { submit, pass, ran } = setup(async (ctx) => {
+      const all = ctx.callEach("leaf", numbers, { name: "all" });
+      await ctx.sleep("3s");
+      await Promise.all([all, ctx.call("leaf", "last")]);
+      return "end";
+    }, { queue: "default" });
+    await submit("leaf", "earlier", 2);
+    await submit("main", null);
+    await pass("2m");
+    assert.deepEqual(ran, ["earlier", "earlier", ...numbers, "last", "end"]);
+  });
+}
+
+for (const upfront of [false, true]) {
+  Deno.test(`the jobs of ${upfront ? "an upfront" : "a"} flow start in the order in which they became due (place.KP4)`, async () => {
+    const numbers = [1, 2, 3, 4, 5];
+    const { client, submit, pass, ran } = setup(() => "prepared", { queue: "default" });
+    await submit("leaf", "earlier", 3);
+    const jobs = numbers.flatMap((n) => [
+      { key: `p${n}`, job: { name: "main" }, dependsOn: n === 1 ? [] : [`p${n - 1}`] },
+      { key: `w${n}`, job: { name: "leaf", payload: n }, dependsOn: [`p${n}`] },
+    ]);
+    const named = jobs.map((one) => upfront ? { ...one, jobId: one.key } : one);
+    await client.flows.submit({ jobs: named, upfront });
+    await pass("1m");
+    assert.deepEqual(ran.filter((one) => typeof one === "number"), numbers);
+  });
+}
+
 Deno.test("a workflow that was due at time 0 runs", async () => {
   const { submit, pass, ran } = setup(calls(2));
   await submit("main", null, 1, { runAt: "1970-01-01T00:00:00Z" });

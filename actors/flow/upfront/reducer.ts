@@ -14,7 +14,7 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { placeInFlow } from "../../job/kept_place.ts";
+import { placeAfterEnd, placeInFlow } from "../../job/kept_place.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { encodeFlowBody } from "../codec.ts";
 import { Graph } from "../graph.ts";
@@ -103,7 +103,6 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
     const last = tracks[node] && decodeTrack(tracks[node]);
     if (spec.jobIds![node] !== jobId || last && version <= last.version) continue; // (upfront.F3)
     if (flow.taken?.includes(node)) continue; // It is for an earlier flow with this id.
-    placeMs = report.placeMs;
     let line = NO_LINE;
     if (end && end.detail !== "null" && keepsOutcome(flow, node)) { // (upfront.E1)
       // A purge repeats the end. In a single change, the job can't have run again.
@@ -111,6 +110,12 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
       line = isRepeated ? last.line : outcomes.add(end.detail);
     }
     nodes.set(node, end?.status ?? (waits ? NODE.waiting : NODE.open));
+    if (end) {
+      placeMs = placeAfterEnd({ ...flow, placeMs }, report.placeMs, {
+        hasOpenJobs: () => [NODE.open, NODE.releasing].some((one) => nodes.text.includes(one)),
+        nowMs,
+      });
+    }
     const keepsFlow = end?.status !== NODE.completed || graph.edgesOf(node).length > 0; // (upfront.F4)
     tracks[node] = encodeTrack({ version, line, keptToMs: keepsFlow ? end?.keptToMs : undefined });
   }
