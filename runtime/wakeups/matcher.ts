@@ -22,8 +22,8 @@
  *     Otherwise the consumer whose actor has just freed the room would keep it for ever.
  *   wakeups.L10. A queue has as many turns in a row as its weight, and the other rules count these as one. It saves none
  *     up while it is empty or blocked.
- *   wakeups.L11. While a queue with a weight waits in the same pools, queues get exactly their turns: a short one has an
- *     extra turn only for its first row, its turns are as long as others', and an actor that comes back costs no turn.
+ *   wakeups.L11. While a queue with a weight waits in the same pools, no queue gets less than its turns: those of a short
+ *     one are as long as others', and an actor that comes back costs no turn.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -267,11 +267,13 @@ export class Matcher {
   }
 
   /** How many more actors the queue has in its present turn (wakeups.L7). */
-  #leftInTurn({ size, taken, goesByWeight }: QueueNode, perSecond: number): number {
+  #leftInTurn(queue: QueueNode, perSecond: number): number {
+    const { size, taken, goesByWeight, pool } = queue;
     const queues = this.#queues.size;
     if (queues < MANY_QUEUES_MIN) return 1;
     const whole = Math.min(TURN_MAX, Math.floor(perSecond / queues));
-    return Math.max(1, Math.min(whole - taken, goesByWeight ? whole : size - SHORT_QUEUE_MAX));
+    const isWhole = goesByWeight && !(pool.owesExtraTurn && queue.isShort);
+    return Math.max(1, Math.min(whole - taken, isWhole ? whole : size - SHORT_QUEUE_MAX));
   }
 
   /** (wakeups.L1, wakeups.L5, wakeups.L10, wakeups.L11) */

@@ -211,7 +211,7 @@ Deno.test("a queue whose actors always come back doesn't hold up the others (wak
   assert.match(queuesOf(tries), /^(a{1,16}b){3,}a{0,16}$/);
 });
 
-Deno.test("beside a weight, short queues get their weights after their first row (wakeups.L11)", () => {
+Deno.test("long queues share by their weights, and no short one gets less (wakeups.L5, wakeups.L11)", () => {
   const queue = fc.record({
     weight: fc.constantFrom(1, 1, 2, 4),
     count: fc.constantFrom(30, 200),
@@ -226,12 +226,31 @@ Deno.test("beside a weight, short queues get their weights after their first row
     const round = queues.reduce((sum, { weight }) => sum + weight, 0);
     take("xy", { count: 2 * round });
     const order = queuesOf(take("xy", { count: 3 * round }));
-    for (const { name, weight } of queues) assert.equal(order.split(name).length - 1, 3 * weight);
+    const rowsOf = ({ name, weight }: typeof queues[0]) => (order.split(name).length - 1) / weight;
+    const long = queues.filter(({ count }) => count === 200).map(rowsOf);
+    assert.ok(Math.max(...long) - Math.min(...long) <= 1, order);
+    for (const one of queues.filter(({ count }) => count === 30)) {
+      assert.ok(rowsOf(one) >= Math.max(...long) - 1, order);
+    }
   }));
 });
 
+Deno.test("a burst ends no later with a weight, and hardly later beside one (wakeups.L5)", () => {
+  const startsUntilDone = (weights: Record<string, number>) => {
+    const { add, take } = setup(weights);
+    for (const queue of "abcdefghijklmnopqrst") add(`${queue} x k`, { count: 150 });
+    take("x", { count: 50 });
+    add("z x k", { count: 20 });
+    return queuesOf(take("x", { count: 500 })).lastIndexOf("z");
+  };
+  const [plain, two, four] = [1, 2, 4].map((z) => startsUntilDone({ z }));
+  assert.ok(four! < two! && two! < plain!, `${plain}, ${two}, ${four}`);
+  assert.ok(startsUntilDone({ a: 2 }) <= plain! + 4);
+});
+
 Deno.test("where turns are several actors, a short queue's are too (wakeups.L7, wakeups.L11)", () => {
-  const { add, take } = setup({ a: 2 }, { perSecond: 32 });
+  const weights = Object.fromEntries([..."bcdefghijklmnop"].map((queue) => [queue, 2]));
+  const { add, take } = setup({ ...weights, a: 4 }, { perSecond: 32 });
   add("a x k", { count: 30 });
   for (const queue of "bcdefghijklmnop") add(`${queue} x k`, { count: 99 });
   take("x", { count: 68 });
@@ -252,9 +271,9 @@ Deno.test("a short queue's extra turn is a row, and a trickle of jobs starves no
   const { add, take } = setup({ s: 3 });
   for (const queue of "ab") add(`${queue} x k`, { count: 99 });
   add("s x k", { count: 6 });
-  assert.equal(queuesOf(take("x", { count: 9 })), "asssbasss");
+  assert.equal(queuesOf(take("x", { count: 9 })), "asssbsssa");
   const trickle = [1, 2, 3, 4].flatMap(() => (add("s x k"), take("x", { count: 2 })));
-  assert.equal(queuesOf(trickle), "bsasbsas");
+  assert.equal(queuesOf(trickle), "sbsasbsa");
 });
 
 Deno.test("a short queue gets no extra turns at the cost of queues with weights (wakeups.L5)", () => {

@@ -63,7 +63,7 @@ export class QueueNode {
   }
 
   get isShort(): boolean {
-    return this.size <= SHORT_QUEUE_MAX && !this.goesByWeight;
+    return this.size <= SHORT_QUEUE_MAX;
   }
 
   noteWeight(weight: number): void {
