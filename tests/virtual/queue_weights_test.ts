@@ -111,7 +111,7 @@ Deno.test("odd weights, strict priority and the 1,001st key are refused with adv
 
 interface Recipe {
   submitFor(tenant: { id: string; plan: string }, name: string, payload: unknown): Promise<Handle>;
-  moveJobs(tenantId: string, from: string, to: string): Promise<void>;
+  moveJobs(tenantId: string, from: string, to: string): Promise<string[]>;
 }
 type Handle = { readonly id: string };
 
@@ -147,7 +147,9 @@ Deno.test("a tenant moves with its due and delayed jobs, retries and workflows, 
   for (let at = 0; at < 120; at++) await submitFor(acme, "work", "acme");
   await client.submit("work", "acme", { queue: "free", concurrencyKey: "acme", delay: "1d" });
   for (let at = 0; at < 3; at++) await submitFor({ id: "other", plan: "free" }, "work", "other");
-  await moveJobs("acme", "free", "paid");
+  const running = (await client.jobs({ state: "running", concurrencyKey: "acme" })).jobs;
+  const begun = await moveJobs("acme", "free", "paid");
+  assert.deepEqual(begun.toSorted(), [workflow, failing, ...running].map(({ id }) => id).sort());
   const { state, queue } = await failing.get();
   assert.deepEqual([state, queue], ["retrying", "paid"]);
   const left = (await client.jobs({ queue: "free" })).jobs;
@@ -161,4 +163,11 @@ Deno.test("a tenant moves with its due and delayed jobs, retries and workflows, 
     "paid",
     "acme",
   ]);
+});
+
+Deno.test("a tenant isn't moved from or to an ordered queue", async () => {
+  const { client, moveJobs } = await startRecipe();
+  await client.queues.put("paid", { perKey: { ordered: true } });
+  await assert.rejects(moveJobs("acme", "free", "paid"), /paid is ordered/);
+  await assert.rejects(moveJobs("acme", "paid", "free"), /paid is ordered/);
 });
