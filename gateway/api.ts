@@ -162,6 +162,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       pausesOf: pausesOf(services, clock),
       configuredOf: parts.configuredQueue,
       namespaces: parts.settings.namespaces,
+      node: services.node,
     }),
   ];
 }

@@ -40,10 +40,18 @@ import { type JobSettings, jobSettingsOf } from "./job_settings.ts";
 import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
-import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from "./queues.ts";
+import {
+  applyQueues,
+  makeSlots,
+  queueCacheOf,
+  quotasOf,
+  warnOfLimitedWeights,
+  warnOfOverrides,
+} from "./queues.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
+import { warnOfLostPlaces } from "./lost_places.ts";
 import { warnOfOtherDefaults } from "./other_defaults.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
 
@@ -117,6 +125,8 @@ export function assemble(options: AssemblyOptions): Assembly {
   const queues = queueCacheOf(config);
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
   warnOfOverrides(queues, host.log);
+  if (!config.jobs.finishStartedFirst) events.subscribe(warnOfLostPlaces(host.log));
+  warnOfLimitedWeights(config, { nodes, clock, log: host.log });
   host.keep(queues.stored);
   host.keep(keys.stored);
 

@@ -91,6 +91,10 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
+    "job.place-lost":
+      "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
+    "queue.weight-limited":
+      "With several nodes, a queue with limits [may get less than its weight](queues.md#how-queues-take-turns).",
     "schedule.late":
       "A scheduled job runs, although it is [later than its `expires`](schedules.md).",
     "flow.late":

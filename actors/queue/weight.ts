@@ -2,6 +2,7 @@
  * Weight: the weights that a queue can have, in the API and in the configuration.
  * @module
  */
+import { hasAnyLimit, type QueueLimits } from "../limiter/limits.ts";
 
 /** A queue takes its turns in a row, so another may wait for this many of its starts. */
 export const WEIGHT_MAX = 100;
@@ -10,6 +11,16 @@ export const WEIGHT_MAX = 100;
 export const WEIGHT_RULE = `must be a whole number from 1 to ${WEIGHT_MAX}. ` +
   "To give a queue fewer turns, raise the weights of the others; to give it none, pause it. " +
   "For strict priority, put the jobs into one queue and give them priorities";
+
+/** For a cluster of several nodes; undefined: the queue gets its weight there. */
+export function limitedWeightWarning(
+  queue: QueueLimits & { readonly name: string; readonly weight?: number | undefined },
+): string | undefined {
+  if ((queue.weight ?? 1) === 1 || !hasAnyLimit(queue)) return undefined;
+  return `the queue "${queue.name}" has a weight and limits, and the cluster has several nodes. ` +
+    "While it is near a limit, or few of its keys are busy, it gets fewer starts than its weight " +
+    "says. To be sure of its share, give the other queues a concurrency below your number of slots";
+}
 
 /** The message for an unknown field of a queue, if it asks for a queue that always goes first. */
 export function refusalOfPriority(field: string): string | undefined {

@@ -39,7 +39,7 @@ export function allLimitsText(queue: QueueLimitsAnswer, { hasKeyLines = false } 
   const own = hasOthers ? setText(queue) : wholeText(queue); // (cli.QL1)
   const text = [own, ...hasKeyLines ? [] : ofKeys, ...ofNamespaces].filter((one) => one !== "")
     .join("; ") || "only the limits below";
-  return weight === undefined ? text : `${text}, weight ${weight}`;
+  return weight === undefined ? text : `${text}; weight ${weight}`;
 }
 
 /** A line for each key in general, and one for each that has limits of its own. */

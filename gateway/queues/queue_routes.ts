@@ -33,6 +33,8 @@ import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
+import { limitedWeightWarning } from "../../actors/queue/weight.ts";
+import type { NodeService } from "../../services/jobs/service.ts";
 import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
 import { invalid, Problem } from "../http/problem.ts";
@@ -81,6 +83,7 @@ interface QueueParts {
   /** The settings that a queue has without stored ones. */
   readonly configuredOf: (name: string) => QueueSettings;
   readonly namespaces: NodeSettings["namespaces"];
+  readonly node: Pick<NodeService, "nodes">;
 }
 
 /** The routes. A queue that nobody has set or used has the default settings. */
@@ -146,7 +149,7 @@ function getRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   });
 }
 
-function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
+function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -190,6 +193,7 @@ function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
         ...settings.perKey.ordered && !now.perKey.ordered
           ? await lateOrderWarnings(name, jobs)
           : [],
+        ...hasLimits ? await weightWarnings(settings, node) : [],
       ];
       return { ...answer, ...(texts.length > 0 && { warnings: texts }) };
     },
@@ -331,6 +335,16 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
     perKey: keys,
     ...(asked.keys && { keyChanges: asked.keys }),
   };
+}
+
+async function weightWarnings(
+  settings: QueueSettings,
+  node: QueueParts["node"],
+): Promise<string[]> {
+  const warning = limitedWeightWarning(settings);
+  if (warning === undefined) return [];
+  const alive = (await node.nodes()).filter(({ state }) => state === "alive");
+  return alive.length > 1 ? [warning] : [];
 }
 
 function view(
