@@ -1,5 +1,0 @@
-/**
- * The client's only package.
- * @module
- */
-export { createParser } from "eventsource-parser";
