@@ -102,14 +102,15 @@ Deno.test("after an early run, a duplicate has the durations, and an import the 
   await to.ask("POST /job", jobRequestOf({ ...job }));
   await to.pass(1_000);
   const moments = (
-    { state, expiresAt, sla: { startBy, finishBy, succeedBy, cancelAt } }: api.Job,
+    { state, expiresAt, sla: { startBy, finishBy, succeedBy, cancelAfter } }: api.Job,
   ) => [
     state,
     expiresAt,
     startBy,
     finishBy,
     succeedBy,
-    cancelAt,
+    // This one counts from the import, like that of any job whose time has passed.
+    cancelAfter,
   ];
   assert.deepEqual(moments(await to.ask<api.Job>("GET /job/original")), moments(job));
 });

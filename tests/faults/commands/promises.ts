@@ -172,11 +172,11 @@ export class Promises {
     if (job["finishedAt"] === null) {
       check(atMs > scene.site.nowMs - SETTLE_MS, "has outlived its cancelAfter");
       const hasNoTime = cancelAfter < Infinity && atMs === Infinity;
-      check(
-        !hasNoTime || job.waiting?.reason === "flow-parents" ||
-          /same key has not finished/.test(JSON.stringify(job.waiting)),
-        "has no time for its cancelAfter",
-      );
+      // Of a job that waits for its turn and for its unique key, only the former is shown.
+      const waitsForKey = /same key has not finished/.test(JSON.stringify(job.waiting)) ||
+        job.waiting?.reason === "key-order" && typeof job["uniqueKey"] === "string";
+      const follows = waitsForKey || job.waiting?.reason === "flow-parents";
+      check(!hasNoTime || follows, "has no time for its cancelAfter");
       const isRetried = old !== undefined && !isOpen(old);
       check(!isRetried || atMs >= this.#readAtMs + cancelAfter, "has not got its time again");
     } else if (isOpen(old) && job.state === "cancelled" && job["cancelledBy"] === "(deadline)") {
