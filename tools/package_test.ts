@@ -39,11 +39,13 @@ Deno.test("all packages are built with the Deno that orrery brings", () => {
   }
 });
 
-Deno.test("the libraries have the version of orrery, and no dependency", () => {
-  const { version } = read("package.json");
+Deno.test("the libraries have the version of orrery, and the same version of their one dependency", () => {
+  const { version, dependencies } = read("package.json");
   for (const sdk of ["sdk/npm/package.json", "sdk/npm-bullmq/package.json"].map(read)) {
     assert.equal(sdk.version, version);
-    assert.equal(sdk.dependencies, undefined);
+    assert.deepEqual(sdk.dependencies, {
+      "eventsource-parser": dependencies["eventsource-parser"],
+    });
   }
 });
 

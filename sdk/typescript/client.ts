@@ -8,7 +8,7 @@
  *     const job = await client.submit(sendInvoice, { customer: "c-17", cents: 4200 });
  *     const { charge } = await job.result();
  *
- * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and no package.
+ * Invariants: client.C1. It uses `fetch`, streams, timers and abort signals, and one package, eventsource-parser.
  * client.C2. A submission that is repeated because its answer was lost makes no second job.
  *
  * Not here: submitting (client/submitter.ts), what is repeated when (client/requester.ts), waiting (client/job_handle.ts).

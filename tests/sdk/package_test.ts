@@ -300,7 +300,7 @@ Deno.test({
         await Deno.mkdir(app);
         await Deno.writeTextFile(`${app}/package.json`, "{}");
         await run(app, "npm", "install", ...INSTALL, sdkTarball);
-        assert.equal(await run(app, "ls", "node_modules"), "orrery-sdk\n");
+        assert.equal(await run(app, "ls", "node_modules"), "eventsource-parser\norrery-sdk\n");
         await checkModuleKinds(library(app, "orrery-sdk"));
         checkDefinitionUses(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));

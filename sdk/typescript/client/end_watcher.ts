@@ -12,7 +12,7 @@
  */
 import { onAbort } from "./aborts.ts";
 import { UNSUPPORTED_MS } from "./batcher.ts";
-import { eventReader } from "./event_reader.ts";
+import { createParser } from "./deps.ts";
 import { type ProblemDocument, problemOf } from "./failures.ts";
 import type { Requester } from "./requester.ts";
 import { outsideTraces } from "./trace_context.ts";
@@ -187,21 +187,23 @@ export class EndWatcher {
   /** Settles the jobs that the node reports, and tells how the request ended. */
   async #request(group: Set<Awaited>): Promise<"again" | "broken" | "refused" | "unsupported"> {
     let isAgain = false;
-    const read = eventReader(({ event, id = "", data }) => {
-      isAgain ||= event === "again";
-      const job = this.#jobs.get(id);
-      if (job?.group !== group) return;
-      if (data.length > SMALL_JOB_CHARS_MAX && !job.mayBeLarge) {
-        for (const other of group) other.mayBeLarge = true;
-      }
-      if (event === "job") this.#settle(job, { kind: "ended", text: data });
-      if (event !== "problem") return;
-      const problem: ProblemDocument = JSON.parse(data);
-      this.#settle(job, problem.status === 404 ? { kind: "missing", text: data } : FAILED);
+    const parser = createParser({
+      onEvent: ({ event, id = "", data }) => {
+        isAgain ||= event === "again";
+        const job = this.#jobs.get(id);
+        if (job?.group !== group) return;
+        if (data.length > SMALL_JOB_CHARS_MAX && !job.mayBeLarge) {
+          for (const other of group) other.mayBeLarge = true;
+        }
+        if (event === "job") this.#settle(job, { kind: "ended", text: data });
+        if (event !== "problem") return;
+        const problem: ProblemDocument = JSON.parse(data);
+        this.#settle(job, problem.status === 404 ? { kind: "missing", text: data } : FAILED);
+      },
     });
     const text = JSON.stringify({ ids: Array.from(group, ({ id }) => id) });
     const request = { method: "POST", path: "/jobs/wait", text } as const;
-    const exchange = this.#requester.exchange(request, read);
+    const exchange = this.#requester.exchange(request, (part) => parser.feed(part));
     this.#open.set(group, () => exchange.abort(new Error("the request is no longer needed")));
     const response = await exchange.response.catch(() => undefined);
     if (response === undefined) return "broken";

@@ -9,7 +9,7 @@
  */
 import { asksFor08 } from "../../../runtime/compat_driver.ts";
 import { onAbort } from "./aborts.ts";
-import { eventReader } from "./event_reader.ts";
+import { createParser } from "./deps.ts";
 import {
   isTransient,
   problemOf,
@@ -141,9 +141,10 @@ export async function* openEvents(
 export class EventParser {
   readonly #decoder = new TextDecoder();
   readonly #events: ServerEvent[] = [];
-  readonly #feed = eventReader(({ event = "message", id = null, data }) =>
-    this.#events.push({ event, id, data: this.#read(data) as ServerEvent["data"] })
-  );
+  readonly #parser = createParser({
+    onEvent: ({ event = "message", id = null, data }) =>
+      this.#events.push({ event, id, data: this.#read(data) as ServerEvent["data"] }),
+  });
   readonly #read: (text: string) => unknown;
 
   constructor(read: (text: string) => unknown = JSON.parse) {
@@ -152,7 +153,7 @@ export class EventParser {
 
   /** The events that `bytes` complete. */
   push(bytes: Uint8Array): ServerEvent[] {
-    this.#feed(this.#decoder.decode(bytes, { stream: true }));
+    this.#parser.feed(this.#decoder.decode(bytes, { stream: true }));
     return this.#events.splice(0);
   }
 }

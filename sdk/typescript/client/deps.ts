@@ -1,0 +1,5 @@
+/**
+ * The client's only package.
+ * @module
+ */
+export { createParser } from "eventsource-parser";
