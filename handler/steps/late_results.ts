@@ -19,13 +19,13 @@ type LateResult =
 
 /** `abort` has told the step to stop. */
 export function judgeLateResult(
-  { name, hasChunks }: StepScope,
+  { name, hasChunks, inner }: StepScope,
   abort: AbortSignal,
   dropCancelledResults: boolean | undefined,
 ): LateResult {
   if (!hasChunks) return { isStored: true, line: lateResultStored(name) };
   if (dropCancelledResults || abort.reason?.reason !== "cancelled") {
-    return { isStored: false, line: lateResultDropped(name) }; // (handler.LR1)
+    return { isStored: false, line: lateResultDropped(name, inner.length > 0) }; // (handler.LR1)
   }
   if (dropCancelledResults === false) return { isStored: true };
   return { isStored: true, line: cancelledResultStored(name) };
@@ -40,9 +40,10 @@ function cancelledResultStored(step: string): string {
     "`handlers`. To keep them without this warning, set it to false";
 }
 
-function lateResultDropped(step: string): string {
+function lateResultDropped(step: string, hasInner: boolean): string {
   return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
-    "Its result may be incomplete, so it is not stored, and a retry runs the step again";
+    "Its result may be incomplete, so it is not stored, and a retry runs the step again" +
+    (hasInner ? ", but not those steps inside it that are stored" : "");
 }
 
 function lateResultStored(step: string): string {

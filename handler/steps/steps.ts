@@ -611,7 +611,9 @@ export class Steps {
         lost(late.line);
         throw abort.reason;
       }
-      scope.lateWarning = late.line;
+      // After the timeout of a step around it, the attempt may end while this result is on its way to the node.
+      if (late.line !== undefined && scope.failure !== undefined) lost(late.line);
+      else scope.lateWarning = late.line;
       return result;
     }
     if (scope.failure instanceof StepTimeoutError && undo === undefined) {

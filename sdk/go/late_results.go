@@ -42,8 +42,12 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 	if cause == ErrCancelled && !isOverrun && !a.worker.cancelled.drop {
 		return nil
 	}
-	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
-		"Its result may be incomplete, so it is not stored, and a retry runs the step again", step.name))
+	line := fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
+		"Its result may be incomplete, so it is not stored, and a retry runs the step again", step.name)
+	if len(step.inner) > 0 {
+		line += ", but not those steps inside it that are stored"
+	}
+	a.worker.queueLogLine(a, line)
 	return cause
 }
 

@@ -89,6 +89,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual((await scene.ends(inner)).result, [WHOLE]);
     assert.deepEqual((await scene.ends(around)).result, [[[], "whole"]]);
     for (const id of [own, inner, around]) await assertLogged(scene, id, DROPPED);
+    await assertLogged(scene, own, /runs the step again$/);
+    await assertLogged(scene, around, /again, but not those steps inside it that are stored$/);
     for (const id of [inner, around]) assert.deepEqual(await kept(scene, id), ["text"]);
     assert.deepEqual((await scene.ends(silent)).result, [["caught", "whole"]]);
     await assertLogged(scene, silent, STORED);
@@ -180,6 +182,24 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const events = await read(scene, id);
       assert.equal(events.filter((event) => Array.isArray(event)).length, 2, `${events}`);
       assert.deepEqual(await kept(scene, id), []);
+    }
+  },
+
+  async "late: the log names an inner step that returns after the timeout of the step around it"(
+    scene,
+  ) {
+    await scene.worker();
+    const answer = step("answer", caught(UNTIL_STOPPED), value("half"));
+    const limited = (...actions: Action[]) => ({ ...step("outer", ...actions), timeoutMs: 2_000 });
+    const ids = [
+      await scene.script([limited(emit("thinking"), answer)]),
+      await scene.script([{ ...limited(emit("thinking"), answer), attempts: 2 }]),
+      await scene.script([limited(answer)]),
+      await scene.script([limited(step("between", answer))]),
+    ];
+    for (const id of ids) {
+      assert.match(JSON.stringify((await scene.ends(id)).result), /half/);
+      await assertLogged(scene, id, STORED);
     }
   },
 };

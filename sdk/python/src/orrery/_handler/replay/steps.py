@@ -476,6 +476,7 @@ class Steps:
         self._attempt.explain(
             f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
             " result may be incomplete, so it is not stored, and a retry runs the step again"
+            + (", but not those steps inside it that are stored" if step.inner else "")
         )
         if step.undo is not None:
             text = None
