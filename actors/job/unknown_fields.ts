@@ -10,16 +10,16 @@ import { refusalOfPriority } from "../queue/weight.ts";
 /** What to do instead of the fields that match, in lower case and without separators. */
 type Advice = readonly [theirs: RegExp, advice: string];
 
+/** These leave out the first run, so their number is one less than ours. */
+const RETRIES = /^(max|maximum)?retries$|^retry(count|limit)$/;
+
 /** What other job systems call our fields, in lower case and without separators. */
 const OTHER_NAMES: readonly (readonly [theirs: RegExp, ...ours: string[]])[] = [
   [/^(handler|fn|func|function|process|processor|execute|perform)$/, "run"],
   [/^(name|type|kind|task|handler|class|(job|task)(name|type))$/, "name", "job.name"],
   [/^(payload|data|args|kwargs|arguments|params|input|body)$/, "payload", "job.payload"],
-  [
-    /^(max|maximum)?(retries|attempts|tries|times)$|^retry(count|limit)$/,
-    "attempts",
-    "retry.attempts",
-  ],
+  [RETRIES, "attempts", "retry.attempts"],
+  [/^(max|maximum)?(attempts|tries|times)$/, "attempts", "retry.attempts"],
   [/^(limit|count|max)$/, "attempts", "count", "limit"],
   [/^retry(policy|kwargs)$/, "retry"],
   [/^(retry)?backoff$/, "retry.backoff"],
@@ -59,6 +59,29 @@ const OTHER_NAMES: readonly (readonly [theirs: RegExp, ...ours: string[]])[] = [
   [/^events$/, "states"],
 ];
 
+/** BullMQ's options that neither a job nor a handler has. */
+const OF_BULLMQ: readonly Advice[] = [
+  [
+    /^maxstalledcount$/,
+    "remove it: a job whose worker dies runs again without using up an attempt, and fails only if " +
+    'that keeps happening. To fail it the first time, set delivery to "at-most-once"',
+  ],
+  [
+    /^lifo$/,
+    "there is no such order: give urgent jobs a higher priority, " +
+    "or let a new job replace the waiting one with the option unique",
+  ],
+  [
+    /^keeplogs$/,
+    "remove it: a job's log keeps up to 1,000 lines, and is deleted with the job after its retention",
+  ],
+  [
+    /^failparentonfailure$/,
+    "remove it: by default, a failed job fails its flow, and a child that a handler calls " +
+    "fails that call",
+  ],
+];
+
 /** What other job systems have in a job, and we elsewhere. */
 const NOT_OF_JOBS: readonly Advice[] = [
   [/^(opts|options)$/, "options such as delay and retry stand beside name"],
@@ -66,12 +89,12 @@ const NOT_OF_JOBS: readonly Advice[] = [
   [/^weight$/, "give the job a priority, or its queue a weight with PUT /queue/{name}"],
   [/^(parent|children|dependson|link|chain)$/, "use jobs[].dependsOn of POST /flow"],
   [/^idempotencykey$/, "send it as the header Idempotency-Key"],
+  ...OF_BULLMQ,
 ];
 
 /** What other job systems have in a handler, and we elsewhere or with another meaning. It suits every language. */
 const NOT_OF_HANDLERS: readonly Advice[] = [
   [/^(fn)?id$/, "did you mean name?"],
-  [/^(max)?retries$/, "did you mean retry.attempts? It counts the first run too"],
   [/^(opts|options|defaultjoboptions)$/, "options such as retry and priority stand beside name"],
   [
     /^concurrency$/,
@@ -123,6 +146,7 @@ const NOT_OF_HANDLERS: readonly Advice[] = [
     'remove it: a job whose worker dies runs again, unless delivery is "at-most-once"',
   ],
   [/^bind$/, "remove it: a handler always gets its context as the first argument"],
+  ...OF_BULLMQ,
 ];
 
 /** For an object that has the fields `known`. The first that matches applies. */
@@ -133,7 +157,8 @@ export function adviceFor(known: readonly string[]): readonly Advice[] {
     ...hasName && known.includes("grace") ? NOT_OF_HANDLERS : [],
     ...OTHER_NAMES.flatMap(([theirs, ...ours]): Advice[] => {
       const meant = ours.find((one) => known.includes(one.split(".")[0]!));
-      return meant === undefined ? [] : [[theirs, `did you mean ${meant}?`]];
+      const note = theirs === RETRIES ? " It counts the first run too" : "";
+      return meant === undefined ? [] : [[theirs, `did you mean ${meant}?${note}`]];
     }),
   ];
 }

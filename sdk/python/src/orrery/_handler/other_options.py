@@ -4,7 +4,6 @@
 # fmt: off
 ADVICE: tuple[tuple[str, str], ...] = (
     ("^(fn)?id$", "did you mean name?"),
-    ("^(max)?retries$", "did you mean retry={\"attempts\": …}? It counts the first run too"),
     ("^(opts|options|defaultjoboptions)$", "options such as retry and priority stand beside name"),
     ("^concurrency$", "give the handler a queue, and limit that with `orrery queue NAME --concurrency 5`, or each tenant with `--key-concurrency 5`"),
     ("^(limiter|rate|ratelimit)$", "give the handler a queue, and limit that with `orrery queue NAME --rate 10/second`, or each tenant with `--key-rate 10/second`"),
@@ -24,8 +23,13 @@ ADVICE: tuple[tuple[str, str], ...] = (
     ("^(lockduration|stalledinterval|heartbeattimeout)$", "workers send heartbeats by themselves, and their option lease says how long these may be missing"),
     ("^(ackslate|rejectonworkerlost)$", "remove it: a job whose worker dies runs again, unless delivery is \"at-most-once\""),
     ("^bind$", "remove it: a handler always gets its context as the first argument"),
+    ("^maxstalledcount$", "remove it: a job whose worker dies runs again without using up an attempt, and fails only if that keeps happening. To fail it the first time, set delivery to \"at-most-once\""),
+    ("^lifo$", "there is no such order: give urgent jobs a higher priority, or let a new job replace the waiting one with the option unique"),
+    ("^keeplogs$", "remove it: a job's log keeps up to 1,000 lines, and is deleted with the job after its retention"),
+    ("^failparentonfailure$", "remove it: by default, a failed job fails its flow, and a child that a handler calls fails that call"),
     ("^(name|type|kind|task|handler|class|(job|task)(name|type))$", "did you mean name?"),
-    ("^(max|maximum)?(retries|attempts|tries|times)$|^retry(count|limit)$", "did you mean retry={\"attempts\": …}?"),
+    ("^(max|maximum)?retries$|^retry(count|limit)$", "did you mean retry={\"attempts\": …}? It counts the first run too"),
+    ("^(max|maximum)?(attempts|tries|times)$", "did you mean retry={\"attempts\": …}?"),
     ("^retry(policy|kwargs)$", "did you mean retry?"),
     ("^(retry)?backoff$", "did you mean retry={\"backoff\": …}?"),
     ("^(default)?retrydelay$", "did you mean retry={\"base\": …}?"),
