@@ -15,12 +15,12 @@ type Collect struct {
 	Wait time.Duration // the list is due this long after its first item
 	Size int           // a list with so many items is due at once; default and maximum: 1,000
 
-	// RequireKey, in a JobType, refuses items without a Key, which would all share one list.
-	RequireKey bool
-
 	// WholeList says that the payload is a whole list already, and makes an ordinary job of it. The other fields
 	// have no effect beside it. For a JobType that collects, see [WholeList].
 	WholeList bool
+
+	// RequireKey, in a JobType, refuses items without a Key, which would all share one list.
+	RequireKey bool
 }
 
 // Collected describes the list of a job whose items were collected.

@@ -42,11 +42,6 @@ type WorkerOptions struct {
 	StepsRestartTimeout   bool
 	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
 
-	// DropCancelledResults drops what a step that has emitted returns after its job was cancelled.
-	// Without it, that result is stored, and the job's log warns that it may be incomplete.
-	DropCancelledResults   bool
-	NoDropCancelledResults bool // stores it without the warning, and declines the DropCancelledResults of Defaults
-
 	// Defaults, with the value "0.10", sets the options that this release recommends, unless you set
 	// them. Give the nodes the same.
 	Defaults string
@@ -63,6 +58,11 @@ type WorkerOptions struct {
 	OnCompleted func(ctx context.Context, result json.RawMessage)
 	OnRetry     func(ctx context.Context, err error)
 	OnFailed    func(ctx context.Context, err error)
+
+	// DropCancelledResults drops what a step that has emitted returns after its job was cancelled.
+	// Without it, that result is stored, and the job's log warns that it may be incomplete.
+	DropCancelledResults   bool
+	NoDropCancelledResults bool // stores it without the warning, and declines the DropCancelledResults of Defaults
 }
 
 // Worker asks Orrery for jobs and runs each in a goroutine.

@@ -7,6 +7,7 @@ import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
+import { rerunNode } from "../support/rerun_node.ts";
 
 const HOUR_MS = 3_600_000;
 const perHour = (limit: number) => ({ limit, per: "hour" as const });
@@ -34,6 +35,15 @@ function deployment() {
       client,
       logged,
       send,
+      /** GraphQL is loaded in real time, which a request through `send` doesn't wait for. */
+      loadGraphql: () =>
+        world.gateway.fetch(
+          new Request("http://localhost/graphql", {
+            method: "POST",
+            headers: { "content-type": "application/json" },
+            body: JSON.stringify({ query: "{ __typename }" }),
+          }),
+        ),
       /** How many of eight new jobs start within a minute. The others are cancelled. */
       async starts() {
         const before = started;
@@ -134,18 +144,22 @@ Deno.test("all advice to reset names the keys whose limits would be dropped", as
 });
 
 Deno.test("a dry run lists what a reset would change, and the reset what it has changed", async () => {
-  const { client, orrery, send } = await withTenants();
+  const { client, orrery, send, loadGraphql } = await withTenants();
   const before = await client.queues.get("a");
   const post = async (path: string, body: string, type = "application/json") => {
     const init = { method: "POST", body, headers: { "content-type": type } };
     return await (await send(`http://localhost${path}`, init)).json();
   };
   assert.deepEqual((await client.queues.reset("a", { dryRun: true })).changes, CHANGES);
+  for (const misspelt of [{ dryrun: true }, { dry_run: true }, true]) {
+    assert.deepEqual((await client.queues.reset("a", misspelt as never)).changes, CHANGES);
+  }
   assert.match(
     await orrery("queue a --reset --dry-run"),
     /^0 .*would change:.*\nkeys.zed.rate +7 per hour +unset$/s,
   );
   assert.match(await orrery("queue a --concurrency 1 --dry-run"), /^2 .*--dry-run needs --reset/);
+  await loadGraphql();
   const query = 'mutation { resetQueue(name: "a", dryRun: true) { changes { setting from to } } }';
   const { data } = await post("/graphql", JSON.stringify({ query }));
   assert.deepEqual(data.resetQueue.changes, CHANGES);
@@ -167,4 +181,14 @@ Deno.test("a queue that the file doesn't limit gets no warning, and is reset to 
     assert.deepEqual([concurrency, perKey], [null, { concurrency: null, rate: null }]);
   }
   assert.deepEqual(logged, []);
+});
+
+Deno.test("a reset can be the callback of an array or a set", async () => {
+  const { client: { queues }, pass } = rerunNode({}, () => ({}));
+  for (const name of ["a", "b", "c"]) await queues.put(name, { concurrency: 1 });
+  ["a"].forEach(queues.reset, queues);
+  new Set(["b"]).forEach(queues.reset, queues);
+  await Promise.all(["c"].map(queues.reset.bind(queues)));
+  await pass("1s");
+  for (const name of ["a", "b", "c"]) assert.equal((await queues.get(name)).concurrency, null);
 });

@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from orrery._job import read_job
+from orrery._job import Job, read_job
 from orrery._protocol.options import job_request
 
 
@@ -53,3 +53,14 @@ def test_a_copy_of_a_job_that_was_due_expires_from_now(state: str, place: dict[s
     due = {**place, "delay": "0ms"} if place else {}
     expected = {"name": "far", "queue": "mail", "expires": "60000ms", **due}
     assert job_request("far", job.options) == expected
+
+
+def test_a_subclass_of_job_may_set_attributes_whose_names_job_has_gained() -> None:
+    class Own(Job):
+        def __init__(self) -> None:
+            self.options = {"a": 1}
+            self.signals = {"b": 2}
+            self.values_hidden = True
+
+    own = Own()
+    assert (own.options, own.signals, own.values_hidden) == ({"a": 1}, {"b": 2}, True)

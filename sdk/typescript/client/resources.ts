@@ -171,8 +171,13 @@ export class Queues {
    * Drops all that {@link put} has set, except a pause, so that the queue follows `cluster.json` again. The answer
    * lists the `changes`; with `dryRun`, they aren't made.
    */
-  async reset(name: string, { dryRun }: api.QueueResetRequest = {}): Promise<api.Queue> {
-    return await this.#requester.call("POST", `/queue/${segment(name)}/reset`, { dryRun });
+  reset(name: string, request: api.QueueResetRequest | undefined): Promise<api.Queue>;
+  /** The same without a dry run. It suits `names.forEach`. */
+  reset(name: string): Promise<api.Queue>;
+  async reset(name: string, request?: unknown): Promise<api.Queue> {
+    // The node knows a dry run in any spelling. `forEach` passes an index or the name.
+    const body = typeof request === "object" ? request : { dryRun: request === true };
+    return await this.#requester.call("POST", `/queue/${segment(name)}/reset`, body);
   }
 
   /**

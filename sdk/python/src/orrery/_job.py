@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from functools import cached_property
 from typing import Any, Literal
 
 JobState = Literal[
@@ -53,7 +54,8 @@ class Job:
     def finished(self) -> bool:
         return self.state in ("completed", "failed", "cancelled")
 
-    @property
+    # Unlike a `property`, a `cached_property` lets a subclass have its own attribute of that name.
+    @cached_property
     def values_hidden(self) -> bool:
         """The key has the scope `observe`, so `payload`, `result` and the like raise."""
         return bool(self.raw.get("valuesHidden"))
@@ -63,7 +65,7 @@ class Job:
         """What its handler has last given to `ctx.status`, as parsed JSON, or `None`."""
         return self.raw.get("status")
 
-    @property
+    @cached_property
     def signals(self) -> Mapping[str, Any] | None:
         """Of signals sent by its key: `unread`, `interrupted`, `successor` and `predecessor`."""
         signals: Mapping[str, Any] | None = self.raw.get("signals")
@@ -93,7 +95,7 @@ class Job:
         blocker: str | None = (self.raw.get("waiting") or {}).get("blockedBy")
         return blocker
 
-    @property
+    @cached_property
     def options(self) -> dict[str, Any]:
         """The options that it has, as `submit` takes them, without its id and its unique key.
 

@@ -14,6 +14,7 @@ from collections.abc import (
     Sized,
 )
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, Generic, Literal, TypeVar
 
 from ..._errors import ChildError, JobError
@@ -54,7 +55,7 @@ class Child(Generic[R]):
     error: ChildError | None
     _result: Callable[[], R]
 
-    @property
+    @cached_property
     def skipped(self) -> bool:
         """The item has no child because of `max_failures`, so its `job_id` is empty."""
         return not self.job_id
