@@ -1,6 +1,7 @@
 /**
  * RerunDriver: checks a job of an ordinary flow that waits while its parents run again, and gives it their new results.
- * A callback gets a new summary instead.
+ * A callback gets a new summary instead. If a parent fails, the logs of its dependents and of the callback say that they
+ * go on waiting.
  *
  * Not here: the job's side (actors/job/rerun_order.ts).
  * @module
@@ -22,6 +23,8 @@ export interface Reader {
   /** Rejects with `Fault`. */
   read(id: ActorId): Promise<Snapshot | undefined>;
 }
+
+type Send = (to: ActorId, message: JobMessage) => Promise<JobReply | undefined>;
 
 /** A dependency of a job of an ordinary flow. */
 export interface FlowParent {
@@ -59,11 +62,7 @@ export function parentsOf(id: string, job: JobState, flow: FlowState | undefined
 }
 
 /** Ends the job's wait, or makes it follow a parent that holds it back (job.O1). Rejects if it has to be repeated. */
-export async function checkParents(
-  system: Reader,
-  id: ActorId,
-  send: (to: ActorId, message: JobMessage) => Promise<JobReply | undefined>,
-): Promise<void> {
+export async function checkParents(system: Reader, id: ActorId, send: Send): Promise<void> {
   const job = ownJob(await system.read(id), {});
   if (job?.afterParentsMs === undefined) return;
   const { flowId, parents: copy } = job.spec;
@@ -78,14 +77,22 @@ export async function checkParents(
   const ends = new Map<number, JobEnd>();
   let endedAtMs = 0;
   // The last parents tend to end last.
-  for (const one of parentsOf(id, job, flow).toReversed()) {
+  const parents = parentsOf(id, job, flow);
+  for (const one of parents.toReversed()) {
     const parent = ownJob(await system.read(one.id), {});
     if (parent === undefined || parent.spec.flowId !== flowId) continue;
     const { state, finishedAtMs, result, error } = parent;
     const end = JOB_ENDS[state];
     if (end === undefined || one.policy === "fail" && end !== "c") {
       const reply = await send(one.id, { kind: "follow", follower: id, finishedAtMs });
-      return reply?.kind === "done" ? undefined : await checkParents(system, id, send);
+      if (reply?.kind !== "done") return await checkParents(system, id, send);
+      if (end !== undefined) {
+        const callback = flow && callbackId(flowId!, flow.run);
+        await tellOfFailure(system, { failed: one.id, follower: id, callback }, send);
+      } else if (isCallback(id, flowId!) && parent.afterParentsMs !== undefined) {
+        await tellOfEarlierFailure(system, { callback: id, parents }, send);
+      }
+      return;
     }
     isNeedless ||= !admits(one.policy, end);
     if (flow) ends.set(flow.graph.placeOf(one.key)!, end);
@@ -102,6 +109,49 @@ export async function checkParents(
     ...(summary && { payload: withSummary(job.spec, summary) }),
     ...(flow && { delayMs: plannedDelayMs(flow, { id, flowId: flowId! }) }),
   });
+}
+
+/** `follower` now waits for a parent that has failed or was cancelled. Only the first of those tells the callback. */
+async function tellOfFailure(
+  system: Reader,
+  { failed, follower, callback }: {
+    readonly failed: ActorId;
+    readonly follower: ActorId;
+    readonly callback: ActorId | undefined;
+  },
+  send: Send,
+): Promise<void> {
+  const parent = ownJob(await system.read(failed), {});
+  if (!holdsBack(parent)) return;
+  await send(follower, stillWaiting(failed, parent));
+  if (callback === undefined || parent.followers?.[0] !== follower) return;
+  const isWaiting = ownJob(await system.read(callback), {})?.afterParentsMs !== undefined;
+  if (isWaiting) await send(callback, stillWaiting(failed, parent));
+}
+
+/** A callback of a later batch may begin to wait when a job has already failed. */
+async function tellOfEarlierFailure(
+  system: Reader,
+  { callback, parents }: { readonly callback: ActorId; readonly parents: readonly FlowParent[] },
+  send: Send,
+): Promise<void> {
+  for (const { id } of parents) {
+    const job = ownJob(await system.read(id), {});
+    if (holdsBack(job)) return void await send(callback, stillWaiting(id, job));
+  }
+}
+
+/** Tells whether the job has ended without success, and others wait until it has run again. */
+function holdsBack(job: JobState | undefined): job is JobState {
+  return job?.followers !== undefined && (job.state === "failed" || job.state === "cancelled");
+}
+
+function stillWaiting(id: ActorId, { state }: JobState): JobMessage {
+  const ended = state === "failed" ? "has failed" : "was cancelled";
+  const line =
+    `this job goes on waiting, because ${id} ${ended}. To go on, run: orrery retry ${id}. ` +
+    "To give up, cancel the jobs that wait for it";
+  return { kind: "amend", amendment: { log: [line] } };
 }
 
 function plannedDelayMs(

@@ -51,6 +51,8 @@ export function jobBehaviour(
         ? job.waiting === "handler" || job.turn?.isHeld === false
         : job.state === "scheduled" && awaitsChild(job),
     insertsNewId,
+    // A flow that is retried finds out in this way which of its jobs it has to create.
+    isDoneIfMissing: ({ kind }) => kind === "retry",
     wakesEarly: true,
     wakes: {
       wake: (id, lane) => terms.startOf(id) ?? { kind: "start", lane },

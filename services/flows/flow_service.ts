@@ -14,10 +14,12 @@ import {
 } from "../../actors/flow/codec.ts";
 import { callbackId, flowActorId, flowIdOf, flowJobId, isFlowId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
+import { isCallback } from "../../actors/flow/rerun_driver.ts";
 import { type FlowPlan, jobsOfPlan, withJobs } from "../../actors/flow/spec.ts";
-import { FLOW_STATES } from "../../actors/flow/state.ts";
+import { FLOW_STATES, JOB_ENDS } from "../../actors/flow/state.ts";
 import { JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
+import { JOB_STATES } from "../../actors/job/state.ts";
 import { SharedReads } from "../../runtime/actor/shared_reads_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -172,8 +174,26 @@ class Flows implements FlowService {
     return this.#command(id, { kind: "detach", ...edge });
   }
 
-  cancel(id: string, asked: Pick<RequestedBy, "by"> = {}): Promise<FlowOutcome> {
-    return this.#command(id, { kind: "cancel", ...asked });
+  async cancel(id: string, asked: Pick<RequestedBy, "by"> = {}): Promise<FlowOutcome> {
+    const outcome = await this.#command(id, { kind: "cancel", ...asked });
+    if (outcome.kind !== "refused" || !await this.#hasUnfinishedJobs(id)) return outcome;
+    const why = `${outcome.why}. But some of its jobs are unfinished, as after a retry or rerun. ` +
+      `To stop them, run: orrery cancel-all --flow ${id} (POST /jobs/cancel with flowId)`;
+    return { ...outcome, why };
+  }
+
+  /** Its callback doesn't count, because that runs after every end. */
+  async #hasUnfinishedJobs(id: string): Promise<boolean> {
+    const unfinished = JOB_STATES.filter((state) => JOB_ENDS[state] === undefined);
+    const { snapshots } = await this.deps.system.find({
+      kind: JOB_KIND,
+      labels: [label.flow(id)],
+      anyOf: unfinished.map((state) => label.state(state)),
+      order: "oldest",
+      limit: FIND_LIMIT_MAX,
+      indexOnly: true,
+    });
+    return snapshots.some((job) => !isCallback(job.id, id));
   }
 
   retry(id: string, asked: Pick<RequestedBy, "by"> = {}): Promise<FlowOutcome> {

@@ -11,7 +11,7 @@ import { leftByKey, unreadByKey } from "../../actors/job/waits/key_signal_state.
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
-import { stalePlanWarnings } from "./in_flow/stale_plan.ts";
+import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
 import { storedKey } from "./submit/shared_key.ts";
@@ -34,9 +34,9 @@ export class RetryWarnings {
 
   /** `job` is as it was before the retry. With `followsParent`, it gets its parents' new results. Rejects with `Fault`. */
   async of(id: ActorId, job: JobState, { followsParent = false } = {}): Promise<string[]> {
-    const { warnings = [] } = followsParent
-      ? {}
-      : await readParentResults(this.system, job, this.terms);
+    const warnings = followsParent
+      ? await followerWarnings(this.system, { id, job }, this.terms)
+      : (await readParentResults(this.system, job, this.terms)).warnings;
     return [
       ...await this.#asParent(id, job),
       ...await this.#asItem(id, job),

@@ -105,12 +105,17 @@ Deno.test("a key that may not read is warned too, without any names", async () =
   };
   for (const id of ["one", "many"]) await failed(id, { fetch: [], mail: COMPENSATED.refund! });
   const stops = [
-    "the flow won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
+    "the flow won't go on without the option resumeFlow (--resume-flow), so it keeps the job's " +
+    "failure, even if the job completes now",
   ];
   assert.deepEqual(await warningsOf("/job/one,fetch/retry", {}), stops);
   assert.deepEqual(await warningsOf("/jobs/retry", { state: "failed" }), stops);
   assert.deepEqual(await warningsOf("/job/one,fetch/retry", { resumeFlow: true }), [
     "a later job has already started after the failure, and is neither taken back nor repeated",
+  ]);
+  await failed("chain");
+  assert.deepEqual(await warningsOf("/job/chain,fetch/retry", {}), [
+    "the flow won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
   ]);
   assert.equal(await warningsOf("/job", { name: "mail", timeout: 30 }), undefined);
 });

@@ -13,6 +13,8 @@ type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
 /** Dependents come first, both by their places and by their names. */
 const CHAIN: Record<string, Edge[]> = { a: ["b"], b: ["source"], source: [] };
 
+const KEEPS_STATE = /doesn't follow the rerun of a completed job.*doesn't change its state/;
+
 /** `source` takes a minute, and returns its version. Each other job adds its key to what its parents have returned. */
 function pipeline(config: Record<string, unknown> = {}) {
   const terms = { version: "old", fails: [] as string[] };
@@ -57,6 +59,7 @@ function pipeline(config: Record<string, unknown> = {}) {
       return out + err;
     },
     get: (id: string) => node.client.job(id).get(),
+    log: async (id: string) => (await node.orrery(`logs ${id}`)).out,
   };
 }
 
@@ -69,7 +72,10 @@ for (const upfront of [false, true]) {
       const { run, jobsOf, told, pass, get, ran } = pipeline();
       await run({ upfront, jobs: jobsOf(CHAIN, upfront) });
       for (const mode of ["--dry-run", "--yes"]) {
-        assert.doesNotMatch(await told(`retry-all --flow f ${option} ${mode}`), /warning/i);
+        const text = await told(`retry-all --flow f ${option} ${mode}`);
+        assert.equal(text.match(/warning/gi)?.length, upfront ? undefined : 1, text);
+        assert.equal(KEEPS_STATE.test(text), !upfront);
+        assert.doesNotMatch(text, /callback/);
       }
       await pass("30s");
       assert.deepEqual([ran, (await get(idOf("a"))).waiting?.reason], [["source"], "flow-parents"]);
@@ -230,7 +236,11 @@ Deno.test("a callback that is run again with its flow reports the new outcome", 
   await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
   for (const fails of [["a"], []]) {
     terms.fails = fails;
-    assert.doesNotMatch(await told("retry-all --flow f --from-start --yes"), /warning/i);
+    for (const mode of ["--dry-run", "--yes"]) {
+      const text = await told(`retry-all --flow f --from-start ${mode}`);
+      assert.match(text, /runs its callback again.*may differ from the flow's state.*waits too/);
+      assert.doesNotMatch(text, /old summary|made with the old|go on without/);
+    }
     await pass("2m");
   }
   assert.deepEqual(summaries.map(outcomeOf), ["completed", "failed a", "completed"]);
@@ -272,6 +282,125 @@ Deno.test("a compensation that has become needless doesn't fail the callback's n
   await told("retry-all --flow f --from-start --yes");
   await pass("2m");
   assert.deepEqual(summaries.map(outcomeOf), ["failed source", "completed"]);
+});
+
+Deno.test("a rerun without the callback says that neither the flow nor the callback hears of it", async () => {
+  const { run, jobsOf, told, pass, summaries } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+  const lines = [
+    "retry f/a --from-start",
+    "retry f/a --from-step work",
+    "retry f/a --from-start --resume-flow",
+    "retry-all --name work --from-start --yes",
+    "retry-all --flow f --from-step work --yes",
+  ];
+  for (const line of lines) {
+    for (const text of [await told(`${line} --dry-run`), await told(line)]) {
+      assert.match(text, KEEPS_STATE, line);
+      assert.match(text, /Only a callback that is retried with the job/, line);
+      assert.doesNotMatch(text, /runs its callback again/, line);
+    }
+    await pass("2m");
+  }
+  assert.equal(summaries.length, 1);
+});
+
+for (const how of ["fails", "fails between two batches", "is cancelled"]) {
+  Deno.test(`if a parent ${how} in a rerun, the logs of the callback and of its dependents say so`, async () => {
+    const { run, jobsOf, told, pass, terms, log, client, summaries } = pipeline();
+    await run({ jobs: jobsOf({ ...CHAIN, c: ["b"] }, false), callback: { name: "report" } });
+    terms.fails = how === "is cancelled" ? [] : ["b"];
+    const filter = { flowId: "f", fromStart: true, limit: how.includes("batches") ? 4 : 100 };
+    for await (const _ of client.matching(filter).progress("retry")) {
+      if (how === "is cancelled") await client.job("f/b").cancel();
+      await pass("2m");
+    }
+    for (const id of ["f/a", "f/c", "f/~callback"]) {
+      const lines = (await log(id)).match(/goes on waiting.*f\/b (has failed|was cancelled)/g);
+      assert.equal(lines?.length, 1, `${id}: ${await log(id)}`);
+    }
+    terms.fails = [];
+    await told("retry f/b");
+    await pass("2m");
+    assert.deepEqual(summaries.map(outcomeOf), ["completed", "completed"]);
+  });
+}
+
+Deno.test("a rerun that goes well writes nothing into the logs of waiting jobs", async () => {
+  const { run, jobsOf, told, pass, log, terms } = pipeline();
+  const graph = { ...CHAIN, lone: [], note: [{ key: "lone", onFailure: "ignore" } as const] };
+  await run({ jobs: jobsOf(graph, false), callback: { name: "report" } });
+  terms.fails = ["lone"];
+  await told("retry-all --flow f --from-start --yes");
+  await pass("2m");
+  for (const id of ["f/a", "f/b", "f/note", "f/~callback"]) {
+    assert.doesNotMatch(await log(id), /waiting/);
+  }
+});
+
+Deno.test("the refusal to cancel an ended flow names the command that stops its rerun", async () => {
+  const { run, jobsOf, told, pass, orrery, ran } = pipeline();
+  await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+  assert.match((await orrery("flow cancel f")).err, /already ended: it is completed$/m);
+  await told("retry-all --flow f --from-start --yes");
+  await pass("10s");
+  const { err } = await orrery("flow cancel f");
+  await told(`${/orrery (cancel-all --flow f)/.exec(err)![1]} --yes`);
+  await pass("5m");
+  assert.deepEqual(ran, ["source"]);
+});
+
+Deno.test("the retry of a failed job speaks of skipped jobs only if there are some, and its command keeps the filter", async () => {
+  for (const failed of ["a", "b"]) {
+    const { run, jobsOf, told, pass, terms, client } = pipeline();
+    terms.fails = [failed];
+    const jobs = jobsOf(CHAIN, false, { "*": { tags: ["night"], concurrencyKey: "k" } });
+    await client.flows.submit({ id: "other", jobs } as never);
+    await run({ jobs });
+    const commandOf = (text: string) => /orrery (retry-all.*--resume-flow)/.exec(text)![1]!;
+    const narrow = await told("retry-all --tag night --concurrency-key k --dry-run");
+    assert.ok(commandOf(narrow).includes(`--tag night --concurrency-key k`), narrow);
+    assert.match(commandOf(await told(`retry-all --ids f/${failed} --dry-run`)), /--flow f /);
+    await told(`retry other/${failed}`);
+    const text = await told("retry-all --flow f --from-start --yes");
+    assert.match(text, failed === "b" ? /later jobs stay skipped/ : /keeps the job's failure/);
+    assert.equal(/skipped/.test(text), failed === "b");
+    await pass("2m");
+    await told(commandOf(text));
+    await pass("2m");
+    const flows = [await client.flows.get("f"), await client.flows.get("other")];
+    assert.deepEqual(flows.map(({ state }) => state), ["completed", "failed"]);
+  }
+});
+
+Deno.test("a plain retry says which jobs keep steps that were made with old outcomes", async () => {
+  for (const hasSteps of [true, false]) {
+    const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
+    const { client, orrery, pass } = rerunNode({}, ({ step }) => ({
+      first: fail,
+      second: (ctx) => hasSteps ? step(ctx, "render").then(fail) : fail(),
+    }));
+    const dependsOn = [{ key: "first", onFailure: "ignore" } as const];
+    const jobs = [{ job: { name: "first" } }, { job: { name: "second" }, dependsOn }];
+    await client.flows.submit({ id: "f", jobs, callback: { name: "second" } });
+    await pass("1m");
+    for (const option of [" --from-start --dry-run", " --dry-run", ""]) {
+      const { err } = await orrery(`retry-all --flow f --yes${option}`);
+      const isStale = hasSteps && !option.includes("start");
+      const found = [/new result.*made with the old one/, /new summary.*made with the old one/];
+      assert.deepEqual(found.map((one) => one.test(err)), [isStale, isStale], err);
+    }
+  }
+});
+
+Deno.test("the retry of a flow with a skipped job makes no dead letter", async () => {
+  const { run, jobsOf, told, pass, terms, client, world } = pipeline();
+  terms.fails = ["b"];
+  await run({ jobs: jobsOf(CHAIN, false) });
+  await told("flow retry f");
+  await pass("2m");
+  assert.equal((await client.flows.get("f")).state, "completed");
+  assert.equal(world.system.deadLetters.total, 0);
 });
 
 Deno.test("a callback that is retried alone warns if its summary is outdated", async () => {

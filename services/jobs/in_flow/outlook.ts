@@ -24,7 +24,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { readEach } from "../read_each.ts";
-import type { RetryOptions, Unmet } from "../requests.ts";
+import type { JobFilter, RetryOptions, Unmet } from "../requests.ts";
 import { FLOW_WARNINGS } from "./warnings.ts";
 
 const GONE = "the flow no longer exists, or the key may not see it";
@@ -34,6 +34,7 @@ const NEEDLESS = "the flow has completed, and no longer needs this job: dismiss 
 const FOLLOWS =
   "a job before it in its flow is retried too: once the flow is resumed from that one, " +
   "it retries this one if needed, with its stored steps";
+const ONLY_WITH_JOB = "Only a callback that is retried with the job reports the new outcome";
 
 /** How a flow goes on from one of its jobs. */
 export interface Resumption {
@@ -58,6 +59,8 @@ export interface Outlook {
 interface Terms extends RetryOptions {
   /** Tells whether the request means this job too. Absent: it is for one job. */
   readonly isChosen?: (stored: Snapshot, job: JobState) => boolean;
+  readonly filter?: JobFilter;
+  readonly ids?: readonly string[] | undefined;
 }
 
 /** A job as its flow has it. */
@@ -65,6 +68,9 @@ interface Standing {
   readonly flow: Pick<FlowState, "state" | "createdAtMs"> & { readonly id: string };
   readonly status: string;
   readonly keepsParents: boolean;
+  readonly hasCallback: boolean;
+  /** Jobs were skipped because of its failure. */
+  readonly hasSkipped: boolean;
   readonly whyNoResume: string | null;
   /** The handlers of the jobs that were started after its failure. */
   readonly started: readonly string[];
@@ -125,10 +131,8 @@ export class Outlooks {
     const found = this.#standings.get(id);
     const standing = found && found.flow.createdAtMs <= createdAtMs ? found : undefined;
     const status = standing?.status;
-    if (status === "c" && this.terms.resumesFlow) {
-      return { warnings: [`the flow ${FLOW_WARNINGS.nothingToResume}`] };
-    }
-    if (status === "c" || !hasFailed(job) && status !== "f" && status !== "x") return undefined;
+    if (status === "c") return this.#completed(job, standing!);
+    if (!hasFailed(job) && status !== "f" && status !== "x") return undefined;
     const { resumesFlow } = this.terms;
     const isForOne = this.terms.isChosen === undefined;
     const subject = isForOne ? `the flow ${flowId}` : "the flows of retried jobs";
@@ -145,9 +149,22 @@ export class Outlooks {
     if (status === "v" || status === "r") return undefined; // The flow is about to retry it.
     const later = isForOne
       ? `After a retry without it, run: orrery retry ${id}`
-      : `After a retry without it, let the jobs complete, and run: orrery retry-all --queue ${spec.queue} --name ${spec.name} --state completed`;
-    const warning = `${subject} ${FLOW_WARNINGS.notResumed}. ${later} --resume-flow`;
-    return { warnings: [warning], isResumable: true };
+      : `After a retry without it, let the jobs complete, and run: orrery retry-all ${
+        selectionOf(job, this.terms)
+      } --state completed`;
+    const words = standing!.hasSkipped ? FLOW_WARNINGS.notResumed : FLOW_WARNINGS.staysFailed;
+    return { warnings: [`${subject} ${words}. ${later} --resume-flow`], isResumable: true };
+  }
+
+  /** For a job that its flow counts as completed. */
+  #completed(job: JobState, { hasCallback }: Standing): Outlook | undefined {
+    const { resumesFlow, fromStart, fromStep } = this.terms;
+    const warnings = resumesFlow ? [`the flow ${FLOW_WARNINGS.nothingToResume}`] : [];
+    if (job.state === "completed" && (fromStart || fromStep)) {
+      const callback = hasCallback ? `. ${ONLY_WITH_JOB}` : "";
+      warnings.push(`the flow ${FLOW_WARNINGS.keepsState}${callback}`);
+    }
+    return warnings.length > 0 ? { warnings } : undefined;
   }
 
   #resuming(
@@ -195,12 +212,15 @@ export class Outlooks {
       if (node === undefined) continue;
       const status = flow.nodes[node]!;
       const edges = flow.graph.edgesOf(node);
-      const started = Array.from(aftermathOf(flow, [node]).started, (one) => jobs[one]!.name);
+      const aftermath = aftermathOf(flow, [node]);
+      const started = Array.from(aftermath.started, (one) => jobs[one]!.name);
       const { isBlocked, failed } = dependenceOf(flow, { node, by });
       this.#standings.set(id, {
         flow: { id: flow.id, state, createdAtMs },
         status,
         keepsParents: edges.length > 0 && edges.every(({ policy }) => policy === "fail"),
+        hasCallback: Boolean(callback),
+        hasSkipped: [...aftermath.reopened].some((one) => flow.nodes[one] === "s"),
         whyNoResume: status === "s" ? whySkipped : status === "n" ? why ?? REVOKED : why,
         started: [...new Set(started)],
         isBlocked,
@@ -208,6 +228,16 @@ export class Outlooks {
       });
     }
   }
+}
+
+/** The options that select such jobs again, as far as the request's own still hold once the jobs have completed. */
+function selectionOf({ spec: { queue, name } }: JobState, { filter = {}, ids }: Terms): string {
+  const flowIds = new Set(ids?.map(flowOfId));
+  const flow = filter.flowId ?? (flowIds.size === 1 ? [...flowIds][0] : undefined);
+  const { scheduleId: schedule, tag, concurrencyKey } = filter;
+  return Object.entries({ flow, schedule, tag, "concurrency-key": concurrencyKey, queue, name })
+    .flatMap(([option, value]) => value === undefined ? [] : `--${option} ${value}`)
+    .join(" ");
 }
 
 function hasFailed({ state }: JobState): boolean {

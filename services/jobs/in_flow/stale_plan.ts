@@ -1,14 +1,16 @@
 /**
  * StalePlan: warns when a retried job of an ordinary flow can't get what the flow would give it now: a callback its
- * summary, or a dependent job its delay.
+ * summary, or a dependent job its delay. It also says what a callback or stored steps make of parents that run again.
  * @module
  */
 import { afterReruns, summaryIn, summaryOf } from "../../../actors/flow/callback.ts";
 import { callbackId, flowJobId } from "../../../actors/flow/ids.ts";
 import { isCallback, readFlow } from "../../../actors/flow/rerun_driver.ts";
 import { type FlowState, JOB_ENDS, type JobEnd } from "../../../actors/flow/state.ts";
+import { stepStream } from "../../../actors/job/attempt/step_journal.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { readEach } from "../read_each.ts";
 import type { RetryOptions } from "../requests.ts";
@@ -44,6 +46,29 @@ export async function stalePlanWarnings(
   const { failed, state } = summaryOf(afterReruns(flow, ends), { id: flowId, endedAtMs: 0 });
   const isSame = state === summary.state && String(failed) === String(summary.failed);
   return isSame ? [] : [`the flow ${FLOW_WARNINGS.oldSummary}`];
+}
+
+/** For a job that waits for a parent that runs again. Rejects with `Fault`. */
+export async function followerWarnings(
+  system: System & Pick<ActorSystem, "journal">,
+  { id, job }: { readonly id: ActorId; readonly job: JobState },
+  { fromStart, fromStep, resumesFlow }: RetryOptions,
+): Promise<string[]> {
+  const { flowId } = job.spec;
+  const keepsSteps = async () =>
+    !fromStart && !fromStep &&
+    (await system.journal({ id, stream: stepStream(job.run), after: 0, limit: 1 })).length > 0;
+  if (flowId === undefined || !isCallback(id, flowId)) {
+    return await keepsSteps() ? [`the flow ${FLOW_WARNINGS.newResult}`] : [];
+  }
+  const flow = await readFlow(system, flowId);
+  // A later callback takes its place.
+  const isReplaced = id !== callbackId(flowId, flow?.run ?? 1) ||
+    resumesFlow && flow?.state === "failed";
+  if (isReplaced) return [];
+  const isStale = summaryIn(job.spec, flowId) !== undefined && await keepsSteps();
+  return [FLOW_WARNINGS.callbackFollows, ...isStale ? [FLOW_WARNINGS.newSummary] : []]
+    .map((words) => `the flow ${words}`);
 }
 
 /** By node, how those of the flow's jobs have ended that are still stored. */

@@ -10,18 +10,30 @@ const JOBS_NAMED_MAX = 10;
 export const FLOW_WARNINGS = {
   notResumed:
     "won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
+  staysFailed:
+    "won't go on without the option resumeFlow (--resume-flow), so it keeps the job's failure, " +
+    "even if the job completes now",
   notResumable: "won't go on",
   otherFailures: "has other failed jobs, which stay as they are",
   skipped: "goes on without this compensation, unless the job before it fails again",
   started: "has already started after the failure, and is neither taken back nor repeated",
   nothingToResume:
     "is not resumed, because this job had completed in it. To go on, resume the flow from the job that has failed",
+  keepsState:
+    "doesn't follow the rerun of a completed job, so a failure in that rerun doesn't change its state",
+  callbackFollows:
+    "runs its callback again when the retried jobs have ended, with their new outcomes, which may " +
+    "differ from the flow's state. If a job fails while later ones wait for it, the callback " +
+    "waits too, until you retry that job or cancel the later ones",
   oldResult:
     "has given this job the old result of a parent that was rerun since. To use the new one, retry " +
     "the job with fromStart and resumeFlow: --from-start --resume-flow",
   newResult:
     "gives this job the new result of a parent that was rerun, while any steps that the job keeps " +
     "were made with the old one",
+  newSummary:
+    "gives its callback a new summary, while the steps that the callback keeps were made with the " +
+    "old one. To repeat them, retry the callback with fromStart (--from-start)",
   unfinishedParent:
     "has no new result for this job from a parent that was rerun, because that parent has not completed again",
   oldSummary:
@@ -55,7 +67,8 @@ export function failedSinceWarnings(keys: readonly string[]): string[] {
   const more = keys.length > JOBS_NAMED_MAX ? " and others" : "";
   return [
     `the flow shows these jobs as completed, but they have failed in a rerun since: ${named}${more}. ` +
-    "Retry these jobs, not the flow",
+    "Retry these jobs, not the flow. Later jobs and a callback that were retried with them may " +
+    "be waiting for that",
   ];
 }
 

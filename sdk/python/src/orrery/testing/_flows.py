@@ -111,7 +111,9 @@ class Flow:
         if wish.resumes_flow and why and (self._state != "completed" or node.state == "skipped"):
             raise Refusal(409, why)
         wish.retry_alone()
-        reason = f", because {why}" if why else " without resume_flow, so later jobs stay skipped"
+        has_skipped = any(one.state == "skipped" for one in self._nodes.values())
+        effect = "later jobs stay skipped" if has_skipped else "it keeps the job's failure"
+        reason = f", because {why}" if why else f" without resume_flow, so {effect}"
         return [f"the flow {self.id} won't go on{reason}"]
 
     def view(self) -> dict[str, Any]:
