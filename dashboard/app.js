@@ -97,6 +97,7 @@ const NEED_ADMIN = [webhooksPage, keysPage];
 const NEED_CLUSTER = [clusterPage, alertsPage];
 const SEARCHING = [jobsPage, failurePage, schedulesPage];
 const ALERTS_EVERY_MS = 15_000;
+const SCOPES_EVERY_MS = 15_000;
 /** Changes of so long are read at once, ms. */
 const SOON_MS = 1_000;
 
@@ -125,11 +126,14 @@ async function start() {
   isStarted = true;
   addEventListener("hashchange", route);
   route();
+  // A key that has become an observer's loses its streams. One that no longer is gets no such sign.
+  onStreamState((state) => state === "refused" && adoptKey());
+  setInterval(() => areValuesHidden() && !document.hidden && adoptKey(), SCOPES_EVERY_MS);
   setInterval(countAlerts, ALERTS_EVERY_MS);
   countAlerts();
 }
 
-/** A key that was entered in place of a refused one may see more, or less. */
+/** A key that was changed, or entered in place of a refused one, may see more, or less. */
 async function adoptKey() {
   const wereHidden = areValuesHidden();
   showSettings(await settingsOfNewKey());

@@ -25,10 +25,17 @@ export function isWaiting({ state, waitingFor }) {
   return state === "scheduled" && waitingFor.length > 0;
 }
 
+/**
+ * The state as pages name it.
+ * @param {Pick<api.Job, "state" | "waitingFor" | "heldSince">} job
+ */
+export function stateOf(job) {
+  return job.heldSince ? "held" : isWaiting(job) ? "waiting" : job.state;
+}
+
 /** @param {Pick<api.Job, "state" | "waitingFor" | "heldSince">} job */
 export function stateBadge(job) {
-  if (job.heldSince) return heldBadge();
-  return badge(isWaiting(job) ? "waiting" : job.state);
+  return job.heldSince ? heldBadge() : badge(stateOf(job));
 }
 
 export function heldBadge() {
@@ -214,6 +221,7 @@ export function childLinks({ idPrefix, total, failed }) {
 /** @param {api.FanOutProgress} children */
 export function progressText({ total, completed, failed, skipped, active }) {
   const counts = `${count(completed)} of ${count(total)} completed, ${count(failed)} failed` +
+    (failed > 0 ? " or cancelled" : "") +
     (skipped ? `, ${count(skipped)} skipped after too many failures` : "");
   return active === 0 ? `${counts}. ` : `${counts}, ${count(active)} unfinished. `;
 }

@@ -6,7 +6,16 @@ import { get, part } from "../api.js";
 import { arrange, button, el, select, show } from "../parts/dom.js";
 import { count } from "../parts/format.js";
 import { jobItem } from "./job_item.js";
-import { findChildren, idsFrom, isRefused, PAGE_JOBS, sizeOf, slowSecondsOf } from "./job_pages.js";
+import {
+  findChildren,
+  idsFrom,
+  isRefused,
+  memberOf,
+  PAGE_JOBS,
+  SELDOM_MS,
+  sizeOf,
+  slowSecondsOf,
+} from "./job_pages.js";
 import { Level } from "./level.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -50,6 +59,11 @@ export class GroupBranch {
   #previous = button("Previous", () => this.#step(-1));
   #next = button("Next", () => this.#step(1));
   #told = el("span", { role: "status" }, "Loading…");
+  #unsearched = el(
+    "span",
+    { class: "muted" },
+    "A filter doesn't find children that were deleted, or that your key may not read.",
+  );
   #tools = el("div", { class: "branch-tools" });
   /** The place of the page's first job among all, or among those that match. */
   #first = 0;
@@ -61,6 +75,7 @@ export class GroupBranch {
   #turns = 0;
   #isSearching = false;
   #reading = Promise.resolve();
+  #allReadAtMs = performance.now();
 
   /**
    * @param {Group} group
@@ -83,11 +98,11 @@ export class GroupBranch {
     const hasEnded = "fanOut" in below && below.fanOut.active === 0;
     this.group = below;
     // The counts of a running fan-out change all the time, and its page is refreshed anyway.
-    if (this.#jobs.size === 0 || isRepaired || hasEnded) await this.#read({ failedToo: true });
+    if (this.#jobs.size === 0 || isRepaired || hasEnded) await this.#read({ all: true });
   }
 
   refresh() {
-    return this.#read({ failedToo: false });
+    return this.#read({ all: performance.now() - this.#allReadAtMs >= SELDOM_MS });
   }
 
   #choose() {
@@ -147,28 +162,27 @@ export class GroupBranch {
 
   /**
    * One reading follows the other, so that it needn't ask again for what that one has found.
-   * @param {{failedToo: boolean}} options
+   * @param {{all: boolean}} options
    */
   #read(options) {
     return this.#reading = this.#reading.then(() => this.#readPage(options));
   }
 
   /**
-   * Reads the jobs of the page that are new or can have changed. A filter's page keeps its jobs.
-   * @param {{failedToo: boolean}} options
+   * Reads the jobs of the page that are new or likely to change, or all. A filter's page keeps its jobs.
+   * @param {{all: boolean}} options
    */
-  async #readPage({ failedToo }) {
+  async #readPage({ all }) {
     if (this.#isSearching || !this.node.isConnected) return;
+    if (all) this.#allReadAtMs = performance.now();
     const turn = this.#turns;
     const ids = this.#filter() ? [...this.#jobs.keys()] : idsFrom(this.group, this.#first);
     const isAwaited = this.#isAwaited();
     const jobs = await Promise.all(ids.map(async (id) => {
       const known = this.#jobs.get(id);
-      const isFinal = known !== undefined &&
-        ("id" in known
-          ? known.state === "completed" || known.finishedAt !== null && !failedToo
-          : isRefused(known) && !isAwaited && !failedToo);
-      const job = isFinal ? known : await get(`/job/${part(id)}`, {}, this.tree.signal)
+      const isSettled = known !== undefined && !all &&
+        ("id" in known ? known.state === "completed" : isRefused(known) && !isAwaited);
+      const job = isSettled ? known : await get(`/job/${part(id)}`, {}, this.tree.signal)
         .catch((/** @type {Failure} */ error) => known && !isRefused(error) ? known : error);
       return /** @type {const} */ ([id, job]);
     }));
@@ -197,7 +211,7 @@ export class GroupBranch {
     if (this.#told.textContent !== told) show(this.#told, told || null);
     const prefix = "fanOut" in group ? group.fanOut.idPrefix : null;
     const items = [...this.#jobs].map(([id, job]) =>
-      jobItem(job, { id, index: prefix && id.slice(prefix.length), isAwaited: this.#isAwaited() })
+      jobItem(memberOf(group, job), { id, index: prefix && id.slice(prefix.length) })
     );
     this.tree.draw(() => {
       arrange(
@@ -209,6 +223,7 @@ export class GroupBranch {
         ],
         (this.#first > 0 || hasNext) && [this.#previous, this.#next],
         this.#told,
+        isFiltered && this.#unsearched,
       );
       this.level.show(items);
     });

@@ -10,8 +10,8 @@
 
 /**
  * `start`: for its due time, its flow or a slot. `retry`: for its backoff, and for a slot unless that follows by
- * itself. `unknown`: for a slot, or it ran code outside of steps.
- * @typedef {"slot" | "delay" | "flow" | "start" | "retry" | "unknown"} Cause
+ * itself. `ended`: the same, or it had ended until somebody retried it. `unknown`: no other row explains that time.
+ * @typedef {"slot" | "delay" | "flow" | "start" | "retry" | "ended" | "unknown"} Cause
  */
 /** @typedef {{cause: Cause, fromMs: number, toMs: number | null}} Idle `toMs` is null while it lasts */
 /** @typedef {Pick<api.JobTimeline, "entries" | "run" | "continuedAt">} History */
@@ -33,7 +33,7 @@ export function idleTimesOf(job, history, nowMs) {
     ...history.entries.flatMap(afterTimer),
   ];
   known.push(...beforeLastReplay(job, known));
-  return merged([...known, ...afterWaits(job, history, known)])
+  return merged([...known, ...unexplained(job, history, known)])
     .filter(({ fromMs, toMs }) => toMs === null || toMs - fromMs >= IDLE_MS_MIN);
 }
 
@@ -61,14 +61,26 @@ function beforeStart(job, { entries, run, continuedAt }, nowMs) {
   const fromMs = Date.parse(continuedAt ?? (run === 1 ? createdAt : runAt));
   const toMs = msOf(firstStartedAt ?? finishedAt);
   if (upfront) return [{ cause: upfront.waiting ? "flow" : "start", fromMs, toMs }];
-  const isDueTimeLost = Boolean(firstStartedAt) && Date.parse(runAt) > (toMs ?? Infinity);
-  return untilDue({ cause: isDueTimeLost ? "start" : "delay", fromMs, toMs }, job, nowMs);
+  if (firstStartedAt && isDueTimeLost(job, toMs)) return [{ cause: "start", fromMs, toMs }];
+  return untilDue({ cause: "delay", fromMs, toMs }, job, nowMs);
+}
+
+/**
+ * Whether `runAt` no longer tells when the start at `startMs` was due. A job that waits without a time limit has its
+ * last start there.
+ * @param {api.Job} job
+ * @param {number | null} startMs
+ */
+function isDueTimeLost({ runAt, hasWaited }, startMs) {
+  const dueMs = Date.parse(runAt);
+  return startMs !== null && (dueMs > startMs || hasWaited && dueMs === startMs);
 }
 
 /**
  * @param {api.Job} job
  * @param {History} history
  * @param {number} nowMs
+ * @returns {Idle[]}
  */
 function betweenAttempts(job, { entries }, nowMs) {
   const { attempts, state, startedAt, firstStartedAt, finishedAt } = job;
@@ -76,6 +88,8 @@ function betweenAttempts(job, { entries }, nowMs) {
   const entryStarts = entries.flatMap((one) =>
     one.kind === "undo" ? [] : msOf(one.startedAt) ?? []
   );
+  // A retry by hand adds to the attempts that the job may make.
+  const spentBeforeRetry = job.maxAttempts - job.retry.attempts;
   return attempts.flatMap((attempt, at) => {
     const fromMs = Date.parse(attempt.finishedAt);
     const pause = attempt.outcome === "interrupted" ? attempt.error?.name : undefined;
@@ -84,8 +98,14 @@ function betweenAttempts(job, { entries }, nowMs) {
     // An attempt that has waited tells only the start of its last replay.
     const toMs = entryStarts.filter((ms) => ms > fromMs)
       .reduce((one, other) => Math.min(one, other), msOf(next) ?? Infinity);
-    const cause = pause === "Postponed" ? "delay" : "retry";
-    return untilDue({ cause, fromMs, toMs: toMs === Infinity ? null : toMs }, job, nowMs);
+    const times = { fromMs, toMs: toMs === Infinity ? null : toMs };
+    if (attempt.outcome === "cancelled" || attempt.number <= spentBeforeRetry) {
+      return untilDue({ cause: "ended", ...times }, job, nowMs);
+    }
+    if (pause !== "Postponed") return untilDue({ cause: "retry", ...times }, job, nowMs);
+    return next !== finishedAt && isDueTimeLost(job, times.toMs)
+      ? [{ cause: "start", ...times }]
+      : untilDue({ cause: "delay", ...times }, job, nowMs);
   });
 }
 
@@ -126,38 +146,33 @@ function beforeLastReplay({ hasWaited, state, runAt, startedAt }, known) {
 }
 
 /**
- * The gaps between a wait's end and whatever is known to come next.
+ * The gaps between a workflow's other rows, from its first start on. The attempts of other jobs leave none.
  * @param {api.Job} job
  * @param {History} history
  * @param {readonly Idle[]} known
  * @returns {Idle[]}
  */
-function afterWaits({ attempts, state, startedAt }, { entries }, known) {
+function unexplained(job, { entries }, known) {
+  const { hasWaited, attempts, state, startedAt, firstStartedAt } = job;
+  if (!hasWaited) return [];
   const spans = [
     ...entries.filter((one) => one.kind !== "undo").map((one) => ({
-      fromMs: msOf(one.startedAt ?? one.endedAt) ?? Infinity,
+      // An older version hasn't stored the start, so the step may have taken all the time before its end.
+      fromMs: msOf(one.startedAt) ?? 0,
       toMs: msOf(one.endedAt ?? (one.state === "abandoned" ? one.startedAt : null)),
-      // A timer ends with the start of a replay.
-      suspends: !["step", "sleep"].includes(one.kind) &&
-        !["abandoned", "timed-out"].includes(one.state),
     })),
-    ...[...attempts, ...state === "running" ? [{ startedAt, finishedAt: null }] : []].map((
-      one,
-    ) => ({
-      fromMs: msOf(one.startedAt) ?? Infinity,
-      toMs: msOf(one.finishedAt),
-      suspends: false,
-    })),
-    ...known.map((one) => ({ ...one, suspends: false })),
-  ].filter(({ fromMs }) => fromMs !== Infinity).sort((one, other) => one.fromMs - other.fromMs);
+    // The attempt that has ended in a wait has no row.
+    ...attempts.filter((one) => one.outcome !== "interrupted" || one.error?.name !== "Waiting")
+      .map((one) => ({ fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) })),
+    ...state === "running" && startedAt ? [{ fromMs: Date.parse(startedAt), toMs: null }] : [],
+    ...known,
+  ].sort((one, other) => one.fromMs - other.fromMs);
   /** @type {Idle[]} */
   const gaps = [];
-  let last = { toMs: -Infinity, suspends: false };
-  for (const { fromMs, toMs, suspends } of spans) {
-    if (last.suspends && fromMs > last.toMs) {
-      gaps.push({ cause: "unknown", fromMs: last.toMs, toMs: fromMs });
-    }
-    if ((toMs ?? Infinity) > last.toMs) last = { toMs: toMs ?? Infinity, suspends };
+  let lastMs = msOf(firstStartedAt) ?? spans[0]?.fromMs;
+  for (const { fromMs, toMs } of spans) {
+    if (fromMs > lastMs) gaps.push({ cause: "unknown", fromMs: lastMs, toMs: fromMs });
+    lastMs = Math.max(lastMs, toMs ?? Infinity);
   }
   return gaps;
 }

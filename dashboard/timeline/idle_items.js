@@ -13,7 +13,10 @@ import { idleTimesOf } from "./idle.js";
 /** @type {Record<Cause, [name: string, meaning: string]>} */
 const CAUSES = {
   slot: ["for a slot", "The job was due, and waited for a free slot, a limit or a pause."],
-  delay: ["until it is due", "The job was delayed or postponed."],
+  delay: [
+    "until it is due",
+    "The job was not due yet, for example because it was delayed or postponed.",
+  ],
   flow: ["for its flow", "The job waits for other jobs of its flow."],
   start: [
     "to start",
@@ -23,9 +26,13 @@ const CAUSES = {
     "for a retry",
     "The job waited for its next attempt. Unless a wait for a slot follows, this includes that wait.",
   ],
+  ended: [
+    "before a retry",
+    "The job had ended until it was retried, or it waited for its next attempt.",
+  ],
   unknown: [
-    "after a wait",
-    "The job waited for a slot, or ran code outside of steps. Only its last replay is recorded.",
+    "outside of steps",
+    "What the job did is not recorded. Usually it ran code outside of steps, or waited for a slot.",
   ],
 };
 
@@ -38,15 +45,17 @@ export function idleItems(job, timeline) {
   return idleTimesOf(job, timeline, Date.now()).map(({ cause, fromMs, toMs }) => {
     const [name, meaning] = CAUSES[cause];
     const isOpen = toMs === null;
-    const due = ["delay", "retry"].includes(cause) && `Due ${clock(job.runAt)} ${LOCAL_ZONE}`;
+    const isGap = cause === "unknown" || cause === "ended";
+    const due = ["delay", "retry", "ended"].includes(cause) &&
+      `Due ${clock(job.runAt)} ${LOCAL_ZONE}`;
     const note = isOpen && (job.waiting?.detail ?? due);
     return {
       id: `idle ${fromMs}`,
       source: [cause, toMs, note],
-      kind: cause === "unknown" ? "Gap" : "Wait",
+      kind: isGap ? "Gap" : "Wait",
       name,
       state: isOpen ? "waiting" : "",
-      activity: cause === "unknown" ? "unknown" : "waiting",
+      activity: isGap ? "unknown" : "waiting",
       brief: "",
       fromMs,
       toMs,

@@ -27,7 +27,7 @@ function idle(
   const state = end === null ? "scheduled" : "completed";
   const times = { createdAt: at(0), runAt, firstStartedAt, startedAt, finishedAt };
   return idleTimesOf(
-    { state, attempts: [], ...times, ...fields } as never,
+    { state, attempts: [], maxAttempts: 3, retry: { attempts: 3 }, ...times, ...fields } as never,
     { entries: [], run: 1, continuedAt: null, ...history },
     100_000,
   ).map(({ cause, fromMs, toMs }) => `${cause} ${fromMs / 1_000}-${toMs ? toMs / 1_000 : ""}`);
@@ -73,13 +73,17 @@ Deno.test("the time between the end of timers and their replay is one wait for a
   assert.deepEqual(idle(job, { entries }), ["slot 5-9"]);
 });
 
-Deno.test("a gap before an earlier replay isn't called a wait, and code after a step is no gap", () => {
+Deno.test("a workflow's time that no row explains is a gap, and isn't called a wait", () => {
   const entries = [entry("call", 0, 3), entry("step", 7, 8), entry("call", 20, 30)];
   const attempts = [attempt(7, 20, "interrupted", "Waiting")];
   const job = { due: 30, first: 0, last: 7, hasWaited: true, state: "pending", attempts };
-  assert.deepEqual(idle(job, { entries }), ["unknown 3-7", "slot 30-"]);
+  assert.deepEqual(idle(job, { entries }), ["unknown 3-7", "unknown 8-20", "slot 30-"]);
   const beside = [...entries, entry("step", 0, 7)];
-  assert.deepEqual(idle(job, { entries: beside }), ["slot 30-"]);
+  assert.deepEqual(idle(job, { entries: beside }), ["unknown 8-20", "slot 30-"]);
+  const waits = { first: 0, hasWaited: true, attempts: [attempt(0, 4, "interrupted", "Waiting")] };
+  assert.deepEqual(idle(waits, { entries: [entry("signal", 4, null)] }), ["unknown 0-4"]);
+  const withoutStart = [entry("step", 0, 4, { startedAt: null }), entry("signal", 4, null)];
+  assert.deepEqual(idle(waits, { entries: withoutStart }), []);
 });
 
 Deno.test("a job that has continued as new has only the waits of its present run", () => {
@@ -88,4 +92,22 @@ Deno.test("a job that has continued as new has only the waits of its present run
     idle({ due: 9, last: 8, state: "pending", attempts }, { run: 2, continuedAt: at(9) }),
     ["slot 9-"],
   );
+});
+
+Deno.test("a job that waits without a time limit doesn't tell when it was due", () => {
+  const waits = { due: 5, last: 5, hasWaited: true };
+  const history = { entries: [entry("signal", 5, null)] };
+  const last = attempt(5, 5, "interrupted", "Waiting");
+  assert.deepEqual(idle({ ...waits, first: 5, attempts: [last] }, history), ["start 0-5"]);
+  const attempts = [attempt(0, 1, "interrupted", "Postponed"), last];
+  assert.deepEqual(idle({ ...waits, first: 0, attempts }, history), ["start 1-5"]);
+});
+
+Deno.test("the time in which a job may have lain failed isn't called a wait", () => {
+  const attempts = [attempt(0, 1, "error"), attempt(60, 61, "error"), attempt(63, 64)]
+    .map((one, at) => ({ ...one, number: at + 1 }));
+  const job = { due: 63, first: 0, last: 63, end: 64, attempts };
+  assert.deepEqual(idle({ ...job, maxAttempts: 4 }), ["ended 1-60", "retry 61-63"]);
+  const cancelled = [attempt(0, 1, "cancelled"), attempt(63, 64)];
+  assert.deepEqual(idle({ ...job, attempts: cancelled }), ["ended 1-63"]);
 });

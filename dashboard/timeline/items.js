@@ -21,7 +21,7 @@ import { idleItems } from "./idle_items.js";
 
 /** @typedef {"working" | "waiting" | "unknown"} Activity */
 /** @typedef {{activity: Activity, fromMs: number, toMs: number | null}} Part */
-/** @typedef {{jobId: string, isAwaited: boolean} | Group} Below */
+/** @typedef {{jobId: string, isAwaited: boolean, recorded?: string} | Group} Below */
 
 /**
  * @typedef {object} Item
@@ -109,7 +109,7 @@ export function remarksOn({ entries, run, rerun }) {
  * @param {api.Job} job
  * @returns {Item[]}
  */
-function submittedItems({ submitted }) {
+function submittedItems({ id, submitted }) {
   if (submitted.length === 0) return [];
   return [{
     id: "submitted",
@@ -122,7 +122,7 @@ function submittedItems({ submitted }) {
     fromMs: null,
     toMs: null,
     isOpen: false,
-    below: { submitted },
+    below: { submitted, by: id },
     note: () => null,
     more: () => null,
   }];
@@ -186,12 +186,14 @@ function entryItem(entry, context) {
   const givesResult = state === "completed" && ["step", "signal", "call"].includes(kind);
   const hasResult = givesResult && result !== undefined;
   const isFailed = state === "failed";
+  // Only the wait is abandoned: its children may go on.
+  const isLeft = state === "abandoned" && ["call", "each"].includes(kind);
   return {
     id: `${kind} ${turn} ${entry.try} ${name}`,
     source: entry,
     kind: KINDS[kind],
     name: name + (turn > 1 ? ` #${turn}` : "") + (entry.try > 1 ? `, try ${entry.try}` : ""),
-    state,
+    state: isLeft ? "not awaited" : state,
     activity: kind === "step" ? "working" : "waiting",
     brief: hasResult ? briefOf(result) : "",
     fromMs: msOf(startedAt),
@@ -202,6 +204,7 @@ function entryItem(entry, context) {
       if (isFailed) return [error && errorLine(error), " ", opener()];
       if (children !== null) {
         return [
+          isLeft && "As last recorded: ",
           progressText(children),
           childLinks(children),
           entry.state === "completed" && children.failed > 0 && repairButton(entry, context),
@@ -228,7 +231,8 @@ function entryItem(entry, context) {
  */
 function belowOf({ childId, children, state }, { createdAt }) {
   if (childId !== null) {
-    return { jobId: childId, isAwaited: ["waiting", "running"].includes(state) };
+    const isAwaited = ["waiting", "running"].includes(state);
+    return { jobId: childId, isAwaited, ...!isAwaited && { recorded: state } };
   }
   // Not the entry's start: a fan-out that was begun again keeps its older children.
   const since = new Date(Date.parse(createdAt) - CLOCKS_APART_MS).toISOString();

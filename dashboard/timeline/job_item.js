@@ -5,24 +5,23 @@
 import { part } from "../api.js";
 import { link } from "../parts/dom.js";
 import { span } from "../parts/format.js";
-import { isWaiting } from "../parts/job_waits.js";
+import { stateOf } from "../parts/job_waits.js";
 import { msOf } from "./idle.js";
 import { errorLine } from "./items.js";
-import { tookMs, whyUnread } from "./job_pages.js";
+import { tookMs } from "./job_pages.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Item, Part } from "./items.js" */
-/** @import { Failure } from "./job_pages.js" */
 
 /**
- * @param {api.Job | Failure} job or why it couldn't be read
- * @param {{id: string, index: string | null, isAwaited: boolean}} place `index`: of its item, in a fan-out
+ * @param {api.Job | {why: string}} job or why there is none to show
+ * @param {{id: string, index: string | null}} place `index`: of its item, in a fan-out
  * @returns {Item}
  */
-export function jobItem(job, { id, index, isAwaited }) {
+export function jobItem(job, { id, index }) {
   const kind = index === null ? "Job" : "Item";
   if (!("id" in job)) {
-    const why = whyUnread(job, { isAwaited });
+    const { why } = job;
     return {
       id,
       source: why,
@@ -39,7 +38,7 @@ export function jobItem(job, { id, index, isAwaited }) {
     };
   }
   const took = tookMs(job);
-  const state = job.heldSince ? "held" : isWaiting(job) ? "waiting" : job.state;
+  const state = stateOf(job);
   return {
     id,
     source: [state, job.version],

@@ -7,20 +7,23 @@
 
 /** @import * as api from "../api_types.ts" */
 
-/** @typedef {{fanOut: api.FanOutProgress, since: string} | {submitted: readonly string[]}} Group */
+/** @typedef {{fanOut: api.FanOutProgress, since: string} | {submitted: readonly string[], by: string}} Group */
 /** @typedef {{status?: number, message: string}} Failure */
 /** @typedef {Pick<api.Query<"GET", "/jobs">, "state" | "queued" | "tookAtLeast">} Filter */
 
 export const PAGE_JOBS = 20;
+/** A job that has completed or is missing seldom changes, so it is read again only after so long. */
+export const SELDOM_MS = 10_000;
 
 /**
- * How many of its jobs have been created: a fan-out creates them in order, a few at a time.
+ * How many of its jobs can exist: a fan-out creates them in order, a few at a time. The counts of one that has skipped
+ * items don't tell which those are.
  * @param {Group} group
  */
 export function sizeOf(group) {
   if ("submitted" in group) return group.submitted.length;
-  const { active, completed, failed } = group.fanOut;
-  return active + completed + failed;
+  const { total, active, completed, failed, skipped } = group.fanOut;
+  return skipped ? total : active + completed + failed;
 }
 
 /**
@@ -83,6 +86,32 @@ export function isRefused({ status = 0 }) {
 }
 
 /**
+ * The job that was read for an id of the group, or why the group has none with that id.
+ * @param {Group} group
+ * @param {api.Job | Failure} read
+ * @returns {api.Job | {why: string}}
+ */
+export function memberOf(group, read) {
+  if ("id" in read) {
+    return "fanOut" in group || read.submittedBy === group.by ? read : {
+      why: "Another job has this id. Either the id was taken, so that nothing was created, " +
+        "or the submitted job has been deleted.",
+    };
+  }
+  if ("fanOut" in group) {
+    const { active, skipped } = group.fanOut;
+    return read.status === 404 && skipped
+      ? { why: "This item was skipped, or its job was deleted, or your key may not read it." }
+      : { why: whyUnread(read, { isAwaited: active > 0 }) };
+  }
+  return read.status !== 404 ? { why: whyUnread(read, { isAwaited: false }) } : {
+    why: "No job that your key may read has this id. An item of a list, a signal for a unique " +
+      "key and a duplicate go to a job with another id. Any other job was deleted, or has not " +
+      "been created.",
+  };
+}
+
+/**
  * The node doesn't tell a key whether a job that it may not read exists.
  * @param {Failure} failure
  * @param {{isAwaited: boolean}} options
@@ -92,5 +121,5 @@ export function whyUnread({ status, message }, { isAwaited }) {
   if (status !== 404) return `This job could not be read, and will be tried again: ${message}`;
   return isAwaited
     ? "This job has not been created yet, or was deleted, or your key may not read it."
-    : "This job was deleted, or your key may not read it.";
+    : "This job was deleted or never created, or your key may not read it.";
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findChildren, idsFrom, PAGE_JOBS, slowSecondsOf } from "./job_pages.js";
+import { findChildren, idsFrom, memberOf, PAGE_JOBS, slowSecondsOf } from "./job_pages.js";
 
 const fanOut = { idPrefix: "p-", total: 100_000, active: 100, completed: 89_900, failed: 5 };
 const GROUP = { fanOut, since: "2027-01-01T00:00:00Z" };
@@ -8,7 +8,16 @@ Deno.test("a page has at most 20 ids, and none of children that are still to be 
   assert.equal(idsFrom(GROUP, 50_000).length, PAGE_JOBS);
   assert.deepEqual(idsFrom(GROUP, 90_003), ["p-90003", "p-90004"]);
   assert.deepEqual(idsFrom(GROUP, 95_000), []);
-  assert.deepEqual(idsFrom({ submitted: ["a", "b"] }, 1), ["b"]);
+  assert.deepEqual(idsFrom({ submitted: ["a", "b"], by: "p" }, 1), ["b"]);
+});
+
+Deno.test("a job counts as submitted only if it names its parent", () => {
+  const told = (read: object) =>
+    JSON.stringify(memberOf({ submitted: ["a"], by: "p" }, read as never));
+  assert.equal(told({ id: "a", submittedBy: "p" }), '{"id":"a","submittedBy":"p"}');
+  assert.match(told({ id: "a", submittedBy: null }), /Another job has this id/);
+  assert.match(told({ id: "a", submittedBy: "q" }), /Another job has this id/);
+  assert.match(told({ status: 404 }), /An item of a list, a signal .* and a duplicate/);
 });
 
 /** Searches in these answers. */

@@ -19,7 +19,7 @@ import { clock, span } from "../parts/format.js";
  * @property {HTMLElement} node
  * @property {Level} level
  * @property {(below: Below) => Promise<void>} load reads it; never rejects
- * @property {() => Promise<void> | void} refresh the same, if it can still change by itself
+ * @property {() => Promise<void> | void} refresh the same, if it is likely to change or was read long ago
  */
 
 /**

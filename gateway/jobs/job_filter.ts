@@ -101,7 +101,7 @@ export const jobListQuery = z.strictObject({
   }),
   tookAtLeast: durationText().optional().meta({
     description:
-      "Only finished jobs that took at least this long from their first start to their end, as in 5s.",
+      "Only jobs that took at least this long from their first start to their end, or until now, as in 5s.",
   }),
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),

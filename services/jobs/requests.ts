@@ -173,7 +173,7 @@ export interface JobFilter {
   /** `child`: a handler has called it; `top`: any other job. */
   readonly level?: "top" | "child";
   readonly idPrefix?: string;
-  /** From its first start to its end, ms. */
+  /** From its first start to its end, or until now, ms. */
   readonly tookAtLeastMs?: number;
   /** Ended at or after, ms. */
   readonly finishedFromMs?: number;

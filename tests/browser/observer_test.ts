@@ -268,6 +268,18 @@ browserTest(
       assert.ok((await followLinks(tab, "observer-of-shop")).includes("/jobs/declined"));
       await tab.page.close();
     });
+    await test.step("an open page follows when its key becomes an observer's", async () => {
+      const reader = { name: "moved", scopes: ["read"] };
+      const { key } = await shop.ask("POST /key", reader) as { key: string };
+      const tab = await tabOf(browser, key, node);
+      await go(tab, "/jobs/order");
+      await tab.page.getByRole("heading", { name: "Log" }).waitFor();
+      await shop.ask("PUT /key/moved", { scopes: ["observe"] });
+      await tab.page.getByText("Values are hidden.", { exact: true }).waitFor();
+      await tab.settled();
+      assert.doesNotMatch(await mainText(tab.page), MISREAD);
+      await tab.page.close();
+    });
     await test.step("a reader's alert has the error's message too", async () => {
       const tab = await tabOf(browser, "boss", node);
       await readsAlerts(

@@ -317,4 +317,9 @@ Deno.test("a list finds jobs by the beginning of their ids, and by how long they
   assert.deepEqual(await ids("tookAtLeast=2000"), ["a-2", "A-3"]);
   assert.deepEqual(await ids("tookAtLeast=0ms&idPrefix=a-"), ["a-1", "a-2"]);
   assert.deepEqual(await ids("tookAtLeast=3s"), []);
+  // A job that is still running counts with its time so far.
+  only(await worker.poll());
+  await pass(3_000);
+  assert.deepEqual(await ids("tookAtLeast=3s"), ["a-5"]);
+  assert.deepEqual(await ids("tookAtLeast=4s"), []);
 });

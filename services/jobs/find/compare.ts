@@ -43,10 +43,10 @@ export function storedPartOfFilter(filter: JobFilter): string | undefined {
     .filter((part) => part !== undefined).sort((one, other) => other.length - one.length)[0];
 }
 
-/** A test of whether a stored job meets them, and waits for what `filter` says. */
-export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean {
+/** A test of whether a stored job meets them, and waits for what `filter` says. `tookAtLeastMs` needs `nowMs`. */
+export function comparisonOf(filter: JobFilter, nowMs?: number): (snapshot: Snapshot) => boolean {
   const { concurrencyKey, waitingFor, where } = filter;
-  const tests = testsOf(filter);
+  const tests = testsOf(filter, nowMs);
   return (snapshot) => {
     let job: JobState | undefined;
     return (alternativesOf(filter)?.some((one) => snapshot.index.labels.includes(one)) ?? true) &&
@@ -58,15 +58,14 @@ export function comparisonOf(filter: JobFilter): (snapshot: Snapshot) => boolean
   };
 }
 
-function testsOf(filter: JobFilter): JobTest[] {
+function testsOf(filter: JobFilter, nowMs = -Infinity): JobTest[] {
   const { search, worker, level, finishedFromMs, finishedToMs, idPrefix, tookAtLeastMs } = filter;
   const tests: JobTest[] = [];
   if (idPrefix !== undefined) tests.push((id) => id.startsWith(idPrefix));
   if (tookAtLeastMs !== undefined) {
     tests.push((_, job) => {
       const startMs = firstStartOf(job);
-      return startMs !== null && job.finishedAtMs !== null &&
-        job.finishedAtMs - startMs >= tookAtLeastMs;
+      return startMs !== null && (job.finishedAtMs ?? nowMs) - startMs >= tookAtLeastMs;
     });
   }
   if (level !== undefined) {

@@ -39,7 +39,7 @@ const READ_CHARS_MAX = 4 * PAGE_BYTES_MAX;
 export async function findJobs(
   system: Pick<ActorSystem, "find" | "tallies" | "labelCounts">,
   { filter, order, limit, cursor, indexOnly, ...whose }: JobListQuery & ReadOptions,
-  clock?: Pick<Clock, "after">,
+  clock?: Pick<Clock, "after" | "wallMs">,
 ): Promise<FoundPage> {
   const awaited = await labelsFor(system, filter.waitingFor);
   const readsJobs = needsComparing(filter) || awaited.length > 1;
@@ -47,7 +47,7 @@ export async function findJobs(
   const search = searchOf(filter);
   const text = storedPartOfFilter(filter);
   const isHidden = ({ index }: Snapshot) => !namesControl(filter) && isControlTally(index.tally);
-  const meetsFilter = comparisonOf(filter);
+  const meetsFilter = comparisonOf(filter, clock?.wallMs());
   const isAlike = (snapshot: Snapshot) => !isHidden(snapshot) && meetsFilter(snapshot);
   const anyOf = awaited.length > 1 ? awaited : alternativesOf(filter);
   const query = {

@@ -53,6 +53,18 @@ export const TREE_HANDLERS = {
     await ctx.step("book", () => 1, { undo: { name: "photo" } });
     await fail("sold out");`,
   ),
+  sender: handler(
+    "sender",
+    `await ctx.submit("echo", 1, { id: "taken" });
+    await ctx.submit("echo", 2, { collect: { key: "all", wait: "1h" } });
+    ctx.call("shaky", "detached", { name: "left", detached: true }).catch(() => {});
+    await ctx.callEach("shaky", ["item"], { name: "items" }).catch(() => {});`,
+  ),
+  shaky: handler(
+    "shaky",
+    `if (input === "detached") await opened(input);
+    if (ctx.attempt === 1) await fail("not yet");`,
+  ),
   loop: handler(
     "loop",
     `await ctx.step("round " + input, () => 1); if (input < 3) await ctx.continueAsNew(input + 1);`,
@@ -65,6 +77,7 @@ export function treeSteps(open: Open): Record<string, Step> {
     "a fan-out costs a page, and its slow and failed children are found": (visit) =>
       pagesFanOut(visit, open),
     "a deep tree is walked with the keyboard": walksDeepTree,
+    "rows claim only what is known, and follow a retry": (visit) => claimsLittle(visit, open),
     "undos, continued, deleted and forbidden children open too, without values": opensOddChildren,
   };
 }
@@ -151,13 +164,15 @@ async function pagesFanOut(visit: Visit, open: Open): Promise<void> {
   const { page, url, client } = visit;
   await send(client, "POST /job", { id: "album-1", name: "album", payload: 45 });
   await page.goto(`${url}/#/jobs/album-1`);
-  await page.locator(".timeline").getByText("43 of 45 completed, 1 failed, 1 unfinished").waitFor();
+  await page.locator(".timeline").getByText(
+    "43 of 45 completed, 1 failed or cancelled, 1 unfinished",
+  ).waitFor();
   const asked = requestsOf(page);
   const items = () => page.locator(".timeline .item > .entry b").allTextContents();
   const view = page.getByLabel("Children to show");
   await row(page, /^Children photo/).click();
   await page.getByText("20 of 45").waitFor();
-  assert.equal(asked.filter((path) => path.includes("~")).length, 20);
+  assert.equal(new Set(asked.filter((path) => path.includes("~"))).size, 20);
   await page.getByRole("button", { name: "Next" }).click();
   await row(page, /^Item 39 /).waitFor();
   await page.getByLabel("From item").fill("43");
@@ -168,6 +183,7 @@ async function pagesFanOut(visit: Visit, open: Open): Promise<void> {
   await view.selectOption("Failed");
   await page.getByText("Error: not an image").waitFor();
   assert.deepEqual(await items(), ["33"]);
+  await page.getByText("A filter doesn't find children that were deleted").waitFor();
   await view.selectOption("Running");
   await row(page, /^Item 41 .*running/).click();
   await row(page, /^Attempt 1 .*running/).waitFor();
@@ -188,6 +204,33 @@ async function pagesFanOut(visit: Visit, open: Open): Promise<void> {
   await page.keyboard.press("Enter");
   await page.getByText(`${slowest.length} found`, { exact: true }).waitFor();
   assert.deepEqual((await items()).sort(), slowest.sort());
+}
+
+async function claimsLittle({ page, complaints, url, client }: Visit, open: Open): Promise<void> {
+  await send(client, "POST /job", { id: "taken", name: "echo" });
+  await send(client, "POST /job", { id: "sender-1", name: "sender" });
+  await client.reach("sender-1", "completed");
+  await page.goto(`${url}/#/jobs/sender-1`);
+  await row(page, /^Submitted 2 jobs/).click();
+  await page.getByText("Another job has this id.").waitFor();
+  await page.getByText("No job that your key may read has this id. An item of a list").waitFor();
+  assert.equal(await row(page, /^Job echo/).count(), 0);
+
+  await row(page, /^Child left not awaited/).click();
+  await open("detached");
+  await page.getByText("This job's state is now failed.").waitFor();
+  await row(page, /^Children items/).click();
+  await row(page, /^Item 0 .*failed/).waitFor();
+  for (const { id } of await client.list("name=shaky")) {
+    await send(client, `POST /job/${encodeURIComponent(id)}/retry`, {});
+  }
+  await row(page, /^Item 0 .*completed/).waitFor();
+  await page.getByText("This job's state is now completed.").waitFor();
+  await picture(page, "tree-unknown");
+  // The page would go on asking for the missing job.
+  await page.goto(`${url}/#/queues`);
+  await page.getByRole("heading", { name: "Queues", level: 1 }).waitFor();
+  assert.deepEqual(complaints.splice(0).filter((text) => !text.includes("404")), []);
 }
 
 async function walksDeepTree(visit: Visit): Promise<void> {
@@ -232,7 +275,9 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
   await row(page, /^Step round 3 completed/).waitFor();
   await page.getByText("This is run 3 of the job").waitFor();
   await row(page, /^Step resize completed/).waitFor();
-  const unread = page.getByText("This job was deleted, or your key may not read it.");
+  const unread = page.getByText(
+    "This job was deleted or never created, or your key may not read it.",
+  );
   await unread.nth(1).waitFor();
   await picture(page, "tree-odd");
   assert.doesNotMatch(await page.locator(".timeline").innerText(), /undefined/);

@@ -47,7 +47,9 @@ export async function showsSkippedItems({ page, complaints, url, client }: Visit
   await send(client, "POST /job", { name: "import", id: "rows" });
   await client.reach("rows", "failed");
   await page.goto(`${url}/#/jobs/rows`);
-  await page.getByText("1 of 30 completed, 2 failed, 27 skipped after too many failures").waitFor();
+  await page.getByText(
+    "1 of 30 completed, 2 failed or cancelled, 27 skipped after too many failures",
+  ).waitFor();
   await picture(page, "skipped-row");
   await page.getByRole("button", { name: "Retry the failed and skipped items…" }).click();
   const dialog = page.getByRole("dialog");
