@@ -12,6 +12,8 @@ export interface ShownError {
   readonly message?: string;
 }
 
+const PAUSES = ["Waiting", "Postponed", "Continued"];
+
 /** Its name and its whole message. */
 export function nameAndMessage({ name = "An error", message }: ShownError): string {
   return message === undefined ? `${name} (message hidden)` : `${name}: ${message}`;
@@ -21,6 +23,12 @@ export function nameAndMessage({ name = "An error", message }: ShownError): stri
 export function errorLine(error: unknown): string {
   if (!isReport(error)) return "";
   return "message" in error ? errorText(brief(error)) : nameAndMessage(error);
+}
+
+/** The same for an attempt. One that has only paused, as for a wait, has no error whose message could be missed. */
+export function attemptError(outcome: unknown, error: unknown): string {
+  const isPause = outcome === "interrupted" && isReport(error) && PAUSES.includes(error.name);
+  return isPause && error.message === undefined ? error.name : errorLine(error);
 }
 
 /** The stack, or else the message, what is known beside it, and the same of what led to it. */

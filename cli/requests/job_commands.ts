@@ -16,7 +16,7 @@ import {
   type Values,
 } from "../command.ts";
 import { BULK_COMMANDS, bulkRequest } from "../bulk/bulk_commands.ts";
-import { errorBlock, errorLine } from "../error_text.ts";
+import { attemptError, errorBlock, errorLine } from "../error_text.ts";
 import { HIDDEN } from "../hidden_values.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
@@ -262,7 +262,8 @@ function attemptTable(attempts: readonly Answer[]): string {
   const ifWorkers = <Cell>(cell: Cell) =>
     attempts.some(({ worker }) => worker) ? addedColumns(cell) : [];
   const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
-    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)].map(String)
+    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), attemptError(outcome, error)]
+      .map(String)
   );
   return table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", ...ifWorkers("WORKER"), "ERROR"]);
 }

@@ -29,7 +29,7 @@ export function describeView(view: View, schema: JsonSchema, named: NamedSchemas
     if (properties === undefined) return;
     for (const [name, field] of Object.entries(properties)) {
       const inner = view[name] ?? view[EACH];
-      const mayLack = inner === undefined || inner instanceof RegExp;
+      const mayLack = inner === undefined || inner instanceof RegExp && field.items === undefined;
       if (mayLack && required.includes(name)) absent.add(`\`${prefix}${name}\``);
       visit(inner, field, `${prefix}${name}.`, [...above, view]);
     }

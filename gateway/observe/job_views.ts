@@ -21,13 +21,20 @@ export const ERROR: Fields = {
   },
 };
 
+/** The tags that Python's library makes of Celery's stamps and of Django's periodic tasks. A guess could be checked. */
+export const HASHED_TAG = /^(?:stamp:[\da-f]{32}$|beat:[\da-f]{12}(?::|$))/;
+
+const RETRY = plain("attempts backoff base factor max jitter on notOn inherit");
+
 const SLA_TERMS = plain("startWithin finishWithin succeedWithin cancelAfter");
 
-/** What a job has in common with the jobs that a schedule will create. */
+/** What a job has in common with the jobs that a schedule will create. No request may have its mark. */
 export const JOB_TERMS: Fields = {
-  ...plain("name queue priority tags concurrencyKey delivery timeout expires"),
+  [MARKED]: true,
+  ...plain("name queue priority concurrencyKey delivery timeout expires"),
+  tags: new RegExp(`^(?!${HASHED_TAG.source})`),
   ...plain("maxPostponements collect"),
-  retry: plain("attempts backoff base factor max jitter on notOn inherit"),
+  retry: RETRY,
   retention: plain("completed failed"),
   sla: SLA_TERMS,
 };
@@ -38,8 +45,9 @@ const WAIT: Fields = {
 };
 
 const JOB: Fields = {
-  [MARKED]: true,
   ...JOB_TERMS,
+  // An import of a version before 0.10.0 drops the job's mark, but sends this one, and so is refused.
+  retry: { ...RETRY, [MARKED]: true },
   ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
   ...plain("runAt keepPlace attempt latestAttempt maxAttempts"),

@@ -11,7 +11,8 @@ import { type Caller, needsRead, onlyObserves } from "../auth/access_requirement
 import { Problem } from "../http/problem.ts";
 import { responseOf } from "../http/reply.ts";
 import type { Route, RouteRequest } from "../http/route.ts";
-import { JOB_VIEWS } from "./job_views.ts";
+import { HASHED_TAG, JOB_VIEWS } from "./job_views.ts";
+import { refusalOfOlderLibrary } from "./older_libraries.ts";
 import { OPERATION_VIEWS } from "./operation_views.ts";
 import { PLAN_VIEWS } from "./plan_views.ts";
 import { type RouteView, type RouteViews, shownBy } from "./view.ts";
@@ -46,7 +47,10 @@ export function withObservers(route: Route): Route {
 function refusalOf({ raw }: RouteRequest, refused: readonly string[]): Problem | undefined {
   const { searchParams } = new URL(raw.url);
   const name = refused.find((one) => searchParams.has(one));
-  return name === undefined ? undefined : needsRead(name);
+  if (name !== undefined) return needsRead(name);
+  return searchParams.getAll("tag").some((tag) => HASHED_TAG.test(tag))
+    ? needsRead("a tag that is a hash of values")
+    : refusalOfOlderLibrary(raw.headers);
 }
 
 async function observe(

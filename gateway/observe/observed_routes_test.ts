@@ -54,7 +54,8 @@ function askWith(scopes: readonly Scope[]) {
   const terms = { namespaces: null, expiresMs: null, rate: null };
   keys.setFileKeys([{ name: "own", sha256: hashOfKey("own"), scopes, ...terms }]);
   const { ask } = setup({ security: { keys, limiter: new RateLimiter({ clock }) } });
-  return (line: string, body: unknown) => ask(line, { headers: { "x-api-key": "own" }, body });
+  return (line: string, body: unknown, headers = {}) =>
+    ask(line, { headers: { "x-api-key": "own", ...headers }, body });
 }
 
 Deno.test("no key gets observe beside another scope than metrics (access.A3)", async () => {
@@ -73,4 +74,24 @@ Deno.test("only a key with the scope read can grant observe", async () => {
   const support = { name: "support", scopes: ["observe"] };
   assert.equal((await askWith(["admin", "read"])("POST /key", support)).status, 201);
   assert.match((await askWith(["admin"])("POST /key", support)).text, /yours lacks read/);
+});
+
+Deno.test("a library that would take hidden values for empty ones is refused as an observer", async () => {
+  const [observe, read] = [askWith(["observe"]), askWith(["read"])];
+  for (const agent of ["orrery-python/0.9.0", "orrery-go/0.3.1", "node"]) {
+    const headers = { "user-agent": agent };
+    const { status, text } = await observe("GET /jobs", undefined, headers);
+    assert.equal(status, 403);
+    assert.match(text, /upgrade the library/);
+    assert.equal((await read("GET /jobs", undefined, headers)).status, 200);
+  }
+  const others = ["orrery-python/0.10.0", "orrery-go/1.0.0", "curl/8.5.0"];
+  for (
+    const headers of [...others.map((one) => ({ "user-agent": one })), {
+      "user-agent": "node",
+      accept: "*/*",
+    }]
+  ) {
+    assert.equal((await observe("GET /jobs", undefined, headers)).status, 200);
+  }
 });

@@ -88,6 +88,10 @@ function echo(text: string): string {
   return text.length > ECHO_CHARS_MAX ? `${text.slice(0, ECHO_CHARS_MAX)}…` : text;
 }
 
+const READ_WITHOUT_VALUES =
+  "shows that this was read with the scope observe, so its payload is missing: read it again, " +
+  "using a key with the scope read";
+
 function fieldErrors(issue: z.core.$ZodIssue): FieldError[] {
   const at = pathText(issue.path);
   if (issue.code !== "unrecognized_keys") {
@@ -99,7 +103,9 @@ function fieldErrors(issue: z.core.$ZodIssue): FieldError[] {
   }
   return issue.keys.slice(0, FIELD_ERRORS_MAX).map((key) => ({
     path: at === "" ? echo(key) : `${at}.${echo(key)}`,
-    message: unknownField(echo(key), issue.message.split(",")),
+    message: key === "valuesHidden"
+      ? READ_WITHOUT_VALUES
+      : unknownField(echo(key), issue.message.split(",")),
     code: "unknown-field",
   }));
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { SETTINGS_KIND } from "../../actors/alert/settings/behaviour.ts";
+import { API_KEY_ID_SUFFIX, API_KEY_KIND } from "../../actors/api_key/behaviour.ts";
 import { INTRODUCED, STORED_KINDS } from "../../actors/features.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
@@ -93,7 +94,7 @@ export async function* checkRollback(store: Store, version: string): Findings {
         const found = byAdvice.get(advice) ?? { titles: new Set(), count: 0, shown: [] };
         byAdvice.set(advice, found);
         for (const { title } of some) found.titles.add(title);
-        if (++found.count <= IDS_SHOWN) found.shown.push(snapshot.id);
+        if (++found.count <= IDS_SHOWN) found.shown.push(nameOf(snapshot));
       }
     }
     for (const [advice, { titles, count, shown }] of byAdvice) {
@@ -103,6 +104,11 @@ export async function* checkRollback(store: Store, version: string): Findings {
     if (byAdvice.size > 0) continue;
     yield ok("rollback", `no stored ${kind} (${all} checked) prevents a rollback to ${version}`);
   }
+}
+
+/** What commands call it. */
+function nameOf({ kind, id }: Snapshot): string {
+  return kind === API_KEY_KIND ? id.slice(0, -API_KEY_ID_SUFFIX.length) : id;
 }
 
 function featuresIn(snapshot: Snapshot, features: readonly Feature[]): Feature[] {

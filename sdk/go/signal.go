@@ -96,6 +96,10 @@ func (h *JobHandle[R]) signalPath(name string) (string, error) {
 type Timeline struct {
 	Entries []TimelineEntry `json:"entries"` // in the order in which the handler got them; then steps that aren't stored, and open waits
 	Signals []UnreadSignal  `json:"signals"` // oldest first
+
+	// ValuesHidden is true if the key has the scope observe. Results, signals' bodies and all of an error but its name
+	// are then zero, whatever the job has.
+	ValuesHidden bool `json:"valuesHidden"`
 }
 
 // TimelineEntry is a step or a wait. Fields that don't apply to its kind are zero.

@@ -51,6 +51,7 @@ globalThis[symbol] = { dispatch: (options, handler) => (dispatched.push(options)
 await greet(createClient({ url }));
 assert.deepEqual(dispatched.map(({ path }) => path), ["/jobs/batch", "/jobs/wait"]);
 assert.equal(dispatched[0].headers["user-agent"], "node");
+assert.equal(dispatched[0].headers.accept, "*/*", "without it, a key that observes is refused");
 assert.equal(typeof dispatched[0].body, "string", "fetch would have made a stream of it");
 
 const server = createServer((request, response) => {

@@ -90,6 +90,7 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     const shown: Record<string, RegExp> = {
       "get paid": /payload +\(hidden\)\nresult +\(hidden\)/,
       "get declined": /CardError \(message hidden\)\nCaused by: TypeError \(message hidden\)/,
+      "get order": /interrupted .* Waiting$/m,
       "get nameless": /An error \(message hidden\)/,
       "list": /collecting 1 of \d+ items$/m,
       "failed": /declined .*CardError \(message hidden\)/,
@@ -143,6 +144,29 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     for (const line of ["schedules", "schedule get nightly"]) {
       assert.match(await boss("apply saved.json", await exported(line)), why);
     }
+  },
+
+  async "no part of what an observer has read is stored again"(shop) {
+    const [boss, support] = ["boss", "support"].map((key) => createClient({ url: shop.url, key }));
+    const refusal = {
+      status: 400,
+      message: /read with the scope observe, so its payload is missing/,
+    };
+    const { job } = await support!.schedules.get("nightly");
+    await assert.rejects(boss!.schedules.put("copy", { every: "1h", job: job as never }), refusal);
+    // The import of 0.9.0 copies these fields, among others.
+    const { name, payload, retry } = await support!.job("stuck").get();
+    await assert.rejects(boss!.submit(name, payload, { retry: retry as never }), refusal);
+  },
+
+  async "an observer neither sees nor finds the tags that are hashes of values"(shop) {
+    const hashed = [`stamp:${"5e".repeat(16)}`, `beat:${"5e".repeat(6)}:0a1b2c3d`];
+    const tags = ["stamp:red", ...hashed];
+    await shop.ask("POST /job", { id: "stamped", name: "digest", tags, delay: "1h" });
+    const client = createClient({ url: shop.url, key: "support" });
+    assert.deepEqual((await client.job("stamped").get()).tags, ["stamp:red"]);
+    assert.equal((await client.jobs({ tag: "stamp:red" })).jobs.length, 1);
+    for (const tag of hashed) await assert.rejects(client.jobs({ tag }), { status: 403 });
   },
 
   async "the client tells an observer that results are hidden, and still tells how a job ended"(

@@ -131,7 +131,10 @@ Deno.test("an observer reads nothing at a node of 0.9.0", {
     const found = await obstacles(configOf([IN_FILE], support));
     assert.equal(found.length, 2, found.join("\n"));
     assert.match(found[0]!, /does not start with.*: the key in-file, the group support$/);
-    assert.match(found[1]!, /does not support the scope observe; revoke these keys.*\(1\): stored/);
+    assert.match(
+      found[1]!,
+      /does not support the scope observe; revoke these keys.*\(1\): stored$/,
+    );
     await eventually(
       async () =>
         (await client.send("/key/stored", { method: "DELETE" })).status === 200 || undefined,

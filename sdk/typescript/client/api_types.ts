@@ -2275,6 +2275,11 @@ export interface components {
                 readonly notOn: readonly string[];
                 /** @description The rules that follow the handler, beside the job's own. */
                 readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
+                /**
+                 * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+                 * @constant
+                 */
+                readonly valuesHidden?: true;
             };
             readonly timeout: number | null;
             readonly retention: {
@@ -2593,6 +2598,11 @@ export interface components {
                  */
                 readonly cancelAfter?: number;
             };
+            /**
+             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly JobRequest: {
             /**

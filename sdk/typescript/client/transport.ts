@@ -144,8 +144,8 @@ function dispatch(
   { dispatcher, origin, viaFetch }: { dispatcher: Dispatcher; origin: string; viaFetch: Transport },
 ): Exchange {
   const { url, method, body, onText } = request;
-  // As `fetch` does: firewalls refuse requests without it.
-  const headers = { "user-agent": "node", ...request.headers };
+  // As `fetch` does: firewalls refuse requests without a name, and nodes tell older clients by the lack of `accept`.
+  const headers = { "user-agent": "node", accept: "*/*", ...request.headers };
   let stop: ((reason: unknown) => void) | undefined;
   let aborted: { readonly reason: unknown } | undefined;
   let fail: (reason: unknown) => void;

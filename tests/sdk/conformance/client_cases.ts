@@ -224,7 +224,8 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
     for (const [state, id] of Object.entries(ids)) {
       await at.scene.reach(id, (job) => job.state === state);
       assert.equal((await ok<{ state: string }>(observer, { call: "get", id })).state, state);
-      await ok(observer, { call: "timeline", id });
+      const timeline = await ok<{ valuesHidden?: true }>(observer, { call: "timeline", id });
+      assert.equal(timeline.valuesHidden, true);
       assert.deepEqual(await observer.client.call({ call: "result", id }), {
         error: "refused",
         status: 403,
