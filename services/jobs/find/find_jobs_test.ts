@@ -21,7 +21,10 @@ async function search(numbers: number) {
   };
   const where = [{ path: ["ids", null], value: "7", isText: false }];
   const query = { filter: { where }, order: "oldest", limit: 10 } as const;
-  const page = await findJobs({ find, tallies: none, labelCounts: none }, query, { after });
+  const page = await findJobs({ find, tallies: none, labelCounts: none }, query, {
+    after,
+    wallMs: () => 0,
+  });
   return { ids: page.snapshots.map(({ id }) => id), pauses };
 }
 

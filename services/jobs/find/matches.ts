@@ -74,7 +74,7 @@ type System = Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "readAll">;
 export async function countMatches(
   system: System,
   asked: MatchQuery,
-  clock: Pick<Clock, "after">,
+  clock: Pick<Clock, "after" | "wallMs">,
 ): Promise<MatchCounts> {
   const query = asked.byWait ? { ...asked, filter: { waitingFor: "any", ...asked.filter } } : asked;
   const sums = new Sums(query);
@@ -117,7 +117,7 @@ function isCountedByStore(
 async function countPages(
   system: System,
   query: MatchQuery,
-  clock: Pick<Clock, "after">,
+  clock: Pick<Clock, "after" | "wallMs">,
 ): Promise<MatchCounts> {
   const sums = new Sums(query);
   for (let steps = 1, next = query;; steps++) {
