@@ -42,6 +42,7 @@ export interface ActorsOptions extends
     | "maxPostponementsOf"
     | "collects"
     | "cancelAfterOf"
+    | "requiresKey"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
@@ -146,6 +147,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     maxPostponementsOf: options.maxPostponementsOf,
     collects: options.collects,
     cancelAfterOf: options.cancelAfterOf,
+    requiresKey: options.requiresKey,
   };
   host.register({
     behaviour: jobBehaviour(terms),

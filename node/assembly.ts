@@ -170,6 +170,8 @@ export function assemble(options: AssemblyOptions): Assembly {
       const applies = cancelAfter !== undefined && versions.allows("cancel-after");
       return applies ? parseDuration(cancelAfter) : undefined;
     },
+    requiresKey: ({ name, queue }): boolean =>
+      declarations.optionsOf(name, queue)?.requireKey === true,
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       isOrdered: (queue) => queues.isOrdered(queue),

@@ -11,7 +11,7 @@
  * @module
  */
 import { covers } from "../queue/namespaces.ts";
-import type { DefaultOptions } from "../job/default_options.ts";
+import { declaresRequireKey, type DefaultOptions } from "../job/default_options.ts";
 
 /** How long the version in force must be gone before an earlier one returns, ms: longer than a usual restart. */
 export const ROLLBACK_AFTER_MS = 30_000;
@@ -136,7 +136,23 @@ export function declaredOptions(
     if (!covers(one.namespaces, queue)) continue;
     if (!best || (rankOf(one) - rankOf(best) || one.createdAtMs - best.createdAtMs) < 0) best = one;
   }
-  return best && optionsIn(best, queue);
+  return best && withRequiredKey(optionsIn(best, queue), { all, queue });
+}
+
+/** Any version that serves the queue may get a list, so items need a key while one of them requires it. */
+function withRequiredKey(
+  options: DefaultOptions | undefined,
+  { all, queue }: { readonly all: readonly Standing[]; readonly queue: string },
+): DefaultOptions | undefined {
+  if (declaresRequireKey(options)) return options;
+  for (const { namespaces, served } of all) {
+    for (const { options: own, serves } of served ?? []) {
+      if (declaresRequireKey(own) && covers(namespaces, queue) && (serves?.has(queue) ?? true)) {
+        return { ...options, collect: options?.collect ?? own!.collect, requireKey: true };
+      }
+    }
+  }
+  return options;
 }
 
 function rankOf({ isLive, namespaces }: Standing): number {

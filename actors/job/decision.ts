@@ -7,7 +7,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
-import { holdBesideItems } from "../order/beside_items.ts";
+import { holdBesideRelays } from "../order/beside_relays.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
@@ -22,6 +22,7 @@ import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./
 import { discardChunks } from "./stream/discarding.ts";
 import { warnOfResumedStream } from "./stream/resuming.ts";
 import { logKeyWarning, passOnKey } from "./submitting/inherited_keys.ts";
+import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
@@ -64,12 +65,14 @@ const STAGES: readonly Stage[] = [
   passOnKey,
   // This logs what `passOnKey` has found.
   logKeyWarning,
+  // This follows `passOnKey`, because an inherited key can be an ordered one.
+  warnOfReplayedOrder,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,
   // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
   joinOrLeaveKey,
   // A new job needs its key from `passOnKey` to take a place.
-  holdBesideItems,
+  holdBesideRelays,
   holdNewJobs,
   // This follows all stages that make a job's draft anew.
   lendPlace,

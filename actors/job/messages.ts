@@ -82,6 +82,8 @@ type JobOrder =
     readonly options?: readonly OpenSpec[];
     /** The list is to close instead, and keeps its time. Versions before 0.10.0 take the items. */
     readonly closes?: true;
+    /** The items get ahead of other lists of their ordered key. */
+    readonly overtakes?: true;
     readonly receipts: readonly Omit<Draft, "shard">[];
   }
   /** It is due, but had to wait for a slot: show it as pending. */
@@ -367,8 +369,8 @@ export type JobReply =
       readonly isNextKnown: boolean;
       /** Of those that it has taken. Absent from versions before 0.10.0. */
       readonly differences?: Differences;
-      /** It has closed because the message asked for that. */
-      readonly hasClosed?: true;
+      /** It has closed because the message asked for that, or has taken its first item that `overtakes`. */
+      readonly isNews?: true;
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;

@@ -7,6 +7,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import { takeTurn } from "../order/turns.ts";
 import { isBlockedBy } from "./blockers.ts";
 import { collect } from "./collect/additions.ts";
+import { failKeylessList } from "./collect/required_key.ts";
 import { amend } from "./commands/amend.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
@@ -186,6 +187,8 @@ function startOrResume(
       : refused(job, "it is cancelled before it is due");
   }
   if (isExpired(job, startsAtMs)) return expire(job, context.nowMs);
+  const keyless = failKeylessList(job, context.nowMs, terms);
+  if (keyless !== undefined) return keyless;
   if (isRefusedRetry(job, refusedRetries)) return refused(job, "its worker is on probation");
   const slot = { lane, executor, worker, beginByMs: beginDeadlineOf(job, startsAtMs) };
   return withDeclaredDelivery(

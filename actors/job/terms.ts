@@ -5,6 +5,7 @@
 import type { ActorId } from "../../runtime/ids.ts";
 import type { IsOrdered } from "../order/turns.ts";
 import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
+import type { RequiredKeyTerms } from "./collect/required_key.ts";
 import type { EndTerms } from "./ending.ts";
 import type { JobEvents } from "./events.ts";
 import type { StartMessage } from "./messages.ts";
@@ -12,7 +13,7 @@ import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
-export interface JobTerms extends StartTerms, EndTerms {
+export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms {
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;

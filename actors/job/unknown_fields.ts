@@ -88,7 +88,11 @@ const NOT_OF_JOBS: readonly Advice[] = [
   [/^(concurrency|limiter|rate|ratelimit)$/, "set a queue's limits with PUT /queue/{name}"],
   [/^weight$/, "give the job a priority, or its queue a weight with PUT /queue/{name}"],
   [/^(parent|children|dependson|link|chain)$/, "use jobs[].dependsOn of POST /flow"],
-  [/^idempotencykey$/, "send it as the header Idempotency-Key"],
+  [
+    /^idempotencykey$/,
+    "send it as the header Idempotency-Key. In submitMany or POST /jobs, give a job an id instead; " +
+    "submit an item by itself",
+  ],
   ...OF_BULLMQ,
 ];
 

@@ -16,6 +16,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, withFields } from "../../runtime/unreadable.ts";
+import { isListId } from "../job/collect/list_ids.ts";
 import { pageId, ticketOf } from "./ids.ts";
 import { checkedPlaces, draftOfPage, PAGE_PLACES, type Place } from "./page.ts";
 
@@ -36,6 +37,8 @@ export interface OrderedKeyState {
   readonly nextPage: number;
   /** Part of the ids of its pages; empty before the first. */
   readonly series: string;
+  /** These pages have only the places of collected lists, so an item needn't read them (order.ST2). `to` is not among them. */
+  readonly listPages?: readonly [from: number, to: number];
   /** The page before `firstPage` has been read, and is still to be deleted. */
   readonly hasSpentPage: boolean;
   /** How many places have been removed. An answer about an earlier place is recognised by it. */
@@ -213,7 +216,16 @@ function withPages(key: OrderedKeyState, { id, nowMs, unique }: ReducerContext) 
       }),
   );
   const back = key.back.slice(count * PAGE_PLACES);
-  return { state: { ...key, series, back, nextPage: key.nextPage + count }, pages };
+  const state = { ...key, series, back, nextPage: key.nextPage + count };
+  const last = key.back.slice(0, count * PAGE_PLACES).findLastIndex(([id]) => !isListId(id));
+  const from = last < 0 ? listPagesFrom(key) : key.nextPage + Math.floor(last / PAGE_PLACES) + 1;
+  if (from === state.nextPage) return { state, pages };
+  return { state: { ...state, listPages: [from, state.nextPage] as const }, pages };
+}
+
+/** The page from which on all have only the places of lists. Versions before 0.10.0 add pages without noting that. */
+export function listPagesFrom({ listPages, nextPage }: OrderedKeyState): number {
+  return listPages?.[1] === nextPage ? listPages[0] : nextPage;
 }
 
 /** Begins the key's task, and sets the time at which it is repeated. */

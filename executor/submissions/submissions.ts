@@ -190,7 +190,10 @@ export class Submissions {
 
   #take(attempt: AttemptSubmissions, call: SubmitCall): Submission {
     if (call.kind === "unfit") throw new SubmissionRefused(call.problem);
-    const submission = this.#read(attempt, call);
+    const read = this.#read(attempt, call);
+    const submission: Submission = call.step
+      ? { ...read, step: call.restored ? "stored" : "new" }
+      : read;
     const earlier = attempt.submissions.get(submission.id);
     if (earlier !== undefined) {
       // New code may submit the same key elsewhere than the step that stored it: that is still one job.

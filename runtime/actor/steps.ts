@@ -64,7 +64,7 @@ function storesMore(
   before: Pick<Snapshot, "head" | "body">,
 ): boolean {
   const { body = before.body, inserts = [], lines } = carries;
-  return inserts.length > 0 || (lines?.texts.length ?? 0) > 0 ||
+  return inserts.length > 0 || (lines?.texts.length ?? 0) > 0 || body.length > before.body.length ||
     head.length + body.length > before.head.length + before.body.length;
 }
 

@@ -88,7 +88,7 @@ export interface IdempotentNaming {
   readonly key: string;
   /** The request's other fingerprint, if it has two (submit/fingerprint.ts). */
   readonly rounded?: string;
-  /** For an item that names a `collect.wait`: a short fingerprint without that, which a repetition may compute anew. */
+  /** For an item: a short fingerprint without `collect.wait` and `collect.size`, which a repetition may compute anew. */
   readonly withoutWait?: string;
 }
 
@@ -109,7 +109,7 @@ export type SubmitAnswer = (at: number, result: SubmitOutcome | Error) => void;
 /** What became of a submission. */
 export type SubmitOutcome =
   | { readonly kind: "accepted"; readonly record: JobRecord }
-  | { readonly kind: "replayed"; readonly record: JobRecord }
+  | { readonly kind: "replayed"; readonly record: JobRecord; readonly warning?: string }
   | { readonly kind: "key-reused"; readonly id: string }
   /** Nothing was made, because it may have run already (`mayBeDeleted`), or its key no longer tells. */
   | { readonly kind: "untraceable"; readonly id: string; readonly hasKey?: true }

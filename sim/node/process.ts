@@ -198,6 +198,7 @@ export class SimProcess {
       maxPostponementsOf: () => undefined,
       collects: () => false,
       cancelAfterOf: () => undefined,
+      requiresKey: () => false,
       keyRules: {
         inherits: () => false,
         isOrdered,

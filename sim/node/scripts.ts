@@ -131,8 +131,9 @@ function orderedItemOf(sender: string, number: number): object {
   const size = GATHERED_SIZE;
   const item: ItemPayload = { sender, number, group: `quick ${ORDERED_QUEUE} ann gathered`, size };
   const job = { name: "quick", queue: ORDERED_QUEUE, concurrencyKey: "ann" };
+  const named = number % 6 === 5 && { id: `${ORDERED_GATHERER}-own-${number}` };
   return number % 3 === 2
-    ? { ...job, collect: false, payload: [{ ...item, isPlain: true }] }
+    ? { ...job, ...named, collect: false, payload: [{ ...item, isPlain: true }] }
     : { ...job, collect: { key: "gathered", wait: 500, size }, payload: item };
 }
 

@@ -8,6 +8,8 @@ import { defineJob, type JobDefinition } from "../../mod.ts";
 import { checkRollback } from "../../node/doctor/rollback.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
+import { Fault } from "../../runtime/fault.ts";
+import { needsRoom } from "../../runtime/store/batch.ts";
 import type { JobHandle } from "../../sdk/typescript/client/job_handle.ts";
 import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
@@ -358,6 +360,94 @@ Deno.test("a worker's requireKey applies, and a submission can't switch it off",
   assert.deepEqual(only(only(workers).handlers).options, { collect: keyed.collect });
   for (const collect of [undefined, { requireKey: false }]) {
     assert.equal((await until(send("POST /job", { name: "greet", collect }))).status, 400);
+  }
+});
+
+Deno.test("requireKey applies while any worker declares it", async () => {
+  for (const older of [{ collect: { wait: "5m" } }, { priority: 3 }]) {
+    const { workerOf, send, until, pass } = await protocolNode();
+    const status = async (job: Json = {}) =>
+      (await until(send("POST /job", { name: "greet", ...job }))).status;
+    await workerOf("new", { handlers: [{ name: "greet", collect: keyed.collect }] }).work({});
+    await pass(1_000);
+    await workerOf("old", { handlers: [{ name: "greet", ...older }], leaseMs: 60_000 }).work({});
+    assert.deepEqual([await status(), await status({ collect: { key: "k" } })], [400, 202]);
+    await pass(30_000);
+    assert.equal(await status(), 202);
+  }
+});
+
+Deno.test("a list without a key fails instead of reaching a handler with requireKey", async () => {
+  for (const laterMs of [0, 5_000]) {
+    const { workerOf, submit, job, pass } = await protocolNode();
+    const add = (payload: string, key?: string) =>
+      submit({ payload, collect: { key, wait: "2s" } });
+    const [{ id }] = [await add("ann"), await add("bob"), await add("eve", "eve")];
+    await pass(laterMs);
+    const worker = workerOf("w", { handlers: [{ name: "greet", collect: keyed.collect }] });
+    const attempts = [...await worker.poll(5, 3_000), ...await worker.poll(5, 1_000)];
+    assert.deepEqual(attempts.map(({ payload }) => payload), ['["eve"]']);
+    const { state, error, payload, attempts: tried } = await job(id);
+    assert.deepEqual([state, payload, tried], ["failed", ["ann", "bob"], []]);
+    assert.match(error!.message, /declares requireKey.*again with its key/);
+  }
+});
+
+Deno.test("a repetition may name a wait that the first call left to the handler, or the reverse", async () => {
+  const sized = defineJob({ ...digest, name: "sized", collect: { wait: "5m", size: 9 } });
+  const { client } = scene(undefined, [sized]);
+  const keyedForms = [{ key: "k" }, { key: "k", wait: "1m" }];
+  let number = 0;
+  for (const handler of ["sized", sized]) {
+    for (const forms of [keyedForms, [undefined, {}, { wait: "1m" }]]) {
+      for (const first of forms) {
+        const idempotencyKey = `e${number++}`;
+        const send = (collect: Json | undefined, payload = 1) =>
+          client.submit(handler as string, payload, { idempotencyKey, ...collect && { collect } });
+        const list = await send(first);
+        for (const again of forms) assert.equal((await send(again)).id, list.id);
+        await assert.rejects(send(first, 2), { status: 422 });
+        assert.deepEqual(await list.result(), [1]);
+      }
+    }
+  }
+});
+
+Deno.test("a repetition whose list is gone says that nothing will run", async () => {
+  const { node, add } = scene();
+  const options = { idempotencyKey: "e1" };
+  const list = await add(1, options);
+  assert.equal((await add(1, options)).warnings, undefined);
+  await list.cancel();
+  await list.purge();
+  for (const _ of ["at once", "after the deletion"]) {
+    const told = /is a repetition.*nothing will run.*another idempotency key/;
+    assert.match(only((await add(1, options)).warnings), told);
+    const together = await Promise.all([add(1, options), add(2)]);
+    assert.match(only(together[0].warnings), told);
+    await node.pass("1h");
+  }
+});
+
+Deno.test("submitMany says how an item can have an idempotency key", async () => {
+  const item = { name: "digest", payload: 1, idempotencyKey: "e1" };
+  const outcomes = await scene().client.submitMany([item]);
+  assert.match(JSON.stringify(outcomes), /In submitMany.*submit an item by itself/);
+});
+
+Deno.test("a full store takes no item, whatever the length of its list", async () => {
+  const { world, send, until, submit, pass } = await protocolNode();
+  const { store } = world;
+  const apply = store.apply.bind(store);
+  const item = { name: "greet", payload: 1, collect: { wait: "1h" } };
+  const full = new Fault("store.apply", "full", { message: "no room" });
+  for (let count = 1; count < 10; count++) {
+    store.apply = apply;
+    // The node remembers for a moment that the store is full.
+    await pass(5_000);
+    await submit(item);
+    store.apply = (batch) => batch.some(needsRoom) ? Promise.reject(full) : apply(batch);
+    assert.equal((await until(send("POST /job", item))).status, 503, `after ${count} items`);
   }
 });
 

@@ -14,6 +14,9 @@ import { linesOfJobs } from "../support/warnings.ts";
 
 const KEY = { queue: "default", concurrencyKey: "doc-7" };
 
+const CLOSED = /closed before it was full, because another job has followed it.*"doc-7"/;
+const OVERTAKES = /runs before that list's earlier items. For strict order/;
+
 type Call = Json & { readonly name: string; readonly payload: string };
 
 const upsert = (payload: string, options: Json = {}): Call => ({
@@ -38,7 +41,26 @@ async function scene(defaults?: typeof DEFAULTS_NAMES[number]) {
       for (const { name, payload, ...options } of calls) await ctx.submit(name, payload, options);
     },
   });
+  const parts = defineJob({
+    name: "parts",
+    async run(ctx, parts: { readonly inStep?: true; readonly call?: Call }[]) {
+      for (const [at, { inStep, call }] of parts.entries()) {
+        const submit = ({ name, payload, ...options }: Call) => ctx.submit(name, payload, options);
+        if (call === undefined) await ctx.sleep("10m");
+        else await (inStep ? ctx.step(`step-${at}`, () => submit(call)) : submit(call));
+      }
+    },
+  });
+  const rounds = defineJob({
+    name: "rounds",
+    async run(ctx, [calls, ...rest]: Call[][]) {
+      for (const { name, payload, ...options } of calls!) await ctx.submit(name, payload, options);
+      if (rest.length > 0) await ctx.continueAsNew(rest);
+    },
+  });
   const handlers = [
+    parts,
+    rounds,
     { name: "upsert", collect: { wait: "1m" }, run },
     { name: "remove", run },
     sender,
@@ -78,18 +100,115 @@ for (const defaults of [undefined, ...DEFAULTS_NAMES]) {
         last,
       ]);
       assert.deepEqual(await made.outcome(), [["v0", "v1"], "remove", ["v2", "v3"], "remove"], way);
-      assert.deepEqual(await linesOfJobs(made.client), [], way);
+      assert.match(only(await linesOfJobs(made.client)), CLOSED, way);
     }
   });
 }
 
-Deno.test("an item of another list closes the open one, which says so", async () => {
+const digest = (payload: string) => upsert(payload, { collect: { key: payload[0] } });
+
+Deno.test("several lists of one ordered key fill side by side, and say so once", async () => {
   for (const [way, submitAll] of Object.entries(WAYS)) {
     const made = await scene();
-    await submitAll(made, [upsert("a1"), upsert("b", { collect: { key: "b" } }), upsert("a2")]);
-    assert.deepEqual(await made.outcome(), [["a1"], ["b"], ["a2"]], way);
-    assert.match(only(await linesOfJobs(made.client)), /closed before it was full.*"doc-7"/, way);
+    await submitAll(made, ["a1", "b1", "a2", "b2", "a3", "b3"].map(digest));
+    assert.deepEqual(await made.outcome(), [["a1", "a2", "a3"], ["b1", "b2", "b3"]], way);
+    assert.match(only(await linesOfJobs(made.client)), OVERTAKES, way);
   }
+});
+
+Deno.test("a plain job behind other lists closes each of them", async () => {
+  for (const [way, submitAll] of Object.entries(WAYS)) {
+    const made = await scene();
+    await submitAll(made, [digest("a1"), digest("b1"), remove(), digest("a2"), digest("b2")]);
+    assert.deepEqual(await made.outcome(), [["a1"], ["b1"], "remove", ["a2"], ["b2"]], way);
+    const lines = await linesOfJobs(made.client);
+    assert.deepEqual(lines.map((line) => CLOSED.test(line)), [true, true], way);
+  }
+});
+
+Deno.test("a list fills behind any number of lists, unless a plain job is among them (order.ST1, order.ST2)", async () => {
+  for (const plainAt of [undefined, 3, 6 * PAGE_PLACES]) {
+    const { ask } = await protocolNode();
+    await ask("PUT /queue/default", { paused: true, perKey: { ordered: true } });
+    const item = (key: number) => ({
+      name: "greet",
+      collect: { key: `${key}`, wait: "1h" },
+      ...KEY,
+    });
+    const add = async (key: number) => (await ask<{ id: string }>("POST /job", item(key))).id;
+    const id = await add(-1);
+    await ask(
+      "POST /jobs",
+      Array.from(
+        { length: 9 * PAGE_PLACES },
+        (_, at) => at === plainAt ? { name: "greet", ...KEY } : item(at),
+      ),
+    );
+    assert.equal(await add(-1) === id, plainAt === undefined, `${plainAt}`);
+  }
+});
+
+Deno.test("jobs with an id or a unique key keep their order among an attempt's calls (order.BI1)", async () => {
+  const named = [
+    (id: string) => remove({ payload: id, id }),
+    (key: string) => remove({ payload: key, unique: { key } }),
+  ];
+  for (const job of named) {
+    for (const other of [upsert, (payload: string) => remove({ payload }), job]) {
+      for (const kinds of [[other, job], [job, other]]) {
+        const { send, outcome } = await scene();
+        const payloads = ["p1", "p2", "p3", "p4", "p5", "p6"];
+        await send(payloads.map((payload, at) => kinds[at % 2]!(payload)));
+        assert.deepEqual((await outcome()).flat(), payloads);
+      }
+    }
+  }
+});
+
+Deno.test("a job whose id is taken holds up none of the attempt's other calls", async () => {
+  const { node, client, submit, send } = await scene();
+  await submit(remove({ id: "taken" }));
+  await send([remove({ id: "taken" }), remove()]);
+  await node.pass("5s");
+  assert.equal((await client.jobs({ name: "remove", state: "completed" })).jobs.length, 2);
+});
+
+Deno.test("rounds keep the order of their plain jobs, and say that others may lose theirs", async () => {
+  const { client, outcome } = await scene();
+  const named = ["n1", "n2", "n3", "n4"].map((id) => remove({ id }));
+  const [first, second] = [remove({ payload: "first" }), remove({ payload: "second" })];
+  await client.submit("rounds", [[...named, first], [second]], { queue: "other" });
+  assert.deepEqual((await outcome()).filter((one) => one !== "remove"), ["first", "second"]);
+  assert.match(only(await linesOfJobs(client)), /continues as new.*order of the calls/);
+});
+
+Deno.test("a job's log says when a replay may have changed the order of its calls", async () => {
+  const unordered = (payload: string) => upsert(payload, { queue: "other" });
+  const linesOf = async (parts: Json[]) => {
+    const { client, outcome } = await scene();
+    await client.submit("parts", parts, { queue: "other" });
+    return {
+      ran: (await outcome()).flat(),
+      lines: await linesOfJobs(client, /the job waits, but/),
+    };
+  };
+  for (const make of [(payload: string) => remove({ payload }), upsert, unordered]) {
+    const [one, two] = [{ call: make("1") }, { call: make("2"), inStep: true }];
+    const { lines } = await linesOf([one, two, {}]);
+    assert.match(only(lines), /(key "doc-7"|list of upsert) both inside and outside of steps/);
+    for (const parts of [[one, two], [{ ...one, inStep: true }, two, {}]]) {
+      assert.deepEqual(await linesOf(parts), { ran: ["1", "2"], lines: [] });
+    }
+  }
+  const apart = [{ call: remove({ concurrencyKey: "other" }) }, { call: remove(), inStep: true }];
+  assert.deepEqual((await linesOf([...apart, {}])).lines, []);
+});
+
+Deno.test("an item that blocks its inherited key for its wait is announced", async () => {
+  const { client, send } = await scene("0.10");
+  await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
+  await send([{ name: "upsert", payload: "v1" }], KEY);
+  assert.match(only(await linesOfJobs(client)), /later jobs wait for them until .*their list/);
 });
 
 Deno.test("the calls of a full attempt keep their order, also with an inherited key", async () => {
@@ -139,6 +258,7 @@ Deno.test("an item that names its key joins no list that runs without a place", 
   await node.pass("1s");
   await submit(upsert("named"));
   assert.deepEqual(await outcome(), [["inherited"], "remove", ["named"]]);
+  assert.ok((await linesOfJobs(client)).some((line) => /closed.*has inherited/.test(line)));
 });
 
 Deno.test("behind any backlog, a list fills until a job follows it, even if it joins again (order.ST1)", async () => {

@@ -33,7 +33,7 @@ import {
   type OpenSpec,
   withAddition,
 } from "./list.ts";
-import { withOptionsOf } from "./mixed_options.ts";
+import { withOptionsOf, withOvertaking } from "./mixed_options.ts";
 
 /** The journal with the additions to an open list. */
 export const ITEMS_STREAM = "items";
@@ -73,7 +73,7 @@ function offered(job: JobState, offering: Offering): JobStep {
   const { lines } = spec.collect.open;
   invariant(lines === (job.tail?.lines ?? lines), "a list was read without its tail");
   if (!closes && !isExpired(job, nowMs)) return added(job, offering);
-  const list = { ...NONE_TAKEN, ...(closes && { hasClosed: closes }) };
+  const list = { ...NONE_TAKEN, ...(closes && { isNews: closes }) };
   return closing(transitionTo(job, {}, { nowMs, reply: { kind: "done", list } }), spec);
 }
 
@@ -82,8 +82,11 @@ function added(job: JobState, { spec: before, message, context }: Offering): Job
   const { nowMs } = context;
   const { lines } = before.collect.open;
   const { taken, isNextKnown, isFull } = offer(before, items);
-  const { list: spec, differences } = withOptionsOf(before, options.slice(0, taken.length));
-  const reply = { kind: "done", list: { taken: taken.length, isNextKnown, differences } } as const;
+  const { list, differences } = withOptionsOf(before, options.slice(0, taken.length));
+  const spec = message.overtakes && taken.length > 0 ? withOvertaking(list) : list;
+  const told = { taken: taken.length, isNextKnown, differences };
+  const news = spec !== list && { isNews: true } as const;
+  const reply = { kind: "done", list: { ...told, ...news } } as const;
   if (taken.length === 0 && !isFull) return unchanged(job, reply);
   const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
   const isPutOff = spec.expiry !== undefined && spec.expiry !== before.expiry;

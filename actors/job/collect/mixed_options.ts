@@ -31,6 +31,17 @@ export function withOptionsOf(
   return { list, differences: { ofItems, news } };
 }
 
+/** Stands among a list's mixed options once an item has overtaken another list. */
+const ORDER = "order";
+
+/** The list after such an item (collect.M1). It is the same object if that wasn't its first. */
+export function withOvertaking(list: OpenSpec): OpenSpec {
+  // If its mixed options are unknown, its tags may have differed.
+  const { mixed = ["tags"] } = list.collect;
+  if (mixed.includes(ORDER)) return list;
+  return { ...list, collect: { ...list.collect, mixed: [...mixed, ORDER] } };
+}
+
 /** Tells whether the job is a list whose items may have had different tags. */
 export function mayHaveMixedTags({ collect }: JobSpec): boolean {
   return !!collect && collect.count > 1 && (collect.mixed?.includes("tags") ?? true);

@@ -29,7 +29,7 @@ export interface Receipt {
   readonly jobId: string;
   /** As in `JobSpec`; absent: the item came without an Idempotency-Key. */
   readonly fingerprint?: string | undefined;
-  /** As in `IdempotentNaming`. */
+  /** As in `IdempotentNaming`; absent: `fingerprint` begins with it. */
   readonly withoutWait?: string | undefined;
 }
 

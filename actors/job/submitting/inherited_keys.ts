@@ -146,10 +146,12 @@ function whyUnordered({ concurrencyKey, queue }: JobSpec): string {
 
 /** For a submitted job that takes a place with its inherited key; undefined: it just follows the job before it. */
 function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefined {
-  const isDelayed = spec.runAtMs > nowMs;
+  const dueAtMs = spec.runAtMs + (isItem(spec) ? spec.collect.waitMs : 0);
+  const isDelayed = dueAtMs > nowMs;
   if (!isDelayed && !turns.includes(turnOf(spec))) return undefined;
   const effect = isDelayed
-    ? `the key's later jobs wait for them until ${new Date(spec.runAtMs).toISOString()}`
+    ? `the key's later jobs wait for them until ${new Date(dueAtMs).toISOString()}` +
+      (isItem(spec) ? ", unless their list is full or due earlier" : "")
     : "they can't start before the job that has the key's turn has ended, with all its waits and rounds";
   return `that inherit its ordered key "${spec.concurrencyKey}" in the queue ${spec.queue}, so ` +
     `${effect}. If they need no order, ${WITHOUT_PLACE}. If you mean it, name the key in the call`;

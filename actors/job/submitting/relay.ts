@@ -46,7 +46,7 @@ export interface RelayTask {
   readonly neighbours?: Neighbours;
 }
 
-/** The held jobs that join an item's ordered key just before the item, and just after it (order/beside_items.ts). */
+/** The held jobs that join an ordered key just before what a relay makes, and just after it (order/beside_relays.ts). */
 export interface Neighbours {
   readonly before: readonly Place[];
   readonly after: readonly Place[];
@@ -87,8 +87,8 @@ export function relayJob(
     tags: [],
     // It has a copy of what is submitted: once that is made, nobody needs it.
     retention: { ...RETENTION_DEFAULT, completedMs: 0 },
-    // The relays' queue is ordered, so the items and signals of one job keep their order (collect.C3).
-    concurrencyKey: hasReceipt ? `items-${fnv1a(spec.submittedBy ?? "") >>> 0}` : null,
+    // The items and signals of one job keep their order (collect.C3).
+    concurrencyKey: hasReceipt ? lineOf(spec) : null,
     traceId: spec.traceId,
     fingerprint: null,
     ...(spec.parentSpanId !== undefined && { parentSpanId: spec.parentSpanId }),
@@ -96,10 +96,17 @@ export function relayJob(
   };
 }
 
-/** The relay of an item, which has these jobs join too. */
-export function withNeighbours(relay: JobSpec, neighbours: Neighbours): JobSpec {
+/** The relays' queue is ordered, so those with this key run in the order of their creation. */
+function lineOf({ submittedBy }: JobSpec): string {
+  return `items-${fnv1a(submittedBy ?? "") >>> 0}`;
+}
+
+/** The relay, in line with the others of its submitting job. It has these jobs join too. */
+export function inLine(relay: JobSpec, neighbours: Neighbours): JobSpec {
   const task: StoredRelayTask = { ...JSON.parse(relay.payload), neighbours };
-  return { ...relay, payload: JSON.stringify(task) };
+  const hasNeighbours = neighbours.before.length + neighbours.after.length > 0;
+  const payload = hasNeighbours ? JSON.stringify(task) : relay.payload;
+  return { ...relay, payload, concurrencyKey: lineOf(relay) };
 }
 
 /** What a job is to make; undefined: it is no relay. */

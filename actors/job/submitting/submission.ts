@@ -21,6 +21,8 @@ export interface Submission extends FlowJobPlan {
   /** As in `KnownJob`. Only a call outside of steps, without a key or an id, has them. */
   readonly traits?: Traits;
   readonly place?: string;
+  /** A step of this attempt has made the call, or one that an earlier attempt has stored; absent: no step. */
+  readonly step?: "new" | "stored";
   /** The span that it is submitted in; absent: it is that of the submitting job. */
   readonly trace?: JobTrace;
 }

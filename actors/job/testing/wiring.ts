@@ -42,6 +42,7 @@ export const PLAIN_TERMS: JobTerms = {
   maxPostponementsOf: () => undefined,
   collects: () => false,
   cancelAfterOf: () => undefined,
+  requiresKey: () => false,
   lastPassed: () => undefined,
   failsOnMismatch: () => false,
   beginTrace: undefined,

@@ -158,12 +158,15 @@ export class SubmissionParser {
   }
 }
 
-/** A wait until a certain moment is shorter in each repetition of an item. */
+/**
+ * A wait until a certain moment is shorter in each repetition of an item. A library that has the handler's definition
+ * adds its size to any `collect`.
+ */
 function withWaitLeftOut(naming: Naming, sent: unknown): Naming {
-  const { wait, ...collect } =
-    (sent as { readonly collect?: { readonly wait?: unknown } }).collect ?? {};
-  if (naming.kind !== "idempotent" || wait === undefined) return naming;
-  const { exact } = fingerprintsOf({ ...comparedPart(sent), collect });
+  if (naming.kind !== "idempotent") return naming;
+  const { collect, ...rest } = comparedPart(sent) as { readonly collect?: { key?: unknown } };
+  const key = collect?.key;
+  const { exact } = fingerprintsOf(key === undefined ? rest : { ...rest, collect: { key } });
   return { ...naming, withoutWait: exact.slice(0, SHORT_FINGERPRINT_CHARS) };
 }
 

@@ -63,7 +63,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { closingFor, keepsOrder } from "./list_order.ts";
+import { joiningOf, keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -218,27 +218,26 @@ class ListsOfKey implements Rounds {
     const ids = [...receiptIds, ...plainIds.filter((id) => id !== undefined)];
     const found = await deps.system.readAll(ids);
     const outcomes = new Map<Request, SubmitOutcome | Error>();
-    const records = new Map<string, JobRecord>();
+    const lists = new Map<string, ShownList>();
     let nextPlain = receiptIds.length;
     for (const [at, item] of named.entries()) {
       const plain = plainIds[at] && found[nextPlain++];
       const receipt = found[at] ? receiptIn(found[at]) : plain && asReceipt(plain, item);
       if (receipt instanceof Error) outcomes.set(item, receipt);
       else if (receipt) {
-        const record = records.get(receipt.jobId) ??
-          await shownRecord(item, actorId(receipt.jobId));
-        records.set(receipt.jobId, record);
-        outcomes.set(item, repeatedOutcome(item, receipt, record));
+        const list = lists.get(receipt.jobId) ?? await shownList(item, actorId(receipt.jobId));
+        lists.set(receipt.jobId, list);
+        outcomes.set(item, repeatedOutcome(item, receipt, list));
       } else if (item.naming.mayBeDeleted || await mayBePurged(item)) {
         outcomes.set(item, { kind: "untraceable", id: this.hash, hasKey: true });
       }
     }
     if (outcomes.size === 0) return items;
     await confirm?.(); // (submit.U6)
-    if (records.size > 0 && items.some(({ spec }) => keepsOrder(deps, spec))) {
+    if (lists.size > 0 && items.some(({ spec }) => keepsOrder(deps, spec))) {
       // The try that began the latest list, maybe only just now, may have ended before that took its place.
       const { jobId } = await this.#readKey(deps);
-      if (jobId !== null && records.has(jobId)) await joinKeyOf(deps, jobId);
+      if (jobId !== null && lists.has(jobId)) await joinKeyOf(deps, jobId);
     }
     const others = items.filter((item) => !outcomes.has(item));
     this.waiting.splice(0, items.length, ...others);
@@ -254,7 +253,7 @@ class ListsOfKey implements Rounds {
     const jobId = latest.jobId!;
     const { spec } = items[0]!;
     const ordered = items.find((item) => keepsOrder(deps, item.spec))?.spec;
-    const closing = ordered && await closingFor(deps, ordered, { jobId, since: latest.pageMark });
+    const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
       await reserveChange(quotas, {
@@ -266,7 +265,7 @@ class ListsOfKey implements Rounds {
       kind: "collect",
       items: items.map(({ id, payload }) => ({ id, payload })),
       options: items.map((item) => optionsOfItem(item.spec)),
-      ...(closing && { closes: true }),
+      ...(joining && { [joining.kind]: true }),
       receipts: this.#receipts(items, { jobId, nowMs: clock.wallMs() }),
     }, { needsRoom: !deps.areAccepted });
     const isGone = asked.kind === "missing" || asked.kind === "crashed" && asked.unreadable;
@@ -279,10 +278,10 @@ class ListsOfKey implements Rounds {
     if (asked.kind !== "replied" || asked.reply.kind !== "done" || record === undefined) return;
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
-    const { taken, isNextKnown, hasClosed, differences } = asked.reply.list!;
+    const { taken, isNextKnown, isNews, differences } = asked.reply.list!;
     const { ofItems, news } = differences ?? differencesFrom(record, items.slice(0, taken));
     if (news.length > 0) await logInList(deps, jobId, warningOfList(news));
-    if (hasClosed && closing?.warning) await logInList(deps, jobId, closing.warning);
+    if (isNews && joining) await logInList(deps, jobId, joining.warning);
     this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
@@ -350,7 +349,8 @@ class ListsOfKey implements Rounds {
       if (id === undefined) return [];
       const keptMs = receiptKeptMs(spec, naming.kind === "own" ? naming : {});
       const goesWithList = naming.kind === "own" && naming.isOfClient;
-      const withoutWait = naming.kind === "idempotent" ? naming.withoutWait : undefined;
+      const short = naming.kind === "idempotent" ? naming.withoutWait : undefined;
+      const withoutWait = short && spec.fingerprint?.startsWith(short) ? undefined : short;
       const receipt = { jobId, fingerprint: spec.fingerprint ?? undefined, withoutWait };
       return draftOfReceipt(receipt, { id, nowMs, keptMs, queue: spec.queue, goesWithList });
     });
@@ -383,16 +383,22 @@ async function joinKeyOf(deps: SubmissionDeps, jobId: ActorId): Promise<void> {
   await joinKeys(deps, stored ? [stored] : []);
 }
 
-/** The job as a sender sees it. One that is deleted already is shown as this item would have made it. */
-async function shownRecord({ deps, spec }: Request, id: ActorId): Promise<JobRecord> {
+/** A list as a sender sees it. One that is gone is shown as this item would have made it. */
+interface ShownList {
+  readonly record: JobRecord;
+  readonly isGone: boolean;
+}
+
+async function shownList({ deps, spec }: Request, id: ActorId): Promise<ShownList> {
   const { system, clock, queues } = deps;
   const nowMs = clock.wallMs();
   const found = await system.read(id);
   const stored = found && decodeJob(found);
   const alone = closed({ ...spec, collect: { ...spec.collect, count: 1 } });
   const job = stored === undefined || stored.purged ? newJob(alone, nowMs) : stored;
+  const shown = { ...job, spec: withoutItems(job.spec) };
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
-  return recordOfState({ ...job, spec: withoutItems(job.spec) }, place, { nowMs, queues });
+  return { record: recordOfState(shown, place, { nowMs, queues }), isGone: job !== stored };
 }
 
 /** `differences`: the options in which the item differs from its list. */
@@ -417,15 +423,22 @@ async function logInList(
   await system.append({ id, stream: LOG_STREAM, lines }).catch(reportIfBug);
 }
 
+const LIST_IS_GONE = "this item is a repetition of one with the same idempotency key, so it was " +
+  "not added again, and nothing will run for it. Its list no longer exists: it was purged, or has " +
+  "ended and passed its retention. To have the item run anew, give it another idempotency key";
+
 function repeatedOutcome(
   { spec, naming }: Request,
   receipt: Receipt,
-  record: JobRecord,
+  { record, isGone }: ShownList,
 ): SubmitOutcome {
-  const isSame = naming.kind !== "idempotent" ||
-    naming.withoutWait !== undefined && naming.withoutWait === receipt.withoutWait ||
-    isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded: naming.rounded });
-  return isSame ? { kind: "replayed", record } : { kind: "key-reused", id: record.id };
+  if (naming.kind !== "idempotent") return { kind: "replayed", record };
+  const { withoutWait, rounded } = naming;
+  const isSame = isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded }) ||
+    withoutWait !== undefined &&
+      (receipt.withoutWait ?? receipt.fingerprint)?.startsWith(withoutWait);
+  if (!isSame) return { kind: "key-reused", id: record.id };
+  return { kind: "replayed", record, ...(isGone && { warning: LIST_IS_GONE }) };
 }
 
 /** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */

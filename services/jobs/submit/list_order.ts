@@ -1,7 +1,8 @@
 /**
  * ListOrder: whether an item of an ordered key may join the open list, which has an earlier place than the item would get.
  *
- * Invariant: collect.C4. An item doesn't overtake a job that had its place in their ordered key when the item came.
+ * Invariant: collect.C4. An item doesn't overtake a plain job that had its place in their ordered key when the item came.
+ * It does overtake other lists, or the items of several lists under one ordered key would never share one.
  * @module
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
@@ -18,9 +19,11 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { SubmissionDeps } from "./needs.ts";
 
-/** The list must close, and the item begins the next. `warning` is for the list's log. */
-export interface Closing {
-  readonly warning?: string;
+/** What the order of its key asks of an item. `warning` is for the list's log. */
+export interface Joining {
+  /** "closes": the list must close, and the item begins the next. "overtakes": it joins, ahead of other lists. */
+  readonly kind: "closes" | "overtakes";
+  readonly warning: string;
 }
 
 /** Tells whether such a job, or the list of such an item, takes a place in an ordered key. */
@@ -28,35 +31,47 @@ export function keepsOrder({ queues }: Pick<SubmissionDeps, "queues">, spec: Job
   return takesPlace(spec) && queues.isOrdered(spec.queue);
 }
 
-/** Undefined: the item may join the list `jobId` (collect.C4). `since`: as in `readStanding`. Rejects with `Fault`. */
-export async function closingFor(
+/** Undefined: the item just joins the list `jobId` (collect.C4). `since`: as in `readStanding`. Rejects with `Fault`. */
+export async function joiningOf(
   deps: SubmissionDeps,
   item: OpenSpec,
   list: { readonly jobId: ActorId; readonly since: PageMark | undefined },
-): Promise<Closing | undefined> {
+): Promise<Joining | undefined> {
   if (!keepsOrder(deps, item)) return undefined;
   const read = () => readStanding(deps.system, { key: keyIdOf(item), ...list });
   const standing = await read();
-  if (standing.kind !== "absent") return closingAt(standing, item);
+  if (standing !== "absent") return joiningAt(standing, item);
   const stored = await deps.system.read(list.jobId);
   const job = stored && ifReadable(() => decodeJob(stored));
   if (job === undefined || !isOpen(job.spec)) return undefined;
-  // Its first item has inherited the key, so it would run beside the key's earlier jobs.
-  if (!takesPlace(job.spec)) return {};
+  if (!takesPlace(job.spec)) {
+    return closing(
+      `it has inherited the ordered key "${item.concurrencyKey}" without a place in its order, and ` +
+        "a later item needs one. For longer lists, name the concurrencyKey with all items",
+    );
+  }
   // One from before the queue was ordered takes the last place when it is due.
   if (job.turn === undefined) return undefined;
   await joinKeys(deps, [stored!]);
-  return closingAt(await read(), item);
+  return joiningAt(await read(), item);
 }
 
-function closingAt(standing: Standing, item: OpenSpec): Closing | undefined {
-  if (standing.kind !== "followed") return undefined;
-  const later = standing.by?.spec;
-  if (!later?.collect || later.name !== item.name || later.collect.key === item.collect.key) {
-    return {};
+function joiningAt(standing: Standing, { concurrencyKey: key }: OpenSpec): Joining | undefined {
+  if (standing === "followed-by-job") {
+    return closing(
+      `another job has followed it in the ordered key "${key}", and later items must not overtake ` +
+        "that job. If they may, give the items a concurrencyKey of their own",
+    );
   }
-  const warning = "this list has closed before it was full, because an item with another " +
-    `collect.key has followed it in the ordered key "${item.concurrencyKey}". For longer lists, ` +
-    "give the items of each list a concurrencyKey of their own";
-  return { warning };
+  if (standing !== "followed-by-lists") return undefined;
+  const warning =
+    "an item has joined this list after another list had followed it in the ordered " +
+    `key "${key}", so it runs before that list's earlier items. For strict order, give all items ` +
+    "of that key the same handler and collect.key. If these lists need no common order, give each " +
+    "a concurrencyKey of its own";
+  return { kind: "overtakes", warning };
+}
+
+function closing(why: string): Joining {
+  return { kind: "closes", warning: `this list has closed before it was full, because ${why}` };
 }

@@ -9,9 +9,10 @@ import { isItem } from "../../../actors/job/collect/list.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
-import { joinKey } from "../../../actors/order/join_driver.ts";
+import { joinKey, joinKeys } from "../../../actors/order/join_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -23,6 +24,9 @@ import { hasSignal, type SignalRule } from "../../../actors/unique/spec.ts";
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 
+/** The error of a relay that is not tried again. */
+const REFUSED = "SubmissionRefused";
+
 /** How many warnings a node remembers, so that a job with many items doesn't get a line for each. */
 const LOGGED_MAX = 200;
 
@@ -32,33 +36,48 @@ export function relayHandler(
 ): (ctx: unknown, payload: unknown) => Promise<{ readonly id: string; readonly made: boolean }> {
   const submissions = new OrderedSubmissions();
   const logged = new Set<string>();
-  return async (_ctx, payload) => {
-    const errand = readRelayTask(payload);
+  const make = async (errand: RelayTask) => {
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
     const { gate } = errand;
     if (hasSignal(gate)) return await signalRelayed(deps, { ...errand, gate }, submissions);
-    if (await isMade(deps, errand)) return { id: errand.id, made: true };
+    const earlier = await readIfMade(deps, errand);
+    if (earlier !== undefined) {
+      // The try that made it may have ended before it took its place.
+      await joinKeys(deps, [earlier]);
+      return { id: errand.id, made: true };
+    }
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
     const made = outcome.kind === "accepted";
     if (!made) await logExistingJob(deps, errand, { there: id, outcome });
     return { id, made };
   };
+  return async (_ctx, payload) => {
+    const errand = readRelayTask(payload);
+    const { neighbours } = errand;
+    if (neighbours === undefined) return await make(errand);
+    const key = keyIdOf(errand.spec);
+    await joinKey(deps, key, neighbours.before); // (order.BI1)
+    const result = await make(errand).catch(async (error) => {
+      if (error?.name === REFUSED) await joinKey(deps, key, neighbours.after);
+      throw error;
+    });
+    await joinKey(deps, key, neighbours.after);
+    return result;
+  };
 }
 
 /** The item's receipt tells a repetition (submit.RH1). */
 async function collectRelayed(
   deps: SubmissionDeps,
-  { id, spec, neighbours }: RelayTask,
+  { id, spec }: RelayTask,
   { submissions, logged }: {
     readonly submissions: OrderedSubmissions;
     readonly logged: Set<string>;
   },
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
-  if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.before); // (order.BI1)
   const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
-  if (neighbours) await joinKey(deps, keyIdOf(spec), neighbours.after);
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
   if (spec.submittedBy !== undefined && "warning" in outcome) {
     const text = `${spec.name}: ${outcome.warning}`;
@@ -88,14 +107,18 @@ async function signalRelayed(
     new Date(deps.clock.wallMs()).toISOString()
   } ${text}. To send it later, retry the job ${id}`;
   await deps.system.append({ id: spec.submittedBy!, stream: LOG_STREAM, lines: [line] });
-  throw Object.assign(new Error(text), { name: "SubmissionRefused", retryable: false });
+  throw Object.assign(new Error(text), { name: REFUSED, retryable: false });
 }
 
 /** (submit.RH1) */
-async function isMade({ system }: SubmissionDeps, { id, spec, atMs }: RelayTask): Promise<boolean> {
+async function readIfMade(
+  { system }: SubmissionDeps,
+  { id, spec, atMs }: RelayTask,
+): Promise<Snapshot | undefined> {
   const there = await system.read(id);
-  return there?.kind === JOB_KIND && there.createdAtMs >= atMs &&
+  const isMade = there?.kind === JOB_KIND && there.createdAtMs >= atMs &&
     decodeJob(there).spec.submittedBy === spec.submittedBy;
+  return isMade ? there : undefined;
 }
 
 /** A job that shares a key is called after it, and then as the errand says, unless it has an id of its own. */
