@@ -7,7 +7,6 @@
  * executor → runtime (writes flushed, session ended) → store → all remaining timers.
  * @module
  */
-import { ALERT_ID_PREFIX, INSTALLATION_KIND } from "./actors/alert/ids.ts";
 import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
@@ -22,6 +21,7 @@ import type { JobNaming, JobService, SubmitOutcome } from "./services/jobs/servi
 import { submitOne } from "./services/jobs/submit/lists.ts";
 import { type ServedGateway, servedHosts, StartupResponder } from "./gateway/serve.ts";
 import { nodeFingerprint } from "./node/fingerprint.ts";
+import { REINDEX_MARKS, watchStoreFingerprint } from "./node/store_fingerprint.ts";
 import { nodeServiceOf } from "./node/processes/node_service.ts";
 import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_brokers.ts";
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
@@ -227,7 +227,7 @@ function partsOf(
     processorMs,
     staysWhenSlow: !config.node.excludeWhenSlow,
     hasOwnStore: !isShared(config.store),
-    reindexMarks: { kind: INSTALLATION_KIND, idPrefix: `${ALERT_ID_PREFIX}reindexed-` },
+    reindexMarks: REINDEX_MARKS,
     afterInput: (act) => checkedClock.after(0, act),
     log,
     traces,
@@ -285,6 +285,7 @@ function gatewayOf(
   return createGateway({ ...services, node, connections: parts.brokers?.status }, {
     ...gatewayOptionsOf(parts),
     version: VERSION,
+    storeFingerprint: watchStoreFingerprint(parts),
     traceUrl: config.dashboard.traceUrl,
     api: hasRole(config, "gateway"),
     names,

@@ -90,7 +90,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     historyRoute(services.history),
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
-    ...operationRoutes(services, clock),
+    ...operationRoutes(services, parts),
     limitsRoute(valueBytesMax, () => parts.versions.allows("large-values")),
     ...workerRoutes({
       workers: services.workers,

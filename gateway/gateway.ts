@@ -60,9 +60,9 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const guard = new Guard(services, { security, clock, ...handlers });
   const { bodyBytesMax } = limits;
   const memory = { budget: options.memory, deadlines: bodyDeadlines };
-  const common = { guard, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
+  const common = { guard, clock, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };
   const app: Hono = options.api === false
-    ? mount(healthRoutes(services.node, clock), { ...common, hint: NO_API })
+    ? mount(healthRoutes(services.node, options), { ...common, hint: NO_API })
     : mount(apiRoutes(services, { ...options, ...parts }), { ...common, hint: SEE_DOCS });
   const { hosts, names } = options;
   const { requestsMax } = limits;

@@ -63,6 +63,15 @@ Deno.test("Gateway refuses a write that arrives after its Arrive-By (http.AB1)",
   assert.equal((await ask("POST /job", { body, ...by(nodeMs) })).status, 202);
 });
 
+Deno.test("Gateway doesn't cancel a job if the Arrive-By passes while it admits the request (http.AB2)", async () => {
+  const { ask, clock } = setup({ routed: () => clock.advance(10) });
+  const { id } = (await ask("POST /job", { body: { name: "mail" } })).json;
+  const headers = { "arrive-by": String(clock.wallMs()) };
+  const { json } = await ask(`DELETE /job/${id}`, { headers });
+  assert.equal(json.type, "urn:orrery:problem:late-request");
+  assert.equal((await ask(`GET /job/${id}`)).json.state, "pending");
+});
+
 Deno.test("Gateway serves only the host names that it was given", async () => {
   const { gateway } = setup({ hosts: ["127.0.0.1", "[::1]"] });
   const status = async (url: string) => (await gateway.fetch(new Request(url))).status;

@@ -40,6 +40,8 @@ export interface GatewayOptions {
   readonly limits: Partial<GatewayLimits>;
   readonly log: GatewayLog;
   readonly clock: Clock;
+  /** What all nodes of this store share (node/store_fingerprint.ts); undefined: it isn't known. */
+  readonly storeFingerprint?: () => string | undefined;
   /** The node's memory budget. */
   readonly memory: MemoryBudget;
   readonly versions: Pick<VersionGate, "allows">;

@@ -5,11 +5,13 @@
  * again, the request arrives, and would undo what its client has done since. The deadline is by the node's own clock,
  * which `/readyz` tells, so the two clocks need not agree.
  *
- * Invariant: http.AB1. A write that arrives after its deadline does nothing.
+ * Invariants: http.AB1. A write that arrives after its deadline does nothing. http.AB2. Nor does one without a body whose
+ * deadline passes before its handler begins, as when the node stands still while it checks the caller.
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
 import { invalid, Problem } from "./problem.ts";
+import type { Route } from "./route.ts";
 
 const INVALID = invalid([{
   path: "Arrive-By",
@@ -19,6 +21,16 @@ const INVALID = invalid([{
 /** For every answer of `/readyz`: the node's clock, in ms since 1970. */
 export function nodeTimeHeader(clock: Clock): Record<string, string> {
   return { "node-time": String(Math.floor(clock.wallMs())) };
+}
+
+/** The route, which looks at the deadline once more (http.AB2). The time of an upload doesn't count against it. */
+export function unlessLate(route: Route, clock: Clock): Route {
+  if (route.method === "GET" || (route.body ?? route.rawBody) !== undefined) return route;
+  return {
+    ...route,
+    handle: (request, caller) =>
+      latenessProblem(request.raw.headers, clock) ?? route.handle(request, caller),
+  };
 }
 
 /** Null if the request has no deadline, or is in time. */
@@ -31,6 +43,7 @@ export function latenessProblem(headers: Headers, clock: Clock): Problem | null 
   return new Problem(
     "late-request",
     `the request arrived ${lateMs} ms after its Arrive-By, so its client may have gone on at ` +
-      "another node; nothing was accepted. If that lasts, check the network and the node's load",
+      "another node; nothing was accepted. A slow upload through a proxy that buffers it needs a " +
+      "later Arrive-By. Otherwise check the network and the node's load",
   );
 }

@@ -11,6 +11,7 @@
  * @module
  */
 import { type Context, Hono } from "../../deps.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { type MemoryBudget, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import type { Audit } from "../audit/audit.ts";
@@ -19,6 +20,7 @@ import { isWork } from "../auth/access_requirements.ts";
 import { admitControl, exemptionOf } from "../auth/control_requests.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
 import { isWriteOnly, writeOnlyResponse } from "../auth/write_only_response.ts";
+import { unlessLate } from "./arrive_by.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { LateAnswer, lateResponse } from "./late_answer.ts";
 import type { MisplacedFields } from "./misplaced_fields.ts";
@@ -46,6 +48,7 @@ import { outgoing, type Sending, withRoomFor } from "./within_budget.ts";
 /** What all routes are mounted with. */
 export interface MountOptions extends BodyOptions {
   readonly guard: Guard;
+  readonly clock: Clock;
   readonly budget: MemoryBudget;
   /** Watches over clients that are sent a large answer. */
   readonly deadlines: Deadlines;
@@ -101,7 +104,7 @@ export function mount(routes: readonly Route[], options: MountOptions): Hono {
 /** Runs a route if the guard allows it (http.M1), and turns what it returns or throws into a response. */
 function handler(route: Route, options: MountOptions): (context: Context) => Promise<Response> {
   const { guard, audit, routed, budget, deadlines, bodies, bodyBytesMax, unexpected } = options;
-  const admitting = withControlRequests(route, audit);
+  const admitting = withControlRequests(unlessLate(route, options.clock), audit);
   const call = withRoomFor(route, (incoming: Incoming) => callHandler(admitting, incoming));
   const conclude = (
     answer: Response | Problem,

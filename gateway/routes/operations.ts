@@ -14,13 +14,13 @@ import { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
-import type { GatewayServices } from "../options.ts";
+import type { GatewayOptions, GatewayServices } from "../options.ts";
 import { clusterResponseSchema, handlersResponseSchema } from "../schemas/responses.ts";
-import type { Clock } from "../../runtime/clock.ts";
 import type { Readiness } from "../../runtime/system/actor_system.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 
 type Services = Pick<GatewayServices, "node" | "replayWarnings">;
+type Options = Pick<GatewayOptions, "clock" | "storeFingerprint">;
 
 /** The header in which `/healthz` sends the node's fingerprint. */
 export const FINGERPRINT_HEADER = "orrery-fingerprint";
@@ -34,7 +34,7 @@ const readinessSchema = z.strictObject({ ready: z.boolean(), reasons: z.array(z.
 const drainSchema = z.strictObject({ id: z.string(), state: z.string() }).meta({ id: "Drain" });
 
 /** `/healthz`, `/readyz`, `/metrics`: all that a node without an API answers. */
-export function healthRoutes(node: NodeService, clock: Clock): Route[] {
+export function healthRoutes(node: NodeService, options: Options): Route[] {
   const headers = node.fingerprint === undefined ? {} : { [FINGERPRINT_HEADER]: node.fingerprint };
   return [
     route({
@@ -58,7 +58,7 @@ export function healthRoutes(node: NodeService, clock: Clock): Route[] {
         200: { description: "The node is ready", schema: readinessSchema },
         503: { description: "The node is not ready; `reasons` says why" },
       },
-      handle: () => readiness(node, clock),
+      handle: () => readiness(node, options),
     }),
     ...metricsRoute(node),
   ];
@@ -88,9 +88,9 @@ function metricsRoute({ metrics }: NodeService): Route[] {
 }
 
 /** {@link healthRoutes}, `/handlers`, `/handlers/reload`, `/cluster`, `/cluster/node/{id}/drain`. */
-export function operationRoutes(services: Services, clock: Clock): Route[] {
+export function operationRoutes(services: Services, options: Options): Route[] {
   const { node } = services;
-  return [...healthRoutes(node, clock), ...handlerRoutes(services), ...clusterRoutes(node)];
+  return [...healthRoutes(node, options), ...handlerRoutes(services), ...clusterRoutes(node)];
 }
 
 function handlerRoutes({ node, replayWarnings }: Services): Route[] {
@@ -164,9 +164,10 @@ function clusterRoutes(node: NodeService): Route[] {
 }
 
 /** Not ready is a problem document too: whoever reads only the status needs no more. */
-function readiness(node: NodeService, clock: Clock): Reply<200, Readiness> | Problem {
+function readiness(node: NodeService, options: Options): Reply<200, Readiness> | Problem {
   const { ready, reasons } = node.readiness();
-  const headers = nodeTimeHeader(clock);
+  const store = options.storeFingerprint?.();
+  const headers = { ...nodeTimeHeader(options.clock), ...(store && { "node-store": store }) };
   if (ready) return new Reply(200, { ready, reasons }, headers);
   return new Problem("not-ready", reasons.join("; "), { members: { ready, reasons }, headers });
 }

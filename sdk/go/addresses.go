@@ -1,9 +1,11 @@
 package orrery
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -18,6 +20,8 @@ const (
 	checkAfter = time.Second
 	// A node that doesn't answer a check within this time is silent. Workers wait as long.
 	silentAfter = 4 * time.Second
+	// A link counts as slow for so long after a write has come too late.
+	slowLinkFor = time.Minute
 )
 
 var (
@@ -37,13 +41,20 @@ var (
 // client, then moves nothing.
 //
 // A write is given up only after its Arrive-By, so that it does nothing if the network delivers it
-// after its repetition.
+// after its repetition. A write that came too late for that shows a slow link, and the next ones get
+// twice the time that it took.
 type addresses struct {
 	http    *http.Client
 	targets []*target
 
 	mu      sync.Mutex // also for the fields of the targets
 	current *target
+
+	slowAllowed time.Duration // how long writes may take to arrive, until slowUntil
+	slowUntil   time.Time
+
+	known        target // a copy of the latest node in use that has told its store
+	storeChanged time.Time
 }
 
 type target struct {
@@ -54,6 +65,7 @@ type target struct {
 	checked  time.Time
 	wasAsked bool   // it has answered a check, or one has ended, since a failure has led to it
 	aheadMs  *int64 // how far its clock is ahead of ours, at least; nil if it hasn't told
+	store    string // its Node-Store, which all nodes of one store share
 }
 
 // nodeVisit is a request under way, and then the body of its response.
@@ -65,8 +77,9 @@ type nodeVisit struct {
 	ctx       context.Context
 	giveUp    context.CancelCauseFunc
 	timer     *time.Timer
-	arriveBy  string    // the header, or ""
-	deadline  time.Time // the same by our clock
+	arriveBy  string        // the header, or ""
+	deadline  time.Time     // the same by our clock
+	allowed   time.Duration // the time until then
 }
 
 // addressError says which of several addresses has failed.
@@ -110,15 +123,19 @@ func newAddresses(urls []*url.URL, client *http.Client) *addresses {
 	return a
 }
 
-// open sends a request to the node in use, and watches it until its body is closed. A node's first
-// requests wait for a check, so that none is lost at a node that was silent before.
-func (a *addresses) open(ctx context.Context, req request, send func(context.Context, *url.URL, request) (*http.Response, error)) (*http.Response, error) {
+// choose waits for a node's first check, so that no request is lost at a node that was silent before.
+func (a *addresses) choose(ctx context.Context) {
 	a.mu.Lock()
 	wasAsked := a.current.wasAsked
 	a.mu.Unlock()
 	if !wasAsked {
 		a.check(ctx)
 	}
+}
+
+// open sends a request to the node in use, and watches it until its body is closed.
+func (a *addresses) open(ctx context.Context, req request, send func(context.Context, *url.URL, request) (*http.Response, error)) (*http.Response, error) {
+	a.choose(ctx)
 	v := a.begin(ctx, req)
 	req.arriveBy = v.arriveBy
 	sentAt := time.Now()
@@ -136,12 +153,70 @@ func (a *addresses) open(ctx context.Context, req request, send func(context.Con
 	return res, nil
 }
 
+// isToBeSentAgain takes the answer to a request. It returns true for a write that only its deadline
+// has stopped, if a repetition has more time. With one address, v is nil.
+func (v *nodeVisit) isToBeSentAgain(status int, body []byte) bool {
+	if v == nil || v.arriveBy == "" {
+		return false
+	}
+	isLate := status == http.StatusServiceUnavailable && bytes.Contains(body, []byte(`"urn:orrery:problem:late-request"`))
+	needed := min(2*time.Since(v.deadline.Add(-v.allowed)), responseTimeout)
+	// A proxy answers 502 if the node's refusal comes while it is still passing the body on.
+	if !isLate && status != http.StatusBadGateway || needed <= v.allowed {
+		return false
+	}
+	a := v.addresses
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.slowAllowed, a.slowUntil = max(needed, a.allowed()), time.Now().Add(slowLinkFor)
+	return isLate
+}
+
+// allowed needs a.mu.
+func (a *addresses) allowed() time.Duration {
+	if time.Now().Before(a.slowUntil) {
+		return a.slowAllowed
+	}
+	return silentAfter
+}
+
+// hasChangedStoreSince tells whether the next request would go to another store than those at that
+// time did. With one address, a is nil.
+func (a *addresses) hasChangedStoreSince(ctx context.Context, since time.Time) bool {
+	if a == nil {
+		return false
+	}
+	a.choose(ctx)
+	return a.noteStore().After(since)
+}
+
+// noteStore warns if the node in use has another store than the one before. It returns when that was last so.
+func (a *addresses) noteStore() time.Time {
+	a.mu.Lock()
+	before, now := a.known, *a.current
+	isOther := before.store != "" && now.store != "" && before.store != now.store
+	if now.store != "" {
+		a.known = now
+	}
+	if isOther {
+		a.storeChanged = time.Now()
+	}
+	changed := a.storeChanged
+	a.mu.Unlock()
+	if isOther {
+		slog.Warn("orrery: the client goes on at a node that has another store than the one before, and so other jobs. "+
+			"Give the client only the addresses of one cluster", "url", now.url.Redacted(), "before", before.url.Redacted())
+	}
+	return changed
+}
+
 func (a *addresses) begin(ctx context.Context, req request) *nodeVisit {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	v := &nodeVisit{addresses: a, target: a.current, isStream: req.isStream}
 	if aheadMs := v.target.aheadMs; aheadMs != nil && req.method != http.MethodGet && !req.isStream {
-		v.deadline = time.Now().Add(silentAfter)
+		v.allowed = a.allowed()
+		v.deadline = time.Now().Add(v.allowed)
 		v.arriveBy = strconv.FormatInt(v.deadline.UnixMilli()+*aheadMs, 10)
 	}
 	v.ctx, v.giveUp = context.WithCancelCause(ctx)
@@ -185,12 +260,13 @@ func (a *addresses) beginCheck(t *target) <-chan struct{} {
 		go func() {
 			ready, why := a.compare(t)
 			a.mu.Lock()
-			defer a.mu.Unlock()
 			if ready != nil {
 				a.leave(t, ready, why)
 			}
-			close(t.checking)
+			defer close(t.checking)
 			t.checking, t.checked, t.wasAsked = nil, time.Now(), true
+			a.mu.Unlock()
+			a.noteStore()
 		}()
 	}
 	return t.checking
@@ -255,7 +331,7 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 		}
 		_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, smallAnswerMax)) // so that the connection is kept
 		res.Body.Close()
-		a.noteClock(t, res.Header.Get("Node-Time"))
+		a.noteAnswer(t, res.Header)
 		if res.StatusCode >= http.StatusInternalServerError {
 			return errNodeNotReady
 		}
@@ -264,11 +340,11 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 	return errNodeSilent
 }
 
-func (a *addresses) noteClock(t *target, nodeTime string) {
+func (a *addresses) noteAnswer(t *target, header http.Header) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	t.wasAsked, t.aheadMs = true, nil
-	if nodeMs, err := strconv.ParseInt(nodeTime, 10, 64); err == nil {
+	t.wasAsked, t.aheadMs, t.store = true, nil, header.Get("Node-Store")
+	if nodeMs, err := strconv.ParseInt(header.Get("Node-Time"), 10, 64); err == nil {
 		aheadMs := nodeMs - time.Now().UnixMilli()
 		t.aheadMs = &aheadMs
 	}

@@ -145,7 +145,7 @@ type request struct {
 	arriveBy       string      // the header Arrive-By, or ""
 	minimal        bool        // a POST /job that asks for the id instead of the whole job
 	repeatable     bool        // may be sent again when its outcome is unknown
-	harmfulLate    bool        // it could make a second job if a silent node handled it long after its repetition
+	harmfulLate    bool        // as a PUT or DELETE, it could do harm if a node handled it long after its repetition
 	isStream       bool        // it only reads, and may stay open for long
 	retryAges      []*retryAge // one for each job or flow that it submits
 
@@ -169,14 +169,14 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 	if err := ctx.Err(); err != nil && req.first == nil {
 		return response{}, err
 	}
-	inDoubt := false
+	inDoubt, since := false, time.Now()
 	for attempt := 1; ; attempt++ {
 		began, passed := time.Now(), time.Duration(0)
 		res, err := c.attempt(ctx, req)
 		isFollower := req.first != nil && req.first.isFollower
 		if req.first != nil {
 			began, passed = req.first.began, time.Since(req.first.ended)
-			req.first = nil
+			since, req.first = began, nil
 		}
 		res.inDoubt = inDoubt
 		if err == nil {
@@ -185,10 +185,10 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		status := statusOf(err)
 		untouched := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
 		unknown := isOutcomeUnknown(status)
-		mayComeLate := c.addresses != nil && status == 0 && !wasNotSent(err)
 		if c.addresses != nil && wasNotSent(err) {
 			untouched, unknown = true, false
 		}
+		mayComeLate := c.addresses != nil && unknown
 		if status >= http.StatusInternalServerError {
 			c.addresses.check(ctx)
 		}
@@ -211,8 +211,10 @@ func (c *Client) send(ctx context.Context, req request, out any) (response, erro
 		if unknown && isFollower && !mayComeLate {
 			attempt = 0 // the next one finds out what became of it
 		}
-		isSafe := req.repeatable && !(mayComeLate && req.harmfulLate)
-		if attempt < c.attempts && wait <= retryAfterMax && (untouched || attempt == 0 || isSafe) {
+		harmfulLate := req.harmfulLate || req.method == http.MethodPut || req.method == http.MethodDelete
+		isSafe := req.repeatable && !(mayComeLate && harmfulLate)
+		isRepeated := attempt < c.attempts && wait <= retryAfterMax && (untouched || attempt == 0 || isSafe)
+		if isRepeated && !(inDoubt && c.addresses.hasChangedStoreSince(ctx, since)) {
 			if err = c.sleep(ctx, max(0, wait-passed)); err == nil {
 				continue
 			}
@@ -254,19 +256,24 @@ func (c *Client) read(res response, out any) error {
 }
 
 func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duration) (response, error) {
-	ctx, onPiece, cancel := withTimeLimit(ctx, timeout, req.onTransfer)
+	limited, onPiece, cancel := withTimeLimit(ctx, timeout, req.onTransfer)
 	defer cancel()
-	res, err := c.open(ctx, req)
+	res, err := c.open(limited, req)
 	if err != nil {
 		return response{}, c.unreachable(err)
 	}
 	defer res.Body.Close()
+	visit, _ := res.Body.(*nodeVisit)
 	if onPiece != nil {
 		res.Body = &transferReader{ReadCloser: res.Body, onPiece: onPiece}
 	}
 	body, err := readBody(res, req.onFirstLine)
 	if err != nil {
 		return response{}, c.unreachable(err)
+	}
+	if visit.isToBeSentAgain(res.StatusCode, body) {
+		res.Body.Close()
+		return c.sendOnce(ctx, req, timeout)
 	}
 	if res.StatusCode >= http.StatusMultipleChoices {
 		return response{header: res.Header, body: body}, refusalOf(res.StatusCode, body)

@@ -257,7 +257,7 @@ func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
 
 // Revoke cancels the job unless it has started or finished, and returns it either way.
 func (h *JobHandle[R]) Revoke(ctx context.Context) (*Job, error) {
-	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true})
+	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true, harmfulLate: true})
 	h.warnOfList(ctx, "revoked", job, res)
 	return job, err
 }

@@ -8,16 +8,22 @@
  * Invariants: client.N1. With one address, nothing is checked or given up. client.N2. A request is given up only if its
  * node doesn't answer a check that another node answers, or if it is a stream at a node that is left. client.N3. A write
  * is given up only after its `Arrive-By`, so that it does nothing if the network delivers it after its repetition.
+ * client.N4. A write that came too late for that shows a slow link, and the next ones get twice the time that it took.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
  */
+import { withoutPassword } from "./failures.ts";
 import type { Exchange } from "./transport.ts";
 
 /** A node is checked while a request has been open for so long, with at least as long between checks, ms. */
 const CHECK_AFTER_MS = 1_000;
 /** A node that doesn't answer a check within this time is silent, ms: as long as workers wait. */
 const SILENT_MS = 4_000;
+/** An attempt without an answer is given up after this, ms: above the API's own deadlines. */
+export const ANSWER_MS_MAX = 30_000;
+/** A link counts as slow for so long after a write has come too late, ms. */
+const SLOW_LINK_MS = 60_000;
 
 /** A request under way. */
 export interface Visit {
@@ -30,8 +36,16 @@ interface OpenRequest {
   readonly giveUp: (reason: Error) => void;
   /** It only reads, and can go on at another node. */
   readonly isStream: boolean;
-  /** It was sent with an `Arrive-By` at this time, as `Date.now()`. */
-  readonly sentMs?: number | undefined;
+  readonly deadline?: Deadline | undefined;
+}
+
+/** By when a write must reach its node. */
+export interface Deadline {
+  /** The value of `Arrive-By`. */
+  readonly header: string;
+  /** As `Date.now()`. */
+  readonly sentMs: number;
+  readonly allowedMs: number;
 }
 
 interface Target {
@@ -44,6 +58,8 @@ interface Target {
   wasAsked?: boolean;
   /** How far its clock is ahead of ours, at least, ms; undefined: it hasn't told. */
   aheadMs?: number | undefined;
+  /** Its `Node-Store`, which all nodes of one store share. */
+  store?: string | null;
 }
 
 /** The addresses in `url`. A text may have several, with commas between them, as in an environment variable. */
@@ -57,6 +73,10 @@ export class Addresses {
   readonly #targets: readonly Target[];
   readonly #askReady: (url: string) => Exchange;
   #current: Target;
+  #slowLink = { allowedMs: 0, untilMs: 0 };
+  /** The latest node in use that has told its store. */
+  #known: Pick<Target, "url" | "store"> | undefined;
+  #storeChangedMs = -Infinity;
 
   /** `askReady` sends `GET /readyz`. */
   constructor(urls: readonly string[], askReady: (url: string) => Exchange) {
@@ -80,10 +100,32 @@ export class Addresses {
     return this.#current.wasAsked ? undefined : this.check();
   }
 
-  /** The `Arrive-By` of a write that is sent now to the node in use (client.N3). */
-  arriveBy(): string | undefined {
+  /** That of a write which is sent now to the node in use (client.N3). */
+  deadline(): Deadline | undefined {
     const { aheadMs } = this.#current;
-    return aheadMs === undefined ? undefined : String(Date.now() + aheadMs + SILENT_MS);
+    if (aheadMs === undefined) return;
+    const [sentMs, allowedMs] = [Date.now(), this.#allowedMs];
+    return { header: String(sentMs + aheadMs + allowedMs), sentMs, allowedMs };
+  }
+
+  /** Notes that a write may have missed its deadline. True if a repetition has more time than it had (client.N4). */
+  allowMoreThan(missed: Deadline): boolean {
+    const nowMs = Date.now();
+    const neededMs = Math.min(2 * (nowMs - missed.sentMs), ANSWER_MS_MAX);
+    if (neededMs <= missed.allowedMs) return false;
+    const allowedMs = Math.max(neededMs, this.#allowedMs);
+    this.#slowLink = { allowedMs, untilMs: nowMs + SLOW_LINK_MS };
+    return true;
+  }
+
+  get #allowedMs(): number {
+    return Date.now() < this.#slowLink.untilMs ? this.#slowLink.allowedMs : SILENT_MS;
+  }
+
+  /** Tells whether the client has gone on at a node of another store since `ms`, as `Date.now()`. */
+  hasChangedStoreSince(ms: number): boolean {
+    this.#noteStore();
+    return this.#storeChangedMs >= ms;
   }
 
   /** Leaves the node in use if it isn't ready and another is. */
@@ -93,7 +135,20 @@ export class Addresses {
       target.checking = undefined;
       target.checkedMs = Date.now();
       target.wasAsked = true;
+      this.#noteStore();
     });
+  }
+
+  #noteStore(): void {
+    const [before, { url, store }] = [this.#known, this.#current];
+    if (!store) return;
+    this.#known = { url, store };
+    if (before === undefined || before.store === store) return;
+    this.#storeChangedMs = Date.now();
+    console.warn(withoutPassword(
+      `orrery: the client goes on at ${url}, which has another store than ${before.url} had, ` +
+        "and so other jobs. Give the client only the addresses of one cluster",
+    ));
   }
 
   /** Watches a request to the node in use, until its `end`. */
@@ -142,6 +197,7 @@ export class Addresses {
       const { status, headers } = await exchange.response;
       const nodeMs = Number(headers.get("node-time"));
       one.aheadMs = nodeMs > 0 ? nodeMs - Date.now() : undefined;
+      one.store = headers.get("node-store");
       one.wasAsked = true;
       return status < 500;
     };
@@ -161,8 +217,9 @@ export class Addresses {
       for (const request of target.open) {
         if (isReady === false && !request.isStream) continue; // (client.N2)
         const giveUp = () => target.open.delete(request) && request.giveUp(new Error(why));
-        const leftMs = (request.sentMs ?? 0) + SILENT_MS - Date.now();
-        if (leftMs > 0) setTimeout(giveUp, Math.min(leftMs, SILENT_MS)); // (client.N3)
+        const { sentMs = 0, allowedMs = 0 } = request.deadline ?? {};
+        const leftMs = sentMs + allowedMs - Date.now();
+        if (leftMs > 0) setTimeout(giveUp, Math.min(leftMs, allowedMs)); // (client.N3)
         else giveUp();
       }
     } finally {

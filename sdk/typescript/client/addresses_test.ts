@@ -44,12 +44,15 @@ Deno.test("a client refuses an empty list, and a list with a wrong address", asy
   }
 });
 
-Deno.test("calls that could take effect twice fail with their node's address, and the next call moves", async () => {
+Deno.test("calls that could take effect twice or undo a later one fail with their node's address, and the next call moves", async () => {
   const calls: ((client: Client) => Promise<unknown>)[] = [
     (client) => client.submit("n", 1, { debounce: { key: "k", wait: "1s" } }),
     (client) => client.submit("n", 1, { unique: { key: "k" } }),
     (client) => client.schedules.trigger("s"),
     (client) => client.job("j").retry(),
+    (client) => client.job("j").cancel(),
+    (client) => client.job("j").revoke(),
+    (client) => client.queues.put("q", { concurrency: 1 }),
     (client) => client.matching({ queue: "q" }).apply("retry"),
   ];
   for (const call of calls) {
@@ -69,6 +72,33 @@ Deno.test("a list leaves a node that refuses its jobs one by one, and is no long
   });
   assert.equal((await client.submitMany([{ name: "n" }]))[0]?.kind, "accepted");
   assert.deepEqual(asked.filter((one) => one.endsWith("/jobs")), ["a/jobs", "b/jobs"]);
+});
+
+Deno.test("a write that came too late is sent again within its attempt, and slow links have more time for a minute (client.N4)", async () => {
+  const { now } = Date;
+  let nowMs = now();
+  let uploadMs = 7_000;
+  const allowed: number[] = [];
+  const answer: typeof fetch = async (input, init) => {
+    if (String(input).endsWith("/readyz")) {
+      return Response.json({}, { headers: { "node-time": String(nowMs) } });
+    }
+    await new Promise((resolve) => setTimeout(resolve)); // A check that is under way ends first.
+    allowed.push(Number(new Headers(init?.headers).get("arrive-by")) - nowMs);
+    nowMs += uploadMs;
+    if (uploadMs <= allowed.at(-1)!) return Response.json({ id: "j" });
+    return Response.json({ type: "urn:orrery:problem:late-request", status: 503 }, { status: 503 });
+  };
+  Date.now = () => nowMs;
+  try {
+    const client = createClient({ url: ["http://a", "http://b"], fetch: answer, attempts: 1 });
+    for (uploadMs of [7_000, 7_000, 60_000, 1]) {
+      await client.submit("n", 1).catch(({ kind }) => assert.equal(kind, "late-request"));
+    }
+    assert.deepEqual(allowed, [4_000, 14_000, 14_000, 14_000, 30_000, 4_000]);
+  } finally {
+    Date.now = now;
+  }
 });
 
 Deno.test("the url of a client's options is still text for programs that read it", () => {

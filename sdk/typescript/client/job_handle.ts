@@ -261,6 +261,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       method: "POST",
       path: `${this.#path}/revoke`,
       repeatable: true,
+      isHarmfulLate: true,
       signal,
     });
   }

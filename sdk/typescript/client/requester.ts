@@ -9,13 +9,14 @@
  * the token of a lost batch, by which the node finds that out. client.R2. All
  * repetitions of one call carry the same body and the same Idempotency-Key. client.R3. A `Retry-After` is a lower bound
  * of the wait. client.R4. A change that may have been accepted never ends with a 429 or 503, which say that it wasn't.
- * client.R5. A request that a silent node may still handle goes to another node only if the second of the two does nothing.
+ * client.R5. A request that a node may still handle goes to another node only if the second of the two does nothing.
+ * client.R6. A change that may have been accepted isn't repeated at a node of another store.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
  */
 import { onAbort, unlessAborted } from "./aborts.ts";
-import { Addresses, addressesOf, type Visit } from "./addresses.ts";
+import { Addresses, addressesOf, ANSWER_MS_MAX, type Deadline, type Visit } from "./addresses.ts";
 import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
   isOutcomeUnknown,
@@ -45,8 +46,6 @@ const BACKOFF_BASE_MS = 200;
 const BACKOFF_MAX_MS = 10_000;
 /** A longer `Retry-After` is not waited for, ms: the call is refused instead. */
 const RETRY_AFTER_MAX_MS = 60_000;
-/** An attempt without an answer is given up after this, ms: above the API's own deadlines. */
-const ANSWER_MS_MAX = 30_000;
 
 /** Resolves after `ms`; rejects with the signal's reason when it aborts. */
 export type Wait = (ms: number, signal?: AbortSignal) => Promise<void>;
@@ -99,7 +98,10 @@ export interface WrittenRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Sent again when its fate is unknown. Default: as HTTP says of the method, or with an Idempotency-Key. */
   readonly repeatable?: boolean;
-  /** Although it is `repeatable`, it could make a second job if a node handled it long after its repetition. */
+  /**
+   * Although it is `repeatable`, it could make a second job or undo a later change if a node handled it long after its
+   * repetition. Default: true for PUT and DELETE.
+   */
   readonly isHarmfulLate?: boolean;
   /** One for each job or flow that it submits, in their order. */
   readonly retryAges?: readonly RetryAge[];
@@ -238,14 +240,22 @@ export class Requester {
       const isUnknown = status === undefined || isOutcomeUnknown(status);
       const isFinal = attempt.kind === "refused" && attempt.problem.repeatable === false;
       const { areSeveral } = this.#addresses;
-      const mayComeLate = areSeveral && status === undefined && !isUnsent; // (client.R5)
+      const mayComeLate = areSeveral && isUnknown && !isUnsent; // (client.R5)
       if (isUnknown && earlier?.isFollower && !mayComeLate) count = 0;
       if (status === 409 && !isRepeatable(request)) doubtful = false; // The node has found out.
       const last = isFinal || count >= this.#attempts && !isPatient || afterMs > RETRY_AFTER_MAX_MS;
       const isHarmless = untouched || count === 0 || (isPatient || areSeveral) && isUnsent;
-      const isSafe = isRepeatable(request) && !(mayComeLate && request.isHarmfulLate);
+      const isSafe = isRepeatable(request) && !(mayComeLate && isHarmfulLate(request));
       if (areSeveral && status !== undefined && status >= 500) await this.checkNode(request.signal);
-      if (last || !(isHarmless || (isUnknown && isSafe))) { // (client.R1)
+      // A read changes nothing, so nothing about it is in doubt.
+      const isInDoubt: boolean = doubtful ||
+        isUnknown && !(areSeveral && isUnsent) && (request.method ?? "GET") !== "GET";
+      const isRepeated = !last && (isHarmless || isUnknown && isSafe); // (client.R1)
+      const choosing = isRepeated && isInDoubt && this.#addresses.choosing();
+      if (choosing) await unlessAborted(choosing, request.signal);
+      const isStranded = isInDoubt &&
+        this.#addresses.hasChangedStoreSince(first?.beganMs ?? sinceMs); // (client.R6)
+      if (!isRepeated || isStranded) {
         const error = attempt.kind === "unreachable"
           ? new UnreachableError(attempt.url, attempt.cause)
           : doubtful && untouched
@@ -254,8 +264,7 @@ export class Requester {
         if (!isFinal) error.idempotencyKey = request.headers?.["idempotency-key"];
         throw error;
       }
-      // A read changes nothing, so nothing about it is in doubt.
-      doubtful ||= isUnknown && !(areSeveral && isUnsent) && (request.method ?? "GET") !== "GET";
+      doubtful = isInDoubt;
       if (isUnknown && !isUnsent) {
         for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
       }
@@ -271,7 +280,10 @@ export class Requester {
     if (checking) await unlessAborted(checking, signal);
   }
 
-  /** One attempt, whose headers were checked. Rejects with an `UnsendableError`, or the signal's reason. */
+  /**
+   * One attempt, whose headers were checked; a write that only its deadline has stopped is sent again within it. Rejects
+   * with an `UnsendableError`, or the signal's reason.
+   */
   async attempt<Body>(request: WrittenRequest): Promise<Attempt<Body>> {
     const { signal } = request;
     signal?.throwIfAborted();
@@ -279,7 +291,8 @@ export class Requester {
     const choosing = this.#addresses.choosing();
     if (choosing) await unlessAborted(choosing, signal);
     const { url } = this;
-    const exchange = this.exchange(request);
+    const deadline = (request.method ?? "GET") === "GET" ? undefined : this.#addresses.deadline();
+    const exchange = this.exchange(request, undefined, deadline);
     const unwatch = onAbort(signal, () => exchange.abort(signal?.reason));
     let response: HttpResponse;
     try {
@@ -292,28 +305,32 @@ export class Requester {
     }
     const { status, headers, text } = response;
     if (status >= 300) {
-      return {
-        kind: "refused",
-        problem: problemOf(response, text),
-        afterMs: retryAfterMs(headers),
-      };
+      const problem = problemOf(response, text);
+      const isLate = problem.type === "urn:orrery:problem:late-request";
+      // A proxy answers 502 if the node's refusal comes while it is still passing the body on.
+      const hasMoreTime = deadline && (isLate || status === 502) &&
+        this.#addresses.allowMoreThan(deadline);
+      if (isLate && hasMoreTime) return await this.attempt(request);
+      return { kind: "refused", problem, afterMs: retryAfterMs(headers) };
     }
     const body = (text === "" ? null : this.read(text, request.bigint)) as Body;
     return { kind: "answer", status, headers, body };
   }
 
   /** Sends `request` once, and gives it up without an answer in time. Throws an `UnsendableError`. */
-  exchange(request: WrittenRequest, onText?: (text: string) => void): Exchange {
+  exchange(
+    request: WrittenRequest,
+    onText?: (text: string) => void,
+    deadline?: Deadline,
+  ): Exchange {
     const { method = "GET", path, text: body } = request;
     const transport = this.#checked().get(this.url)!;
     const url = addressOf(this.url, path);
     const isStream = onText !== undefined;
     const headers = this.#headersOf(request);
-    const arriveBy = method === "GET" || isStream ? undefined : this.#addresses.arriveBy();
-    if (arriveBy) headers["arrive-by"] = arriveBy;
+    if (deadline) headers["arrive-by"] = deadline.header;
     const exchange = transport({ url, method, headers, body, onText });
-    const sentMs = arriveBy ? Date.now() : undefined;
-    const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream, sentMs });
+    const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream, deadline });
     const timer = setTimeout(
       () =>
         exchange.abort(new DOMException(`no response within ${ANSWER_MS_MAX} ms`, "TimeoutError")),
@@ -437,6 +454,10 @@ export function checkHeaders(headers: Readonly<Record<string, string>>): void {
 function isRepeatable({ method = "GET", headers, repeatable }: WrittenRequest): boolean {
   const isIdempotent = method === "GET" || method === "PUT" || method === "DELETE";
   return repeatable ?? (isIdempotent || headers?.["idempotency-key"] !== undefined);
+}
+
+function isHarmfulLate(request: WrittenRequest): boolean {
+  return request.isHarmfulLate ?? (request.method === "PUT" || request.method === "DELETE");
 }
 
 /** Seconds or a date (RFC 9110 §10.2.3), as ms from now; 0 when it says neither. */

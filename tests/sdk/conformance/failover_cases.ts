@@ -4,12 +4,15 @@
  */
 import assert from "node:assert/strict";
 import { createClient } from "../../../sdk/typescript/client.ts";
+import { pause } from "../../support/eventually.ts";
 import { Balancer, type Seen } from "./balancer.ts";
 import { type Program, until } from "./program.ts";
 import { KEYS, say, type Scene } from "./scene.ts";
 import { signalTo, unreadOf } from "./signal_cases.ts";
 
 const HOUR_MS = 3_600_000;
+/** A second more than a client first allows a write to arrive. */
+const SLOW_UPLOAD_MS = 5_000;
 const NEVER = new Promise<void>(() => {});
 
 const isCheck = ({ path }: Seen) => path === "/readyz";
@@ -141,6 +144,18 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     assert.deepEqual([await payloads(scene), second.seen], [["unique"], []]);
   },
 
+  "writes succeed over a link that is too slow for their first deadline": async (scene) => {
+    const proxies = [await scene.balancer(), await scene.balancer()];
+    for (const proxy of proxies) {
+      proxy.holds = (request) => isCheck(request) ? undefined : pause(SLOW_UPLOAD_MS);
+    }
+    const client = scene.client({ urls: proxies.map(({ url }) => url) });
+    await ok(client, submission(scene, "a", { uniqueKey: scene.queue }));
+    const jobs = ["b", "c"].map((name) => submission(scene, name));
+    assert.deepEqual(await ok(client, { call: "submitMany", jobs }), ["accepted", "accepted"]);
+    assert.deepEqual(await payloads(scene), ["a", "b", "c"]);
+  },
+
   "a list of jobs leaves a silent node, and exists once": async (scene) => {
     const { first, client } = await begin(scene);
     const wake = silence(scene, first);
@@ -221,10 +236,59 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     assert.equal((await payloads(scene)).filter((name) => name === "a").length, 1);
   },
 
+  "a unique job without an id isn't repeated after a proxy's 502 or 504, but a plain one is":
+    async (
+      scene,
+    ) => {
+      for (const status of [502, 504]) {
+        const { first, second, client } = await begin(scene);
+        const unique = (name: string) =>
+          submission(scene, name, { uniqueKey: `${scene.queue}-${name}` });
+        const isFirst = ({ body }: Seen) =>
+          callsAt(first).filter((one) => one.body === body).length === 1;
+        first.refuses = (request) => isCheck(request) ? 204 : isFirst(request) ? status : undefined;
+        assert.ok("error" in await client.call(unique("alone")));
+        const jobs = [unique("a"), unique("b")];
+        assert.deepEqual(await ok(client, { call: "submitMany", jobs }), ["unknown", "unknown"]);
+        const posts = callsAt(first).filter(({ method }) => method === "POST");
+        assert.deepEqual([posts.map(({ path }) => path), second.seen], [
+          ["/job", "/jobs/batch"],
+          [],
+        ]);
+        await ok(client, submission(scene, status));
+      }
+      assert.deepEqual(await payloads(scene), [502, 504]);
+    },
+
+  "a submission isn't repeated at a node of another store, and the client says so": async (
+    scene,
+  ) => {
+    const [first, second] = [await scene.balancer(), await scene.balancer()];
+    for (const [one, store] of [[first, "one"], [second, "other"]] as const) {
+      one.refuses = (request) => isCheck(request) ? 204 : undefined;
+      one.refusalHeaders = { "node-store": store };
+    }
+    first.drops = () => true;
+    const client = scene.client({ urls: [first.url, second.url] });
+    assert.deepEqual(await client.call(submission(scene, "once")), { error: "unreachable" });
+    assert.deepEqual(callsAt(second), []);
+    await until(() => /has another store than/.test(client.errors), () => "the warning");
+    assert.ok(client.errors.includes(first.url) && client.errors.includes(second.url));
+  },
+
   "a retry isn't repeated at another node": async (scene) => {
     const { first, second, client } = await begin(scene);
     silence(scene, first);
     assert.deepEqual(await client.call({ call: "retry", id: "any" }), { error: "unreachable" });
+    assert.deepEqual(callsAt(second), []);
+  },
+
+  "a cancellation that a silent node may still carry out isn't repeated at another node": async (
+    scene,
+  ) => {
+    const { first, second, client } = await begin(scene);
+    silence(scene, first);
+    assert.deepEqual(await client.call({ call: "cancel", id: "any" }), { error: "unreachable" });
     assert.deepEqual(callsAt(second), []);
   },
 

@@ -5,6 +5,7 @@ import { RedisProcess } from "../../support/redis_process.ts";
 import { LONG } from "../../support/test_length.ts";
 import { FAILOVER_CASES, keepsOrderOfKey, ok, payloads, submission } from "./failover_cases.ts";
 import { commandOf, LANGUAGES } from "./languages.ts";
+import { until } from "./program.ts";
 import { Scene } from "./scene.ts";
 import { EndedCases, WITH_KEYS } from "./setting.ts";
 
@@ -58,6 +59,17 @@ Deno.test("clients with several addresses", { ignore: !await hasRedis() }, async
       }));
     }
   }));
+
+  await test.step("all nodes tell the same store", async () => {
+    const stores = await Promise.all(urls.map((url) =>
+      until(async () => {
+        const answer = await fetch(`${url}/readyz`);
+        await answer.text();
+        return answer.headers.get("node-store") ?? false;
+      }, () => "a node's store")
+    ));
+    assert.equal(new Set(stores).size, 1);
+  });
 
   await test.step("calls of an ordered key keep their order across a move, although they aren't awaited", async () => {
     await using scene = new Scene(stages[0]!, "ordered");

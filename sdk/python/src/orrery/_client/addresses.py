@@ -6,7 +6,8 @@ not ready only for one that is ready. What all nodes share, such as a full store
 the client, then moves nothing.
 
 A write is given up only after its `Arrive-By`, so that it does nothing if the network delivers it
-after its repetition.
+after its repetition. A write that came too late for that shows a slow link, and the next ones get
+twice the time that it took.
 """
 
 from __future__ import annotations
@@ -66,6 +67,11 @@ class Addresses:
         self._checked: dict[int, float] = {}
         self._asked: set[int] = set()
         self._is_watching = False
+
+    @property
+    def current(self) -> int:
+        """The place of the node in use."""
+        return self._current
 
     @property
     def has_chosen(self) -> bool:

@@ -23,7 +23,7 @@ from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
-from .failover import Failover, transport_to
+from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events_async
@@ -54,7 +54,7 @@ class AsyncClient:
     ) -> None:
         self._transport = transport_to(url, key, client_tls(ca_file, ssl_context))
         self._streams: StreamSource = self._transport
-        self._calls = Calls(attempts, has_several_nodes=isinstance(self._transport, Failover))
+        self._calls = Calls(attempts, self._transport)
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
         self._threads = PerProcess(partial(ThreadPoolExecutor, 32, "orrery-client"))

@@ -25,7 +25,7 @@ from .._errors import (
     is_outcome_unknown,
 )
 from .._job import Job
-from .._protocol.http import Response, check_header
+from .._protocol.http import Response, Transport, check_header
 from .._protocol.ids import ID_PATTERN, new_id
 from .._protocol.keys import Key, key_text
 from .._protocol.options import NewJob, for_api, job_request, with_caller
@@ -33,6 +33,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
+from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import item_id, needs_item_id
 from .retry_age import RetryAge, retry_age_header
@@ -227,9 +228,9 @@ def _with_each_job(
 
 
 class Calls:
-    def __init__(self, attempts: int, has_several_nodes: bool = False) -> None:
+    def __init__(self, attempts: int, transport: Transport | Failover | None = None) -> None:
         self.attempts = max(1, attempts)
-        self._has_several_nodes = has_several_nodes
+        self._failover = transport if isinstance(transport, Failover) else None
         self._serial = SerialBatches()
 
     def request(self, method: str, path: str, body: object = None) -> Call[Any]:
@@ -454,7 +455,9 @@ class Calls:
 
     def revoke(self, job_id: str) -> Call[Job]:
         path = f"{job_path(job_id)}/revoke"
-        response, _ = yield from self._send("POST", path, None, repeatable=True)
+        response, _ = yield from self._send(
+            "POST", path, None, repeatable=True, is_harmful_late=True
+        )
         return _with_list_warnings_logged(read_shown_job(response.body), "revoked")
 
     def signal(
@@ -533,12 +536,13 @@ class Calls:
 
         `ages` has one for each job or flow that the request submits. `plain` gives the body
         without trace contexts. `first` is an attempt that was made already. `is_harmful_late`:
-        it could make a second job if a silent node handled it long after its repetition.
+        as a PUT or DELETE, it could do harm if a node handled it long after its repetition.
         """
         if repeatable is None:
             repeatable = method in ("GET", "PUT", "DELETE")
         doubtful = False
         attempt = 0
+        since = first.began if first else time.time()
         while True:
             attempt += 1
             earlier, first = first, None
@@ -546,14 +550,12 @@ class Calls:
             all_headers = {**(headers or {}), **retry_age_header(age.seconds for age in ages)}
             request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
             error: RefusedError | UnreachableError
-            may_come_late = False
             try:
                 response: Response = earlier.response() if earlier else (yield request)
             except UnreachableError as unreachable:
                 error, untouched, again, wait = unreachable, False, repeatable, 0.0
-                if self._has_several_nodes:
-                    may_come_late, untouched = unreachable._was_sent, not unreachable._was_sent
-                    again = untouched or (repeatable and not is_harmful_late)
+                if self._failover is not None and not unreachable._was_sent:
+                    untouched = again = True
             else:
                 if response.ok:
                     return response, doubtful
@@ -571,12 +573,17 @@ class Calls:
             if _is_final(error):
                 raise error
             is_unknown = isinstance(error, UnreachableError) or is_outcome_unknown(error.status)
+            may_come_late = self._failover is not None and is_unknown and not untouched
+            if may_come_late and (is_harmful_late or method in ("PUT", "DELETE")):
+                again = False
             if is_unknown and earlier and earlier.is_follower and not may_come_late:
                 again, attempt = True, 0  # The next one finds out what became of it.
+            doubtful = doubtful or (not untouched and method != "GET")
+            if doubtful and self._failover and self._failover.has_changed_store_since(since):
+                again = False
             if not again or attempt >= self.attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
-            doubtful = doubtful or (not untouched and method != "GET")
             if not untouched and (isinstance(error, RefusedError) or error._was_sent):
                 for age in ages:
                     age.start(began)

@@ -3,21 +3,41 @@
 import asyncio
 import contextlib
 import functools
+import logging
 import ssl
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from typing import NamedTuple
 
+from .._errors import UnreachableError
 from .._protocol.http import Response, Transport, urls_of
 from .._protocol.per_process import PerProcess
 from .._protocol.tls import TlsSettings
 from .addresses import SILENT_SECONDS, Addresses
 
+logger = logging.getLogger("orrery")
+
 _CONNECT_SECONDS = SILENT_SECONDS + 1
 """A request that has no connection yet can't be given up."""
+_LATE = "urn:orrery:problem:late-request"
+_SLOW_LINK_SECONDS = 60
+"""A link counts as slow for so long after a write has come too late."""
+
+
+class _Told(NamedTuple):
+    """What a node has said in its latest check. None: it hasn't."""
+
+    ahead_ms: float | None = None
+    """How far its clock is ahead of ours, at least."""
+    store: str | None = None
+    """Its `Node-Store`, which all nodes of one store share."""
 
 
 class Failover:
-    """Sends each request once, to the node in use. Whether it is repeated is up to its call."""
+    """Sends each request to the node in use. Whether it is repeated is up to its call.
+
+    Only a write that its deadline alone has stopped is sent again here.
+    """
 
     def __init__(
         self, urls: Sequence[str], key: str | None, tls: TlsSettings | ssl.SSLContext
@@ -25,9 +45,13 @@ class Failover:
         self._transports = [Transport(url, key, tls, _CONNECT_SECONDS) for url in urls]
         # Checks need no key, and count towards no rate limit.
         self._checks = [Transport(url, "", tls) for url in urls]
-        self._ahead_ms: list[float | None] = [None] * len(urls)
-        """How far each node's clock is ahead of ours, at least. None: it hasn't told."""
-        ask_ready = functools.partial(_ask_ready, self._checks, self._ahead_ms)
+        self._told = [_Told()] * len(urls)
+        self._slow_link = (0.0, 0.0)
+        """The seconds that writes may take to arrive, and until when, by the monotonic clock."""
+        self._known: tuple[str, str] | None = None
+        """The address and the store of the latest node in use that has told its store."""
+        self._store_changed = 0.0
+        ask_ready = functools.partial(_ask_ready, self._checks, self._told)
         self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready))
 
     def send(
@@ -39,16 +63,34 @@ class Failover:
         headers: Mapping[str, str] | None = None,
     ) -> Response:
         addresses = self._chosen()
-        with addresses.visit(is_stream=False) as visit:
-            transport = self._transports[visit.at]
-            if method != "GET" and (ahead_ms := self._ahead_ms[visit.at]) is not None:
-                arrive_by = int((time.time() + SILENT_SECONDS) * 1000 + ahead_ms)
-                headers = {**(headers or {}), "arrive-by": str(arrive_by)}
-                visit.deadline = time.monotonic() + SILENT_SECONDS
-            response = transport.send(method, path, body, timeout, headers, on_open=visit.opened)
+        sent, allowed = dict(headers or {}), self._allowed_seconds()
+        try:
+            with addresses.visit(is_stream=False) as visit:
+                transport = self._transports[visit.at]
+                if method != "GET" and (ahead_ms := self._told[visit.at].ahead_ms) is not None:
+                    sent["arrive-by"] = str(int((time.time() + allowed) * 1000 + ahead_ms))
+                    visit.deadline = time.monotonic() + allowed
+                response = transport.send(method, path, body, timeout, sent, on_open=visit.opened)
+        except UnreachableError:
+            if method != "GET":
+                self._chosen()  # Its call needs to know the store of the next node.
+            raise
+        is_late = response.status == 503 and response.body.get("type") == _LATE
+        needed = 2 * (time.monotonic() - visit.began)
+        # A proxy answers 502 if the node's refusal comes while it is still passing the body on.
+        if visit.deadline and (is_late or response.status == 502) and needed > allowed:
+            until = time.monotonic() + _SLOW_LINK_SECONDS
+            self._slow_link = (max(needed, self._allowed_seconds()), until)
+            if is_late and sent.get("retry-age", "0") == "0":  # Only its call can renew an age.
+                return self.send(method, path, body, timeout, headers)
         if _has_server_error(path, response):
             addresses.check()
         return response
+
+    def has_changed_store_since(self, since: float) -> bool:
+        """Whether it has gone on at a node of another store since then, by `time.time()`."""
+        self._note_store()
+        return self._store_changed > since
 
     def stream(
         self,
@@ -95,6 +137,7 @@ class Failover:
         addresses = self._addresses()
         if not addresses.has_chosen:
             await asyncio.to_thread(self._chosen)
+        self._note_store()
         with addresses.visit(is_stream=True) as visit:
             transport = self._transports[visit.at]
             async with transport.follow_async(path, headers, timeout, visit.opened) as answer:
@@ -111,7 +154,29 @@ class Failover:
         addresses = self._addresses()
         if not addresses.has_chosen:
             addresses.check()
+        self._note_store()
         return addresses
+
+    def _allowed_seconds(self) -> float:
+        seconds, until = self._slow_link
+        return seconds if time.monotonic() < until else SILENT_SECONDS
+
+    def _note_store(self) -> None:
+        at, before = self._addresses().current, self._known
+        url, store = self._transports[at].url, self._told[at].store
+        if store is None:
+            return
+        if before is None or before[1] == store:
+            self._known = (url, store)
+            return
+        self._store_changed = time.time()  # First, for threads that find the new store known.
+        self._known = (url, store)
+        logger.warning(
+            "The client goes on at %s, which has another store than %s had, and so other jobs."
+            " Give the client only the addresses of one cluster",
+            url,
+            before[0],
+        )
 
 
 def transport_to(
@@ -121,10 +186,11 @@ def transport_to(
     return Transport(urls[0], key, tls) if len(urls) == 1 else Failover(urls, key, tls)
 
 
-def _ask_ready(transports: Sequence[Transport], ahead_ms: list[float | None], at: int) -> bool:
+def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> bool:
     response = transports[at].send("GET", "/readyz", None, 2 * SILENT_SECONDS)
     node_time = response.headers.get("node-time", "")
-    ahead_ms[at] = int(node_time) - time.time() * 1000 if node_time.isdecimal() else None
+    ahead_ms = int(node_time) - time.time() * 1000 if node_time.isdecimal() else None
+    told[at] = _Told(ahead_ms, response.headers.get("node-store"))
     # Any other refusal is that of a proxy which doesn't pass the route on.
     return response.status < 500
 

@@ -23,7 +23,7 @@ from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
 from .end_watcher import EndWatcher
-from .failover import Failover, transport_to
+from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
@@ -59,7 +59,7 @@ class Client:
     ) -> None:
         self._transport = transport_to(url, key, client_tls(ca_file, ssl_context))
         self._streams: StreamSource = self._transport
-        self._calls = Calls(attempts, has_several_nodes=isinstance(self._transport, Failover))
+        self._calls = Calls(attempts, self._transport)
         self._batcher = PerProcess(partial(Batcher, self._transport))
         self._ends = PerProcess(partial(EndWatcher, self._transport))
 
