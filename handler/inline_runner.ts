@@ -184,7 +184,11 @@ export class InlineRunner {
       const { log } = ctx;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
-      const value = attempt.ending.result = await run(ctx, payload, text, job);
+      const value = attempt.ending.result = await (attempt.order.waits === undefined
+        ? run(ctx, payload, text, job)
+        : attemptOf(ctx).replay(() =>
+          run(ctx!, payload, text, job)
+        ));
       const encode = (lost: (line: string) => void) =>
         value instanceof JsonPart ? value.text : encodeResult(value, attempt.order, lost);
       const ending = attemptOf(ctx).returned(value, encode);

@@ -417,8 +417,8 @@ export interface HistoryPage {
   readonly isLaterPage?: true;
 }
 
-/** Why a signal is refused, other than for its job's state. */
-export type SignalRefusal = "mailbox-full" | "key-reused";
+/** Why a signal is refused, other than for its job's end. Only one for a unique key gets `being-cancelled`. */
+export type SignalRefusal = "mailbox-full" | "key-reused" | "being-cancelled";
 
 /** Why a job stops an attempt: a user cancelled the job, or the attempt's node was taken for dead. */
 export type AbortReason = "cancelled" | "lost";

@@ -63,8 +63,7 @@ async function admitSuccessor(
   const holder = key && decodeUniqueKey(key).holder;
   if (holder?.jobId !== id) return "lost";
   const { submission, submittedAtMs } = job.keySignals!;
-  const submitted = decodeBody(submission, submittedAtMs);
-  const spec = { ...submitted, runAtMs: Math.max(submitted.runAtMs, nowMs) };
+  const spec = { ...decodeBody(submission, submittedAtMs), runAtMs: nowMs };
   const kept = { id: receipt, nowMs, keptMs: RELAYED_KEPT_MIN_MS, queue: spec.queue };
   const asked = await system
     .ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash))

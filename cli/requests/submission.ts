@@ -55,7 +55,14 @@ export function submission(
   return { name, ...job, ...sharedKey(values), ...signalOf({ name, payload, values, readText }) };
 }
 
-function signalOf({ payload, values: { signal: name, body }, readText }: Submitted): object {
+function signalOf({ payload, values, readText }: Submitted): object {
+  const { signal: name, body, follow } = values;
+  if (name !== undefined && follow) {
+    throw new Error(
+      "--follow can't be used with --signal: a job's result is no answer to one signal, which " +
+        "a later job may get. To watch the job, use `orrery logs ID --follow`",
+    );
+  }
   if (body === undefined) return name === undefined ? {} : { signal: { name } };
   if (name === undefined) throw new Error("--body is that of a signal: name it with --signal");
   if (body === "-" && payload === "-") {

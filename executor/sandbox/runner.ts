@@ -228,7 +228,11 @@ export class Runner {
       const { log } = ctx;
       const text = attempt.order.payload;
       const payload = parseForeignJson({ text, what: "the payload", bigint, log });
-      const value = await handler.run(ctx, payload);
+      const value = await (attempt.order.waits === undefined
+        ? handler.run(ctx, payload)
+        : attemptOf(ctx).replay(() =>
+          handler.run(ctx, payload)
+        ));
       const ending = attemptOf(ctx).returned(
         value,
         (lost) => encodeResult(value, attempt.order, lost),

@@ -24,16 +24,30 @@ export const signalOption = z.strictObject({
 /** Options of `unique` that give a key to another job while the first one may still have signals. */
 const OTHER_RULES = ["window", "ifDelayed", "ifRunning", "ifFailed", "extend"] as const;
 
+const SEND_LATER = "To send it later, submit a delayed job that sends it";
+const DECLARE_IT = "To give it to each job of the key, declare it in the handler";
+
+/** Options that read as if they were about the one signal, and what to do instead. */
+const JOB_TERMS = {
+  delay: SEND_LATER,
+  runAt: SEND_LATER,
+  expires: `Put the time into the signal's body, and let the handler check it. ${DECLARE_IT}`,
+  priority: `Signals are received in their order. ${DECLARE_IT}`,
+  sla: DECLARE_IT,
+};
+
+type Beside = { readonly [Name in keyof typeof JOB_TERMS | "id"]?: unknown } & {
+  readonly unique?:
+    | { readonly [Name in typeof OTHER_RULES[number] | "onConflict"]?: unknown }
+    | undefined;
+};
+
 /** Refuses the options beside a `signal` that have no meaning there. */
 export function checkSignal(
-  { unique, id }: {
-    readonly unique?:
-      | { readonly [Name in typeof OTHER_RULES[number] | "onConflict"]?: unknown }
-      | undefined;
-    readonly id?: unknown;
-  },
+  request: Beside,
   refuse: (path: string, message: string) => void,
 ): void {
+  const { unique, id } = request;
   if (unique === undefined) {
     return refuse(
       "signal",
@@ -43,6 +57,11 @@ export function checkSignal(
   }
   if (id !== undefined) {
     refuse("id", "can't be used with signal, because the key may need several jobs in a row");
+  }
+  for (const [name, advice] of Object.entries(JOB_TERMS)) {
+    if (request[name as keyof Beside] === undefined) continue;
+    const why = "it would apply to a whole job with the signals of others, and not to this one";
+    refuse(name, `can't be used with signal, because ${why}. ${advice}`);
   }
   const { onConflict = "keep" } = unique;
   const other = onConflict === "keep"

@@ -65,6 +65,7 @@ import { declaredOptionsShape } from "../jobs/job_options.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
+import { garbledInReport, garbledInWorker } from "../schemas/old_libraries.ts";
 import { check, given } from "../schemas/validate.ts";
 import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { scheduleFields } from "./declared_payloads.ts";
@@ -476,6 +477,8 @@ export class DeclarationReader {
     }
     const checked = check(declarationSchema, { worker: sent });
     if (!checked.ok) return invalid(checked.errors);
+    const garbled = garbledInWorker(sent);
+    if (garbled !== undefined) return invalid([garbled]);
     const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
     const denied = denialOf(worker);
     if (denied !== null) return denied;
@@ -562,10 +565,12 @@ function schemaOfReport(sent: unknown): z.ZodType<SentReport> {
 /** The report, or what is wrong with it. Its JSON is put in one line: a line break would end a record of a stream. */
 export function readReport(
   sent: unknown,
-  { nowMs, valueBytesMax, areNodesSince }: {
+  { nowMs, valueBytesMax, areNodesSince, library = null }: {
     readonly nowMs: number;
     readonly valueBytesMax: number;
     readonly areNodesSince?: (version: string) => boolean;
+    /** The worker's `sdk`. */
+    readonly library?: string | null;
   },
 ): Report | string {
   if (isDeeper(sent, JSON_DEPTH_MAX)) return `the report: ${DEPTH_RULE}`;
@@ -578,6 +583,8 @@ export function readReport(
     );
   }
   const report = checked.value;
+  const garbled = garbledInReport(report, library);
+  if (garbled !== undefined) return garbled;
   const { token, seq } = report;
   switch (report.kind) {
     case "progress":

@@ -176,6 +176,7 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
       nowMs: clock.wallMs(),
       valueBytesMax,
       areNodesSince,
+      library: worker.sdk,
     });
     const mayWait = isPollOnly || readsEarly && refusals === undefined;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;

@@ -42,6 +42,7 @@ import {
   type ReplayMismatchError,
   skippedSubmission,
 } from "../replay/mismatches.ts";
+import { RESENT_SIGNAL, watchingSignals } from "../replay/resent_signals.ts";
 import { BegunSteps } from "../steps/begun.ts";
 import { type CheckpointHost, Checkpoints } from "../steps/checkpoints.ts";
 import { CurrentSteps } from "../steps/current_step.ts";
@@ -229,6 +230,13 @@ export class Attempt implements StepHost, CheckpointHost {
   #isFirst(topic: string): boolean {
     const warned = this.#warned ??= new Set();
     return !warned.has(topic) && Boolean(warned.add(topic));
+  }
+
+  /** Calls the handler of a job that has waited before. */
+  replay<Result>(run: () => Result): Result {
+    return watchingSignals(run, () => {
+      if (this.isRepeated && this.#isFirst(RESENT_SIGNAL)) this.#write(RESENT_SIGNAL);
+    });
   }
 
   /** `ctx.status`. */

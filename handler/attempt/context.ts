@@ -128,7 +128,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
 /** To be told when the handler that has this `ctx` has returned or thrown. */
 export function attemptOf(
   ctx: HandlerContext,
-): Pick<Attempt, "returned" | "threw" | "continues" | "close"> {
+): Pick<Attempt, "replay" | "returned" | "threw" | "continues" | "close"> {
   return (ctx as HandlerContext & PlainContext)[ATTEMPT];
 }
 

@@ -155,7 +155,8 @@ func (c *Client) Jobs(ctx context.Context, filter url.Values) iter.Seq2[*Job, er
 // JobHandle reads, changes and waits for one job, whose result is an R.
 type JobHandle[R any] struct {
 	Accepted
-	client *Client
+	client   *Client
+	isSignal bool // it is from the submission of a signal
 }
 
 // Get returns the job as it is now.
@@ -166,7 +167,8 @@ func (h *JobHandle[R]) Get(ctx context.Context) (*Job, error) {
 
 // Result waits until the job has ended. If it failed or was cancelled, the error is a
 // [JobNotCompletedError]. The result of a job that is [NotKept] can be read for up to a minute.
-// A key with the scope observe gets a [RefusedError] at once.
+// A key with the scope observe gets a [RefusedError] at once. Like Wait, it fails at once on the
+// handle from the submission of a [Signal].
 func (h *JobHandle[R]) Result(ctx context.Context) (R, error) {
 	var result R
 	job, err := h.wait(ctx, true)
@@ -188,6 +190,9 @@ func (h *JobHandle[R]) Wait(ctx context.Context) (*Job, error) { return h.wait(c
 
 // wait with onlyResult also accepts what the node remembers of a completed job that is gone.
 func (h *JobHandle[R]) wait(ctx context.Context, onlyResult bool) (*Job, error) {
+	if h.isSignal {
+		return nil, errNoAnswer
+	}
 	for {
 		end, shared := jobEnd{}, false
 		if h.client.ends != nil {

@@ -146,11 +146,12 @@ func (t JobType[P, R]) Request(payload P, options *SubmitOptions) JobRequest {
 
 // Submit submits a job, and returns once it is stored. options may be nil.
 func (t JobType[P, R]) Submit(ctx context.Context, client *Client, payload P, options *SubmitOptions) (*JobHandle[R], error) {
-	accepted, err := client.submit(ctx, t.Request(payload, options))
+	job := t.Request(payload, options)
+	accepted, err := client.submit(ctx, job)
 	if err != nil {
 		return nil, err
 	}
-	return &JobHandle[R]{Accepted: accepted, client: client}, nil
+	return &JobHandle[R]{Accepted: accepted, client: client, isSignal: job.Options.sendsSignal()}, nil
 }
 
 // SubmitOnCompletion, called in a handler, submits a job that is created in the same commit that

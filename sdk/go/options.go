@@ -189,6 +189,11 @@ func (o SubmitOptions) withDefaults(defaults SubmitOptions) SubmitOptions {
 	delete(extra, "retry")
 	delete(extra, "timeout")
 	delete(extra, "delivery")
+	if o.sendsSignal() { // A node then takes these only from the worker's declaration.
+		delete(extra, "expires")
+		delete(extra, "priority")
+		delete(extra, "sla")
+	}
 	if o.NoConcurrencyKey {
 		delete(extra, "concurrencyKey")
 	}

@@ -1,6 +1,8 @@
 package orrery
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"regexp"
@@ -24,6 +26,22 @@ type KeySignals struct {
 // sendsSignal tells whether the submission has a signal, which only an idempotency key makes safe to repeat.
 func (o SubmitOptions) sendsSignal() bool {
 	return o.Signal != nil || o.Extra["signal"] != nil
+}
+
+var errNoAnswer = errors.New("orrery: a job's result is no answer to a signal, which a later job may get: " +
+	"submit a job for the answer, or wait for this job with JobType.Job(client, id)")
+
+// keyForSignal is for a signal without an IdempotencyKey. If a replay sends it again, the job's log says so.
+func keyForSignal(ctx context.Context) string {
+	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if a.isRepeating(ctx) {
+			a.worker.queueWarning(a, "a client's signal is sent again each time that this job wakes, because it is sent "+
+				"outside of steps. Send it in a step, or with SubmitOnCompletion, or give it an IdempotencyKey")
+		}
+	}
+	return rand.Text()
 }
 
 var unknownSignal = regexp.MustCompile(`(^|; )signal: unknown field`)

@@ -62,7 +62,7 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 	}
 	isSignal := job.Options.sendsSignal()
 	if isSignal && key == "" {
-		key = rand.Text()
+		key = keyForSignal(ctx)
 	}
 	body, err := job.MarshalJSON()
 	if err != nil {

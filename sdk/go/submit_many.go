@@ -56,8 +56,8 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 		}
 		outcomes[i].ID = job.Options.ID
 		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i]}
-		if job.Options.sendsSignal() {
-			items[i].job.Options.IdempotencyKey = cmp.Or(job.Options.IdempotencyKey, rand.Text())
+		if job.Options.sendsSignal() && job.Options.IdempotencyKey == "" {
+			items[i].job.Options.IdempotencyKey = keyForSignal(ctx)
 		}
 	}
 	stops := signalStops{}

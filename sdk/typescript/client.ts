@@ -57,7 +57,7 @@ import type {
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
-import { newKey } from "./client/random_key.ts";
+import { keyForSignal } from "./client/random_key.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
 import { type ClientOptions, Requester, type RequesterOptions } from "./client/requester.ts";
@@ -479,7 +479,7 @@ export class Client<Handlers extends object = Unchecked> {
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
       const sent = sentSignalOf(job);
-      const key = sent && String(job.idempotencyKey ?? newKey());
+      const key = sent && String(job.idempotencyKey ?? keyForSignal());
       const fields = sent ? { id, signal: sent, idempotencyKey: undefined } : { id };
       const request = Object.assign({}, withWholeDelay(job), fields);
       const { text, bigint } = writeJob(request, `jobs[${at}]`);
@@ -505,7 +505,7 @@ export class Client<Handlers extends object = Unchecked> {
             const [job, { key }] = [jobs[at]!, written[at]!];
             if (first?.attempt.kind === "answer") {
               const { id, deduplicated = null, warnings } = first.attempt.body;
-              const made = { bigint: written[at]!.bigint, deduplicated, warnings };
+              const made = { bigint: written[at]!.bigint, deduplicated, warnings, isSignal: !!key };
               outcomes.push({ kind: "accepted", job: new JobHandle(this.#requester, id, made) });
             } else if (isStopped(at)) { // (client.SS1)
               outcomes.push(behindStop(first?.attempt, key!));

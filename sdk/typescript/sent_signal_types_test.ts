@@ -15,11 +15,11 @@ const SENDERS = ["client.submit(cart", 'typed.submit("cart"', "ctx.submit(cart"]
 
 const RIGHT = [
   ...[...SENDERS, 'client.submit("any"', 'ctx.submit("any"'].flatMap((send) => [
-    `${send}, "ann", { unique, signal: { name: add, body: { sku: "a" } }, priority: 3 })`,
+    `${send}, "ann", { unique, signal: { name: add, body: { sku: "a" } }, tags: ["a"] })`,
     `${send}, "ann", { unique, signal: { name: close } })`,
     `${send}, "ann", { unique, signal: { name: "plain", body: 5 } })`,
   ]),
-  '(await (await client.submit(cart, "ann", { unique, signal: { name: close } })).result()).toFixed()',
+  '(await (await client.submit(cart, "ann", { unique, signal: { name: close } })).get()).result?.toFixed()',
   'client.submit("any", null, { unique, signal: { name: close }, idempotencyKey: "k" })',
   'client.submitMany([{ name: cart, payload: "ann", unique, signal: { name: close }, idempotencyKey: "k" }, { name: "plain" }])',
   "client.submitMany([] as BulkSignal[])",

@@ -45,6 +45,7 @@ export const ACTIONS = [
   "purge",
   "signal by id",
   "keep",
+  "delay",
   "replace",
   "queue-one",
   "window",
@@ -107,7 +108,6 @@ function drawKey(key: string, random: Random): PlannedKey {
     options: {
       retry: { attempts: random.pick([1, 3]), backoff: "fixed", base: "100ms" },
       ...(random.chance(0.4) && { retention: { completed: 0, failed: random.pick([0, 60_000]) } }),
-      ...(random.chance(0.15) && { delay: random.int(1, 300) }),
     },
     senders: times(random.int(1, 3), (at) => ({
       signal: at > 0 && random.chance(0.15) ? "stray" : "add",

@@ -178,6 +178,7 @@ class World extends WholeWorld {
         return post(`${path}/signal/add`, body);
       },
       "keep": () => submit({ onConflict: "keep" }),
+      "delay": () => post("/job", { ...jobOf(planned), unique: { key }, delay: 300 }),
       "replace": () => submit({ onConflict: "replace" }),
       "queue-one": () => submit({ onConflict: "queue-one" }),
       "window": () => submit({ window: 200 }),

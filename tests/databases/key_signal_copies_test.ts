@@ -15,15 +15,16 @@ const shards = 1;
 
 type Shop = ReturnType<typeof signalShop>;
 
-const send = ({ add }: Shop, key: string, body: number, options = {}) =>
-  add(body, { unique: { key }, ...options }, { "idempotency-key": `${body}` });
+const send = ({ add }: Shop, key: string, body: number) =>
+  add(body, { unique: { key } }, { "idempotency-key": `${body}` });
 
 /** A node whose time stands still while one job is passing on its signals, one is delayed and one was cancelled. */
 async function stoppedShop() {
   const shop = signalShop({ cart: takeAll });
   const { store } = shop.world;
-  const delayed = await send(shop, "delayed", 1, { delay: "1h" });
-  const cancelled = await send(shop, "cancelled", 1, { delay: "1s" });
+  for (const key of ["delayed", "cancelled"]) await shop.delay("1h", { unique: { key } });
+  const delayed = await send(shop, "delayed", 1);
+  const cancelled = await send(shop, "cancelled", 1);
   await shop.ask(`DELETE /job/${cancelled.id}`);
   const ending = await send(shop, "ending", 1);
   await shop.pass("65s");

@@ -18,7 +18,8 @@ const keys = Object.entries({
 }));
 
 function signal({ node }: SuiteContext, who: string, options: object, idempotencyKey = "same") {
-  const job = { name: "echo", delay: "1d", unique: { key: "k" }, signal: { name: "add" } };
+  // No worker has this handler, so its job waits.
+  const job = { name: "absent", unique: { key: "k" }, signal: { name: "add" } };
   return new Client(() => node().url, secretOf(who))
     .post({ ...job, ...options }, { "idempotency-key": idempotencyKey });
 }

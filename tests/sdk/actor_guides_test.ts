@@ -88,7 +88,7 @@ client, serial = orrery.Client(), "d-1"
 for reading in range(${READINGS}):
     job = ${manual.block("client.submit(")}
 with orrery.Worker([device]):
-    job.result()
+    client.job(job.id).result()
 `;
     manual.assertAllUsed();
     return run(["python3", "-c", program], { env: { ...env, PYTHONPATH: `${PYTHON}/src` } });

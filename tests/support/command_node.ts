@@ -11,11 +11,13 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import type { Run } from "./workflow_node.ts";
 
 export function commandNode(
-  runs: Record<string, Run>,
+  runs: Record<string, Run | Omit<JobDefinition<never>, "name">>,
   config: Record<string, unknown> = {},
   parts: Partial<Pick<TestParts, "log" | "store" | "startMs" | "strict">> = {},
 ) {
-  const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> => ({ name, run }));
+  const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> =>
+    typeof run === "function" ? { name, run } : { name, ...run }
+  );
   const world = makeWorld({
     handlers,
     config,

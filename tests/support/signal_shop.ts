@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { commandNode } from "./command_node.ts";
-import type { Run } from "./workflow_node.ts";
 
 export type Json = Record<string, unknown>;
 
@@ -38,7 +37,7 @@ export async function takeAll(ctx: HandlerContext): Promise<unknown[]> {
 }
 
 export function signalShop(
-  runs: Record<string, Run>,
+  runs: Parameters<typeof commandNode>[0],
   config: Json = {},
   parts: Parameters<typeof commandNode>[2] = {},
 ) {
@@ -72,6 +71,9 @@ export function signalShop(
     logged,
     ask,
     add,
+    /** Creates the key's job without a signal, so that it can have a delay. */
+    delay: (delay: string, options: Json = {}) =>
+      ask("POST /job", request(null, { ...options, signal: undefined, delay })),
     job: (id: string) => ask(`GET /job/${id}`),
     /** A job that has read 1, and to which 2 and 3 come during its last ten seconds. */
     async ending(options: Json = {}): Promise<string> {

@@ -6,7 +6,8 @@ import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
 import { folderOfRelease } from "../support/previous_release.ts";
 
-const SIGNAL = { name: "noop", delay: "1h", unique: { key: "k" }, signal: { name: "add" } };
+/** No worker has this handler, so its job waits. */
+const SIGNAL = { name: "absent", unique: { key: "k" }, signal: { name: "add" } };
 
 Deno.test("signals for keys beside 0.9.0", { ignore: !await hasRedis() }, async (test) => {
   const source = await folderOfRelease("0.9.0");

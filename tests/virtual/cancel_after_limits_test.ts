@@ -73,15 +73,16 @@ Deno.test("cancelAfter ends a fan-out with maxFailures, and a retry doesn't coun
 Deno.test("signals for a key don't move its job's cancelAfter, and a successor counts anew", async () => {
   const { all, ask, cancelsAt, pass } = await deadlineNode([{
     name: "once",
+    sla,
     run: async (ctx) => (await ctx.waitFor("add"), ctx.sleep("15s")),
-  }]);
+  }, { name: "deaf", sla, run: (ctx) => ctx.waitFor("go") }]);
   const send = (name: string) =>
-    ask<Job>("POST /job", { name, sla, unique: { key: name }, signal: { name: "add" } });
-  const first = await send("waits");
+    ask<Job>("POST /job", { name, unique: { key: name }, signal: { name: "add" } });
+  const first = await send("deaf");
   await pass(5_000);
-  assert.equal((await send("waits")).id, first.id);
+  assert.equal((await send("deaf")).id, first.id);
   assert.equal((await cancelsAt(first.id, endOf(first))).signals?.unread, 2);
-  assert.equal((await all("name=waits")).length, 1);
+  assert.equal((await all("name=deaf")).length, 1);
 
   for (let n = 0; n < 3; n++) await send("once");
   await pass(3 * SPAN_MS);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { protocolNode } from "../support/protocol_node.ts";
-import { type Json, request, signalShop } from "../support/signal_shop.ts";
+import { request, signalShop } from "../support/signal_shop.ts";
 
 type Note = (body: unknown) => Promise<unknown>;
 
@@ -18,14 +18,14 @@ const takeOne = async (ctx: HandlerContext, note: Note) => await note(await ctx.
 const numbers = (length: number) => Array.from({ length }, (_, at) => at);
 
 Deno.test("a repetition adds nothing after its job has completed or was cancelled", async () => {
-  const { got, add, ask, pass, count } = shopOf(takeOne);
-  const send = (body: number, options: Json) =>
-    add(body, options, { "idempotency-key": `${body}` });
-  const first = await send(1, {});
+  const { got, add, ask, delay, pass, count } = shopOf(takeOne);
+  const send = (body: number) => add(body, {}, { "idempotency-key": `${body}` });
+  const first = await send(1);
   await pass("1m");
-  const second = await send(2, { delay: "1h" });
+  await delay("1h");
+  const second = await send(2);
   await ask(`DELETE /job/${second.id}`);
-  const again = [await send(1, {}), await send(2, { delay: "1h" })];
+  const again = [await send(1), await send(2)];
   await pass("2h");
   assert.deepEqual(again.map(({ code, id }) => [code, id]), [[200, first.id], [200, second.id]]);
   assert.deepEqual([got, await count()], [[1], 2]);
@@ -75,9 +75,10 @@ Deno.test("a retry gets the first signal again, and later ones don't shorten its
   assert.deepEqual(got, [1, 2]);
 });
 
-Deno.test("a signal without a delay doesn't start a delayed job early", async () => {
-  const { got, add, pass } = shopOf(takeOne);
-  await add(1, { delay: "1h" });
+Deno.test("a signal doesn't start a delayed job early", async () => {
+  const { got, add, delay, pass } = shopOf(takeOne);
+  await delay("1h");
+  await add(1);
   await add(2);
   await pass("59m");
   assert.deepEqual(got, []);

@@ -7,15 +7,21 @@ import { lossesOf } from "../../services/import/exported.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
 import { type Json, request, signalShop, takeAll } from "../support/signal_shop.ts";
 
+async function twice(ctx: HandlerContext, { isSecond }: Json) {
+  const got = await takeAll(ctx);
+  return isSecond ? got : await ctx.continueAsNew({ isSecond: true });
+}
+
 const RUNS = {
   cart: takeAll,
   other: takeAll,
+  expiring: { run: takeAll, expires: "1m" },
+  hasty: { run: takeAll, sla: { cancelAfter: "68s" } },
+  timely: { run: takeAll, sla: { cancelAfter: "80s" } },
+  bounded: { run: twice, sla: { cancelAfter: "100s" } },
+  twice,
   async deaf(ctx: HandlerContext) {
     await ctx.sleep("10s");
-  },
-  async twice(ctx: HandlerContext, { isSecond }: Json) {
-    const got = await takeAll(ctx);
-    return isSecond ? got : await ctx.continueAsNew({ isSecond: true });
   },
   async careless(ctx: HandlerContext) {
     const first = await ctx.waitFor("add");
@@ -47,14 +53,14 @@ Deno.test("the first signal creates the key's job, and later ones reach it", asy
 Deno.test("a successor gets the unread signals, with the payload and options of the latest", async () => {
   const { ending, add, pass, job, log } = shop();
   const id = await ending();
-  await add(4, { payload: "late", priority: 7, tags: ["t"], timeout: "1h", metadata: { a: "b" } });
+  await add(4, { payload: "late", tags: ["t"], timeout: "1h", metadata: { a: "b" } });
   await pass("3m");
   const first = await job(id);
   const next = await job(first.signals.successor);
   assert.deepEqual([first.result, first.signals.unread, next.result], [[1], 0, [2, 3, 4]]);
   assert.deepEqual(
-    [next.payload, next.priority, next.tags, next.timeout, next.metadata, next.uniqueKey],
-    ["late", 7, ["t"], 3_600_000, { a: "b" }, "k"],
+    [next.payload, next.tags, next.timeout, next.metadata, next.uniqueKey],
+    ["late", ["t"], 3_600_000, { a: "b" }, "k"],
   );
   assert.equal(next.signals.predecessor, id);
   assert.match(
@@ -140,10 +146,10 @@ Deno.test("a job that has read none has no successor, and says so for any number
 
 for (const retry of [{}, { fromStart: true }]) {
   Deno.test(`a failed job says what it leaves, and gets it in a retry with ${JSON.stringify(retry)}`, async () => {
-    const { add, ask, pass, job, log } = shop();
-    const options = { name: "failing", payload: {}, retry: { attempts: 1 }, delay: "1s" };
-    const { id } = await add(1, options);
-    for (const body of [2, 3]) await add(body, options);
+    const { add, ask, delay, pass, job, log } = shop();
+    const options = { name: "failing", payload: {}, retry: { attempts: 1 } };
+    const { id } = await delay("1s", options);
+    for (const body of [1, 2, 3]) await add(body, options);
     await pass("1m");
     const { state, signals } = await job(id);
     assert.deepEqual([state, signals.unread, signals.interrupted], ["failed", 2, "add"]);
@@ -185,7 +191,7 @@ Deno.test("a cancelled job has no successor, and its retry after a later job is 
 Deno.test("a job that expires says what it leaves", async () => {
   const { add, ask, pass, job } = shop();
   await ask("PUT /queue/default", { paused: true });
-  const { id } = await add(1, { expires: "1m" });
+  const { id } = await add(1, { name: "expiring" });
   await pass("2m");
   const { state, signals } = await job(id);
   assert.deepEqual([state, signals.unread], ["cancelled", 1]);
@@ -193,18 +199,18 @@ Deno.test("a job that expires says what it leaves", async () => {
 
 Deno.test("so does one that its deadline cancels, and a successor's deadline is its own", async () => {
   const { ending, pass, job } = shop();
-  const late = await ending({ sla: { cancelAfter: "68s" } });
+  const late = await ending({ name: "hasty" });
   await pass("1m");
   const { state, signals } = await job(late);
   assert.deepEqual([state, signals.unread, signals.successor], ["cancelled", 2, null]);
-  const id = await ending({ sla: { cancelAfter: "80s" } });
+  const id = await ending({ name: "timely" });
   await pass("3m");
   assert.deepEqual((await job((await job(id)).signals.successor)).result, [2, 3]);
 });
 
 Deno.test("neither signals nor continuing as new put off a job's deadline", async () => {
   const { add, pass, job } = shop();
-  const options = { name: "twice", payload: {}, sla: { cancelAfter: "100s" } };
+  const options = { name: "bounded", payload: {} };
   const { id } = await add(1, options);
   await pass("90s");
   await add(2, options);
@@ -252,10 +258,10 @@ Deno.test("dropped signals go to no successor", async () => {
   assert.equal(await count(), 1);
 });
 
-Deno.test("a delay holds back the job that is created, and a pause its successor", async () => {
-  const { add, ask, pass, job } = shop();
-  const { id } = await add(1, { delay: "1h", keepPlace: true });
-  await add(2);
+Deno.test("a delay holds back the job that has it, and a pause its successor", async () => {
+  const { add, ask, delay, pass, job } = shop();
+  const { id } = await delay("1h", { keepPlace: true });
+  for (const body of [1, 2]) await add(body);
   await pass("3665s");
   await add(3);
   await ask("PUT /queue/other", { paused: true });
@@ -280,16 +286,17 @@ Deno.test("a successor takes a place behind the other jobs of its ordered key", 
 
 for (const route of ["/jobs", "/jobs/batch"]) {
   Deno.test(`a full mailbox refuses a signal of ${route}, and the smaller ones behind it`, async () => {
-    const { ask, pass, job } = shop();
+    const { ask, delay, pass, job } = shop();
+    await delay("1s");
     const bodies = [..."abcde"].map((letter) => letter.repeat(60_000)).concat("f");
-    const jobs = bodies.map((body) => request(body, { delay: "1s" }));
+    const jobs = bodies.map((body) => request(body));
     const answer = await ask(
       `POST ${route}`,
       route === "/jobs" ? jobs : { submissions: jobs.map((job) => ({ job })) },
     );
     const refused = answer.errors ?? answer.outcomes.slice(4);
     assert.deepEqual(refused.map(({ status }) => status), [429, 429]);
-    assert.match(answer.text, /mailbox is full/);
+    assert.match(answer.text, /mailbox is full.*again later/);
     await pass("2m");
     assert.deepEqual(
       (await job((answer.jobs ?? answer.outcomes)[0].id)).result,
@@ -312,7 +319,7 @@ Deno.test("a mailbox that is full of other signals doesn't refuse the one that i
 
 Deno.test("a fan-out that stops early leaves the later signals to its job", async () => {
   for (const isCaught of [true, false]) {
-    const { add, pass, job } = signalShop({
+    const { add, delay, pass, job } = signalShop({
       item: () => Promise.reject(Object.assign(new Error("no"), { retryable: false })),
       async cart(ctx) {
         const body = await ctx.waitFor("add");
@@ -324,9 +331,9 @@ Deno.test("a fan-out that stops early leaves the later signals to its job", asyn
         return [body, total, skipped];
       },
     });
-    const options = { delay: "1s", retry: { attempts: 1 } };
-    const { id } = await add(1, options);
-    await add(2, options);
+    const options = { retry: { attempts: 1 } };
+    const { id } = await delay("1s", options);
+    for (const body of [1, 2]) await add(body, options);
     await pass("1m");
     const { result, signals } = await job(id);
     if (isCaught) {
@@ -408,8 +415,9 @@ Deno.test("a key whose job can't take signals refuses them", async () => {
 });
 
 Deno.test("an import warns of the unread signals that it leaves out", async () => {
-  const { add, job } = shop();
-  const { id } = await add(1, { delay: "1h" });
+  const { add, delay, job } = shop();
+  await delay("1h");
+  const { id } = await add(1);
   assert.match(lossesOf(await job(id)).warnings.join(), /without the unread signals/);
 });
 
@@ -446,6 +454,11 @@ Deno.test("options that have no meaning beside a signal are refused", async () =
     [{ throttle: { key: "k", every: "1s" } }, /can't be used together/],
     [{ schedule: { every: "1h" } }, /can't be used together/],
     [{ collect: { wait: "1s" } }, /can't be used with collect/],
+    [{ delay: "1h" }, /delay.*signals of others.*a delayed job that sends it/],
+    [{ runAt: "2028-01-01T00:00:00Z" }, /runAt.*signals of others/],
+    [{ expires: "1h" }, /expires.*signals of others.*declare it in the handler/],
+    [{ priority: 0 }, /priority.*signals of others/],
+    [{ sla: { cancelAfter: "1h" } }, /sla.*signals of others/],
     [{ signal: { name: "no spaces" } }, /signal.name/],
     [{ signal: { name: "add", body: "x".repeat(65_536) } }, /at most 65536 bytes/],
     [{ payload: "x".repeat(65_536) }, /with a signal, it must be at most 65536 bytes/],
@@ -463,10 +476,11 @@ Deno.test("options that have no meaning beside a signal are refused", async () =
 
 Deno.test("a signal's body keeps its digits, and other members of that name stay what they are", async () => {
   const { ask } = shop();
+  await ask("PUT /queue/default", { paused: true });
   const body = '{"id":12345678901234567890,"price":1.50}';
   const { id, metadata } = await ask(
     "POST /job",
-    `{"name":"cart","delay":"1h","metadata":{"body":"b"},"unique":{"key":"k"},"signal":{"name":"add","body":${body}}}`,
+    `{"name":"cart","metadata":{"body":"b"},"unique":{"key":"k"},"signal":{"name":"add","body":${body}}}`,
   );
   assert.deepEqual(metadata, { body: "b" });
   assert.ok((await ask(`GET /job/${id}/timeline`)).text.includes(body));

@@ -111,3 +111,52 @@ Deno.test("a client's signals keep the order of calls that aren't awaited, also 
   await node.pass("1m");
   assert.deepEqual(got, [1, 2, 3, 4, 5]);
 });
+
+Deno.test("a handler's signal can't have a delay", async () => {
+  const { job } = await startWithCart((ctx) => ctx.submit("cart", null, { ...to(1), delay: "1h" }));
+  assert.match((await job.get()).error!.message, /delay: can't be used with signal/);
+});
+
+Deno.test("the handle of a signal refuses to wait, and that of its job doesn't", async () => {
+  const { node } = await startWithCart(() => null);
+  const { client } = node;
+  const outcomes = await client.submitMany([1, 2].map((body) => ({ name: "cart", ...to(body) })));
+  const listed = outcomes.map((one) => one.kind === "accepted" ? one.job : assert.fail());
+  for (const handle of [...listed, await client.submit("cart", null, to(3))]) {
+    await assert.rejects(handle.result(), /a signal has no result.*client\.job\(id\)/);
+    await assert.rejects(handle.ended(), /a signal has no result/);
+    await node.pass("1s");
+    assert.equal((await client.job(handle.id).ended()).state, "completed");
+  }
+});
+
+for (const how of ["outside", "in a list", "in a step", "with a key", "after the last wait"]) {
+  Deno.test(`the log tells whether a replay repeats a client's signal: ${how}`, async () => {
+    const { got, node, log } = await startWithCart(async (ctx) => {
+      await ctx.sleep("1m");
+      const send = (more = {}) => node.client.submit("cart", null, { ...to(1), ...more });
+      if (how === "outside") await send();
+      if (how === "in a list") await node.client.submitMany([{ name: "cart", ...to(1) }]);
+      if (how === "in a step") await ctx.step("send", async () => void await send());
+      if (how === "with a key") await send({ idempotencyKey: "a" });
+      await ctx.sleep("1m");
+      if (how === "after the last wait") await send();
+    });
+    await node.pass("10m");
+    const isRepeated = how === "outside" || how === "in a list";
+    assert.equal(got.length, isRepeated ? 2 : 1);
+    assert.equal(/a client's signal is sent again/.test(`${await log()}`), isRepeated);
+  });
+}
+
+Deno.test("a rerun says that it holds back a signal whose body has changed", async () => {
+  let product = "tea";
+  const { got, node, job, log } = await startWithCart(async (ctx) => {
+    await ctx.submit("cart", null, to(await ctx.step("choose", () => product)));
+  });
+  product = "jam";
+  await job.retry({ fromStep: "choose" });
+  await node.pass("1m");
+  assert.deepEqual(got, ["tea"]);
+  assert.match(`${await log()}`, /the signal "add" for "cart" is not sent.*another body/);
+});

@@ -11,13 +11,15 @@
  * Invariants: waits.KS1. A signal is committed with its receipt, and is not taken if it may have come since its sender
  * looked for that receipt. waits.KS2. A job that is passing on its signals keeps them, and is neither deleted nor run
  * again. waits.KS3. Only a job that has read such a signal has a successor, so every chain of successors ends.
- * waits.KS4. A job that ends without a successor says in its log what it leaves.
+ * waits.KS4. A job that ends without a successor says in its log what it leaves. waits.KS5. A job that is being
+ * cancelled takes no such signal.
  * Not here: the creation of the successor (actors/unique/successor_driver.ts), and the sender's side
  * (services/jobs/submit/key_signaller.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId, fnv1a } from "../../../runtime/ids.ts";
+import { isBeingCancelled } from "../deadlines/being_cancelled.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import {
@@ -47,6 +49,10 @@ export function receiveKeySignals(
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
   if (job.finishedAtMs !== null) return refused(job, `the job is already ${job.state}`);
+  if (isBeingCancelled(job, nowMs)) { // (waits.KS5)
+    const why = "it is being cancelled";
+    return unchanged(job, { kind: "refused", state: job.state, why, reason: "being-cancelled" });
+  }
   const { count = 0, recent = "" } = job.keySignals ?? {};
   const marks = signals.map(({ receipt }) => receipt ? markOf(receipt.id) : NO_MARK);
   if (mayHaveCome(marks, { recent, newer: count - since })) {

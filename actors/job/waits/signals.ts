@@ -12,6 +12,7 @@ import { keyOf } from "../attempt/keys.ts";
 import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
+import { isBeingCancelled } from "../deadlines/being_cancelled.ts";
 import { WaitsChange } from "./change.ts";
 import { DROP_ADVICE, isForAnyKey, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
 import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
@@ -26,6 +27,7 @@ const PASSED_ON_FACTOR = 4;
 const NAMES_LOGGED_MAX = 10;
 const HALF_FULL = "the job's mailbox is more than half full of signals that its handler hasn't " +
   `taken, and a full one refuses signals. Its timeline lists them. ${DROP_ADVICE}`;
+const BEING_CANCELLED = "the job is being cancelled, so only a retry of it would get the signal";
 
 export function receiveSignal(
   job: JobState,
@@ -56,7 +58,9 @@ export function receiveSignal(
     ...(strict && { strict }),
   };
   const stale = whyStale(signal, change.waits);
-  const notTaken = stale ?? whyNotTaken(signal, change.waits);
+  const notTaken = isBeingCancelled(job, nowMs)
+    ? BEING_CANCELLED
+    : stale ?? whyNotTaken(signal, change.waits);
   const isUnsure = notTaken === undefined && mayBeForgotten(signal, change.waits);
   change.warnOnce(() => stale);
   change.set({
@@ -85,7 +89,8 @@ export function receiveSignal(
 
 export function whyFull(mailbox: readonly Signal[]): string {
   return `the job's mailbox is full: it has ${mailbox.length} signals that its handler hasn't taken, and ` +
-    `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all. ${DROP_ADVICE}`;
+    `holds at most ${MAILBOX_SIGNALS_MAX}, with ${MAILBOX_CHARS_MAX} characters in all. If the job is only ` +
+    `behind or paused, send the signal again later. ${DROP_ADVICE}`;
 }
 
 /** `drop-signals`: takes signals out of the mailbox, also that of a finished job, which a retry would find. */

@@ -38,9 +38,9 @@ const WORKER_FIELDS = {
   string
 >;
 /** Apart from those, so that a page which only has the client doesn't download them. */
-const COUNT_FIELDS = { ids: "0.9.0", asOf: "0.9.0" };
+const CALL_FIELDS = { ids: "0.9.0", asOf: "0.9.0", signal: "0.10.0" };
 
-/** The places of these fields: in a count's query, or in a worker, one of its handlers or that handler's schedule. */
+/** The places of these fields: in a count's query or a submission, or in a worker, one of its handlers or that handler's schedule. */
 const FIELD_PATH = /^(?:worker\.(?:handlers\[\d+\]\.(?:schedule(?:\[\d+\])?\.)?)?)?([\w.]+)$/;
 /** For nodes that give no code. They refuse a repeated parameter before they look at the name. */
 const UNKNOWN = /^(unknown field|must be given once)/;
@@ -50,9 +50,9 @@ export function withUpgradeAdvice(error: RefusedError): RefusedError {
   return advised(error, WORKER_FIELDS);
 }
 
-/** The same for a count. */
-export function countWithUpgradeAdvice(error: RefusedError): RefusedError {
-  return advised(error, COUNT_FIELDS);
+/** The same for a count, or the submission of a signal. */
+export function callWithUpgradeAdvice(error: RefusedError): RefusedError {
+  return advised(error, CALL_FIELDS);
 }
 
 function advised(error: RefusedError, versions: Readonly<Record<string, string>>): RefusedError {

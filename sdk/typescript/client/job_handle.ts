@@ -37,6 +37,8 @@ import { type BrowserRequest, streamResponse } from "./stream_response.ts";
 const POLL_MS = 1_000;
 const OR_ITEM = ". Or it was an item for a list: submitIn can't know the list's job, so look for " +
   "that by its handler";
+const NO_ANSWER = "a signal has no result, and a later job of its key may get it: submit a job " +
+  "for the answer, or wait for this job with client.job(id)";
 
 /** How a call may be given up. */
 export interface CallOptions {
@@ -57,6 +59,8 @@ export interface Submission {
   readonly bigint: boolean;
   /** It was made in a transaction, where an item gets an id that is no job's. */
   readonly isFromSql?: true;
+  /** It has sent a signal, which a later job may get. */
+  readonly isSignal?: boolean;
 }
 
 /** A job that may be waited for, followed and changed. Every call rejects as `Requester.send` does. */
@@ -88,6 +92,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * The job's result, when it has completed; waits without end, or until the signal aborts. Rejects with a
    * `JobNotCompletedError` when it has failed or was cancelled, and with a `RefusedError` that says so when it was
    * deleted before it could be read: its `retention` is too short. With a key that only observes, it rejects at once.
+   * So it does, like `ended`, if this handle is from the submission of a signal.
    */
   async result(options: CallOptions = {}): Promise<Result> {
     const job = await this.#ended(options, assertValues).catch(async (error) => {
@@ -109,6 +114,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** `check` sees the job whenever it is polled, which is the only way for a key that only observes. */
   async #ended(options: CallOptions, check?: (job: Job) => void): Promise<Job<Payload, Result>> {
+    if (this.#submission?.isSignal) throw new TypeError(NO_ANSWER);
     let exists = this.#submission !== undefined;
     for (;;) {
       const outcome = await endWatcherOf(this.#requester).wait(this.id, options.signal);

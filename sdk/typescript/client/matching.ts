@@ -6,7 +6,7 @@ import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts"
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
 import { RefusedError } from "./failures.ts";
-import { countWithUpgradeAdvice } from "./field_versions.ts";
+import { callWithUpgradeAdvice } from "./field_versions.ts";
 import type { Requester } from "./requester.ts";
 import type { JobFilter, QueryOf } from "./requests.ts";
 
@@ -161,7 +161,7 @@ export class MatchingJobs {
         const { body } = await this.requester.send<JobMatches>({
           path: withQuery("/jobs/matches", { ...query, by }),
         }).catch((error) => {
-          throw error instanceof RefusedError ? countWithUpgradeAdvice(error) : error;
+          throw error instanceof RefusedError ? callWithUpgradeAdvice(error) : error;
         });
         yield body;
         if (body.cursor === null) break;

@@ -8,3 +8,11 @@ export function newKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
+
+/** For a signal whose sender has given no key. A handler that is being replayed hears of it (handler/replay/resent_signals.ts). */
+export function keyForSignal(): string {
+  (globalThis as ReplayHolder)[Symbol.for("orrery.replay")]?.getStore()?.();
+  return newKey();
+}
+
+type ReplayHolder = Record<symbol, { getStore(): (() => void) | undefined } | undefined>;

@@ -21,7 +21,8 @@ import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./fai
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
-import { newKey } from "./random_key.ts";
+import { callWithUpgradeAdvice } from "./field_versions.ts";
+import { keyForSignal } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
 import type { FirstAttempt } from "./serial_batches.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
@@ -83,7 +84,7 @@ export class Submitter {
       ? newJobId()
       : idOf(idempotencyKey);
     const key = generated === undefined
-      ? idempotencyKey ?? (isSignal ? newKey() : undefined)
+      ? idempotencyKey ?? (isSignal ? keyForSignal() : undefined)
       : undefined;
     const headers = key === undefined ? MINIMAL : { ...MINIMAL, "idempotency-key": key };
     if (key !== undefined) checkHeaders(headers);
@@ -111,9 +112,9 @@ export class Submitter {
       const merged = deduplicated ?? header;
       const isItem = merged === "collected" || generated !== undefined && id !== generated;
       if (isItem && how.collect === undefined) this.#collecting.add(name);
-      return { id, bigint, deduplicated: merged, warnings };
+      return { id, bigint, deduplicated: merged, warnings, isSignal };
     } catch (error) {
-      if (isSignal) throw withAdvice(error);
+      if (isSignal) throw error instanceof RefusedError ? callWithUpgradeAdvice(error) : error;
       const isNew = generated !== undefined && idempotencyKey == null;
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
         return { id: generated, bigint, deduplicated: null };
@@ -179,16 +180,6 @@ export class Submitter {
 /** The order key (client.Q3) that a call's options give it. No concurrency key or handler's name has a line break. */
 function orderKeyOf(options: SubmitOptions): string | undefined {
   return sentSignalOf(options) ? `\n\n${options.unique?.key}` : options.concurrencyKey;
-}
-
-/** Names the version that is needed if the node doesn't know the option `signal`. */
-function withAdvice(error: unknown): unknown {
-  if (
-    !(error instanceof RefusedError && /(^|; )signal: unknown field/.test(error.problem.detail))
-  ) return error;
-  const detail =
-    `${error.problem.detail}. A submission with a signal needs version 0.10.0 on all nodes`;
-  return new RefusedError({ ...error.problem, detail });
 }
 
 /** The generated id that the `idempotencyKey` of an error stands for; undefined for any other key. */

@@ -46,6 +46,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import type { SubmissionDeps } from "./needs.ts";
+import { repetitionWarning } from "./repeated_signal.ts";
 import {
   askForKey,
   BUSY_MS_MAX,
@@ -58,6 +59,11 @@ import {
 const ROUND_SIGNALS_MAX = SUBMITTED_ACTORS_MAX;
 /** Rounds in a row that answer nothing, because the key or its job has changed, before the signals are given up. */
 const TRIES_MAX = 50;
+const BEING_CANCELLED = "the signal was not sent, because the job of its key is being cancelled " +
+  "and hasn't stopped yet. Send it again: a new job gets it once that one has ended";
+
+/** Why a round has to wait a moment. */
+type Obstacle = "busy" | "being-cancelled";
 
 /** A signal that waits for its round. */
 interface Request extends Waiting {
@@ -114,17 +120,21 @@ class SignalsOfKey implements Rounds {
   async round(): Promise<void> {
     const { deps } = this.waiting[0]!;
     const first = this.waiting[0];
-    const isBusy = await this.#try() === "busy";
+    const obstacle = await this.#try();
+    const isBusy = obstacle !== undefined;
     const hasAnswered = this.waiting[0] !== first;
     this.#tries = hasAnswered ? 0 : this.#tries + (isBusy ? 0 : 1);
     this.#busyMs = hasAnswered ? 0 : this.#busyMs + (isBusy ? BUSY_PAUSE_MS : 0);
+    if (obstacle === "being-cancelled" && this.#busyMs >= BUSY_MS_MAX) {
+      throw new Refused("busy", BEING_CANCELLED, 1);
+    }
     if (this.#tries >= TRIES_MAX || this.#busyMs >= BUSY_MS_MAX) {
       throw new Fault("job.submit", "overloaded", { message: "the key can't take signals now" });
     }
     if (isBusy) await delay(BUSY_PAUSE_MS, { clock: deps.clock });
   }
 
-  async #try(): Promise<"busy" | void> {
+  async #try(): Promise<Obstacle | void> {
     const { deps, spec } = this.waiting[0]!;
     this.sent = 1;
     const confirm = deps.system.beginReads?.();
@@ -198,7 +208,7 @@ class SignalsOfKey implements Rounds {
     return others;
   }
 
-  async #offer(jobId: ActorId, job: JobState, requests: Request[]): Promise<"busy" | void> {
+  async #offer(jobId: ActorId, job: JobState, requests: Request[]): Promise<Obstacle | void> {
     const { deps, spec } = requests.at(-1)!;
     const { system, clock, queues, quotas } = deps;
     this.sent = requests.length;
@@ -223,6 +233,7 @@ class SignalsOfKey implements Rounds {
     if (reply.kind === "refused" && reply.reason === "mailbox-full") {
       throw new Refused("too-many-waiting", `${jobId}: ${reply.why}`, 1);
     }
+    if (reply.kind === "refused" && reply.reason === "being-cancelled") return reply.reason;
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
     this.#answer(reply.taken!, { kind: "merged", how: "kept", record });
@@ -310,7 +321,7 @@ function receiptOf(
 
 /** A job that is deleted already, or no longer the sender's, is shown as this request would have made it. */
 async function repeatedOutcome(
-  { deps: { system, clock, queues }, spec, fingerprint }: Request,
+  { deps: { system, clock, queues }, spec, signal, fingerprint }: Request,
   stored: Snapshot,
 ): Promise<SubmitOutcome | Error> {
   let receipt;
@@ -323,9 +334,11 @@ async function repeatedOutcome(
   if (receipt.fingerprint !== fingerprint) return { kind: "key-reused", id };
   const found = await system.read(id);
   const nowMs = clock.wallMs();
-  const job = ownJob(found, whoseIs(spec)) ?? newJob(spec, nowMs);
+  const own = ownJob(found, whoseIs(spec));
+  const warning = await repetitionWarning(system, signal, { id, job: own, whose: whoseIs(spec) });
+  const job = own ?? newJob(spec, nowMs);
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
-  return { kind: "replayed", record: recordOfState(job, place, { nowMs, queues }) };
+  return { kind: "replayed", record: recordOfState(job, place, { nowMs, queues }), warning };
 }
 
 /** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */

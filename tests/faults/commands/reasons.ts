@@ -219,6 +219,11 @@ export async function impose(
   if (hasBegun && scene.isOrdered) {
     await done(scene.send("PATCH /job/subject", { concurrencyKey: KEY }));
   }
+  if (request.signal) {
+    // Only a submission without a signal can have these.
+    await done(scene.ask("POST /job", { ...request, signal: undefined }));
+    for (const option of ["delay", "expires", "priority", "sla"]) delete request[option];
+  }
   if (!hasBegun && (!flow || request.unique)) {
     await done(scene.ask("POST /job", { ...request, id }));
   }

@@ -104,20 +104,26 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
 
   async "a signal for a key goes to a successor if a wait took it that nobody awaited"(scene) {
     const actions = [signal("add"), { ...signal("add"), op: "start" }, sleep(1)];
-    const jobs = [1, 2].map((body) => ({
+    const job = {
       name: scene.name("script"),
       queue: scene.queue,
       payload: { do: actions },
-      delay: "1h",
       unique: { key: scene.queue },
-      signal: { name: "add", body },
-    }));
-    const [{ id }] = (await scene.api<{ jobs: [{ id: string }] }>("POST", "/jobs", jobs)).jobs;
+    };
+    const { id } = await scene.api<{ id: string }>("POST", "/job", { ...job, delay: "1h" });
+    await scene.api(
+      "POST",
+      "/jobs",
+      [1, 2].map((body) => ({ ...job, signal: { name: "add", body } })),
+    );
     await scene.api("POST", `/job/${id}/run`);
     await scene.ends(id);
     const { signals } = await scene.api<{ signals: { successor: string } }>("GET", `/job/${id}`);
     // With asyncio, a wait runs only in a task, which receives the signal.
-    if (scene.queue.startsWith("python-async-")) return assert.equal(signals.successor, null);
+    if (scene.queue.startsWith("python-async-")) {
+      assert.match(`${await scene.log(id)}`, /"add" of the job's unique key went to a wait_for/);
+      return assert.equal(signals.successor, null);
+    }
     const mailbox = await until(async () => {
       const path = `/job/${signals.successor}/timeline`;
       return await scene.api<{ signals: { body: unknown }[] }>("GET", path).catch(() =>

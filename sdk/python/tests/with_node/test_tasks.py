@@ -53,7 +53,25 @@ def greet_before_a_wait(ctx: orrery.Context, in_step: bool) -> None:
 
 @orrery.handler
 def signal_before_a_wait(ctx: orrery.Context, key: str) -> None:
-    add.options(delay="1h", unique={"key": key}, signal={"name": "more"}).delay(1)
+    add.options(unique={"key": key}, signal={"name": "more"}).delay(1)
+    ctx.wait_for("go")
+
+
+@orrery.handler
+def signal_by_client(ctx: orrery.Context, how: str) -> None:
+    client = orrery.default_client()
+    options: Any = {"unique": {"key": how}, "signal": {"name": "more"}}
+    if how == "list":
+        client.submit_many([options | {"name": "idle"}])
+    elif how == "step":
+        ctx.step("send", lambda: client.submit("idle", **options).id)
+    else:
+        client.submit("idle", idempotency_key="a" if how == "key" else None, **options)
+    ctx.wait_for("go")
+
+
+@orrery.handler(priority=7, expires="1h", sla={"cancel_after": "1h"})
+def urgent(ctx: orrery.Context, _: None) -> None:
     ctx.wait_for("go")
 
 
@@ -88,7 +106,8 @@ def test_options_belong_to_the_job() -> None:
 
 def test_each_call_with_a_signal_sends_one() -> None:
     key = uuid.uuid4().hex
-    more = add.options(delay="1h", unique={"key": key}, signal={"name": "more", "body": 1})
+    add.options(delay="1h", unique={"key": key}).delay(1)
+    more = add.options(unique={"key": key}, signal={"name": "more", "body": 1})
     job = more.delay(1)
     assert asyncio.run(more.delay_async(2)).deduplicated == "kept"
     assert (job.get().signals or {})["unread"] == 2
@@ -131,7 +150,37 @@ def test_a_unique_key_does_not_hide_that_a_signal_is_sent_again() -> None:
     until_waiting(job, "go")
     job.signal("go")
     result_of(job)
-    assert "is submitted again each time" in log_of(job)
+    assert "a client's signal is sent again each time that this job wakes" in log_of(job)
+
+
+@pytest.mark.parametrize("how", ["client", "list", "step", "key"])
+def test_a_workflow_is_told_that_its_client_signals_again(how: str) -> None:
+    job = orrery.default_client().submit(signal_by_client, how)
+    until_waiting(job, "go")
+    job.signal("go")
+    result_of(job)
+    assert ("a client's signal is sent again" in log_of(job)) is (how in ("client", "list"))
+
+
+def test_the_handle_of_a_signal_does_not_wait() -> None:
+    more = add.options(unique={"key": uuid.uuid4().hex}, signal={"name": "more"})
+
+    async def from_asyncio() -> None:
+        await (await more.delay_async(1)).result()
+
+    job = more.delay(1)
+    waits: list[Any] = [job.result, job.wait, more.apply_async((1,)).get]
+    waits += [orrery.group([more.s(1)]).delay()[0].result, lambda: asyncio.run(from_asyncio())]
+    for wait in waits:
+        with pytest.raises(TypeError, match="no answer to a signal"):
+            wait()
+    assert result_of(orrery.default_client().job(job.id)) == 2
+
+
+def test_a_signal_can_go_to_a_handler_that_declares_what_a_signal_cannot_have() -> None:
+    client = orrery.default_client()
+    job = client.submit(urgent, None, unique={"key": uuid.uuid4().hex}, signal={"name": "go"})
+    assert client.job(job.id).wait(HANGS_AFTER_SECONDS).raw["priority"] == 7
 
 
 def test_an_exit_ends_only_its_own_job() -> None:

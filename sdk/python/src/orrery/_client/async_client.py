@@ -21,7 +21,7 @@ from .._protocol.task_results import read_any_result
 from .._protocol.tls import client_tls
 from .._values.durations import Duration
 from .batcher import Batcher
-from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
+from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path, refuse_to_wait
 from .end_watcher import EndWatcher
 from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
@@ -225,6 +225,7 @@ class AsyncJobHandle(Generic[R]):
         """For an earlier job: `kept`, `replaced`, `debounced`, `throttled` or `collected`."""
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
+        self._is_signal = submitted.is_signal
         self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
@@ -238,10 +239,12 @@ class AsyncJobHandle(Generic[R]):
 
     async def wait(self, timeout: float | None = None) -> Job:
         """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""
+        refuse_to_wait(self._is_signal)
         return await self._client._run(self._calls.wait(self.id, timeout))
 
     async def result(self, timeout: float | None = None) -> R:
         """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
+        refuse_to_wait(self._is_signal)
         value = await self._client._run(self._calls.result(self.id, timeout))
         handler = self._handler
         return cast(R, read_any_result(value)) if handler is None else handler.read_result(value)

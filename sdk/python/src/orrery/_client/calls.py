@@ -36,6 +36,7 @@ from .batch_format import batch_item
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import item_id, needs_item_id
+from .resent_signals import warn_of_resent_signal
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
 from .signal_advice import with_signal_advice
@@ -82,6 +83,16 @@ class Submitted:
     id: str
     deduplicated: str | None = None
     warnings: tuple[str, ...] = ()
+    is_signal: bool = False
+
+
+def refuse_to_wait(is_signal: bool) -> None:
+    """Raises for the handle that the submission of a signal has returned."""
+    if is_signal:
+        raise TypeError(
+            "a job's result is no answer to a signal, which a later job may get: submit a job for"
+            " the answer, or wait for this job with client.job(id)"
+        )
 
 
 @dataclass(frozen=True)
@@ -195,6 +206,12 @@ def _key_of_signal(given: str | None) -> str:
     return secrets.token_hex(16) if given is None else check_header(given, "the idempotency key")
 
 
+def _key_of_signal_by_key(given: str | None) -> str:
+    if given is None:
+        warn_of_resent_signal()
+    return _key_of_signal(given)
+
+
 def _unknown(item: _BulkItem, problem: Mapping[str, Any]) -> Outcome:
     """For a job with a shared key."""
     with_key = problem if item.key is None else {**problem, "idempotencyKey": item.key}
@@ -240,7 +257,7 @@ class Calls:
 
     def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
         if "signal" in request:
-            return (yield from self._submit(request, _key_of_signal(key)))
+            return (yield from self._submit(request, _key_of_signal_by_key(key)))
         earlier = _ID_AS_KEY.fullmatch(key or "")
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
@@ -316,7 +333,8 @@ class Calls:
                     return Submitted(taken)
             raise
         warnings = tuple(response.body.get("warnings", ()))
-        return Submitted(response.body["id"], response.headers.get("deduplicated"), warnings)
+        how = response.headers.get("deduplicated")
+        return Submitted(response.body["id"], how, warnings, "signal" in request)
 
     def submit_many(self, jobs: Iterable[NewJob]) -> Call[list[Outcome]]:
         # All are written before the first is sent, so that an invalid one doesn't leave half.
@@ -327,7 +345,7 @@ class Calls:
             request = job_request(job["name"], options, f"the payload of job {at}")
             has_own_id = "id" in request
             is_signal = "signal" in request
-            key = _key_of_signal(request.pop("idempotencyKey", None)) if is_signal else None
+            key = _key_of_signal_by_key(request.pop("idempotencyKey", None)) if is_signal else None
             way = _way_of(request)
             if not has_own_id and way == "bulk":
                 request["id"] = new_id()

@@ -21,7 +21,7 @@ from .._protocol.task_results import read_any_result
 from .._protocol.tls import client_tls
 from .._values.durations import Duration
 from .batcher import Batcher
-from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path
+from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path, refuse_to_wait
 from .end_watcher import EndWatcher
 from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
@@ -218,6 +218,7 @@ class JobHandle(Generic[R]):
         """For an earlier job: `kept`, `replaced`, `debounced`, `throttled` or `collected`."""
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
+        self._is_signal = submitted.is_signal
         self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
@@ -231,10 +232,12 @@ class JobHandle(Generic[R]):
 
     def wait(self, timeout: float | None = None) -> Job:
         """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""
+        refuse_to_wait(self._is_signal)
         return self._client._run(self._calls.wait(self.id, timeout))
 
     def result(self, timeout: float | None = None) -> R:
         """Waits for the result. Raises `JobNotCompletedError` if it failed or was cancelled."""
+        refuse_to_wait(self._is_signal)
         value = self._client._run(self._calls.result(self.id, timeout))
         handler = self._handler
         return cast(R, read_any_result(value)) if handler is None else handler.read_result(value)

@@ -191,12 +191,15 @@ def camel_case(name: str) -> str:
 
 
 _DEFAULTED = (*map(camel_case, JobDefaults.__annotations__), "collect")
+NOT_BESIDE_SIGNAL = ("delay", "runAt", "expires", "priority", "sla")
 
 
 def with_defaults(request: dict[str, Any], declaration: Mapping[str, Any]) -> dict[str, Any]:
     """As a node applies a handler's `JobDefaults`: objects are merged field by field."""
     filled = dict(request)
-    for name in declaration.keys() & _DEFAULTED:
+    # Beside a signal, a node takes these only from the worker's declaration.
+    left_out = NOT_BESIDE_SIGNAL if "signal" in request else ()
+    for name in (declaration.keys() & _DEFAULTED).difference(left_out):
         default = _as_item_rule(declaration[name]) if name == "collect" else declaration[name]
         own = filled.setdefault(name, default)
         if isinstance(default, Mapping) and isinstance(own, Mapping):

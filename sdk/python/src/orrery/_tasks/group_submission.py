@@ -107,6 +107,6 @@ def _submit_all(jobs: list[Any], error: _PartialError) -> list[JobHandle[Any]]:
         )
     handlers = (job["name"] if isinstance(job["name"], Handler) else None for job in jobs)
     return [
-        JobHandle(client, Submitted(str(outcome.id)), handler)
-        for outcome, handler in zip(outcomes, handlers, strict=True)
+        JobHandle(client, Submitted(str(outcome.id), is_signal=bool(job.get("signal"))), handler)
+        for job, outcome, handler in zip(jobs, outcomes, handlers, strict=True)
     ]

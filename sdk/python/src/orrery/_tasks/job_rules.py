@@ -8,7 +8,7 @@ from typing import Any
 
 from .._handler.step_options import RetryPolicy
 from .._handler.wait_calls import SIGNAL_NAME
-from .._protocol.options import SubmitOptions, camel_case, without_inherit
+from .._protocol.options import NOT_BESIDE_SIGNAL, SubmitOptions, camel_case, without_inherit
 from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
 from .._values.json_text import to_text
@@ -119,6 +119,10 @@ def _check_signal(request: Mapping[str, Any], payload: str) -> None:
         raise Refusal(400, "can have only a key beside a signal", "unique")
     if "id" in request or isinstance(request.get("collect"), Mapping):
         raise Refusal(400, "can't be combined with id or collect", "signal")
+    for option in NOT_BESIDE_SIGNAL:
+        if option in request:
+            why = "it would apply to a whole job with the signals of others, and not to this one"
+            raise Refusal(400, f"can't be used with signal, because {why}", option)
     for path, text in ("payload", payload), ("signal.body", to_text(signal.get("body"), "a body")):
         if len(text.encode()) > _SIGNAL_BYTES_MAX:
             raise Refusal(413, f"must be at most {_SIGNAL_BYTES_MAX} bytes with a signal", path)

@@ -53,9 +53,7 @@ def announced_alone(call: TaskCall, options: Mapping[str, Any]) -> Any:
 
 def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
     attempt = current_attempt.get()
-    # A unique key keeps a job from being created again, but not a signal from being sent again.
-    guards = {"idempotency_key"} if options.get("signal") else {"id", "unique", "idempotency_key"}
-    is_deduplicated = options.keys() & guards
+    is_deduplicated = options.keys() & {"id", "unique", "idempotency_key"}
     if (
         attempt is not None
         and (attempt.is_repeating or attempt.is_suspended)

@@ -12,6 +12,12 @@ def is_in_task_group(task: "asyncio.Task[Any] | None") -> bool:
     return "TaskGroup._on_task_done" in names
 
 
+def is_unawaited(main: "asyncio.Task[Any] | None") -> bool:
+    """Whether the running task is another than `main`, and nothing waits for its end."""
+    task = asyncio.current_task()
+    return task is not main and hasattr(task, "_callbacks") and not _callbacks_of(task)
+
+
 def has_timeout(loop: asyncio.AbstractEventLoop, tasks: Collection["asyncio.Task[Any]"]) -> bool:
     """Whether `asyncio.timeout`, `wait_for` or `wait` limits the time of one of these tasks."""
     timers = [timer for timer in getattr(loop, "_scheduled", ()) if not timer.cancelled()]

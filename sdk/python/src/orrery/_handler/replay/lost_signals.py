@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
+
 from ..step_history import Wait
 from .attempt_state import AttemptState
 
@@ -21,10 +24,15 @@ class LostSignals:
         self._lost: set[str] = set()
         self._lost_by_key: dict[str, None] = {}
         """The names of those that were sent to the job's unique key."""
+        self._forgotten: dict[object, str] = {}
+        """Tasks that got such a signal while nobody awaited them, and have begun nothing since."""
 
     def note_use(self, wait: Wait | None = None, signal: str | None = None) -> None:
         self._moves += self._has_result
         self._has_result, self._unanswered = False, None
+        if self._forgotten:
+            with contextlib.suppress(RuntimeError):  # A thread has no task.
+                self._forgotten.pop(asyncio.current_task(), None)
         if wait is not None and signal is not None:
             self._pending[wait] = signal, self._moves
             if signal in self._lost:
@@ -37,6 +45,10 @@ class LostSignals:
             signal, moves = self._pending.pop(wait)
             if moves < self._moves and "result" in (wait.outcome or {}):
                 self._unanswered = wait, signal
+
+    def note_forgotten(self, signal: str) -> None:
+        """The running task, which nobody awaits, gets this signal of the job's unique key."""
+        self._forgotten[asyncio.current_task()] = signal
 
     def note_rest(self) -> None:
         """The handler has reacted to its last result as far as it will."""
@@ -51,7 +63,7 @@ class LostSignals:
 
     def note_end(self) -> None:
         """asyncio doesn't tell whether a task's result was read, so these can't be handed back."""
-        for signal in self._lost_by_key:
+        for signal in [*self._lost_by_key, *self._forgotten.values()]:
             self._attempt.explain_once(
                 f'the signal "{signal}" of the job\'s unique key went to a wait_for in a task. If'
                 " the handler never read that task's result, the signal is lost: no later run or"

@@ -1,0 +1,59 @@
+/**
+ * RepeatedSignal: the warning for a signal whose idempotency key has been used before.
+ *
+ * Intuition: a repetition is never delivered, also if its job has ended without reading it: a retry of that job would then
+ * get it too. So its sender is told. A mailbox doesn't know its signals' keys, so they are told apart by name and body.
+ * @module
+ */
+import type { OnBehalfOf } from "../../../actors/job/messages.ts";
+import { ownJob } from "../../../actors/job/ownership.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { leftByKey, unreadByKey } from "../../../actors/job/waits/key_signal_state.ts";
+import type { KeySignal } from "../../../actors/unique/spec.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+
+/** So many successors are searched for the signal. Each costs a read. */
+const SUCCESSORS_MAX = 20;
+
+const REPEATED = "the signal was not sent again, because an earlier request had the same " +
+  "idempotency key";
+
+/** The job that got the signal first; `job` is undefined if it is deleted, or no longer the sender's. */
+interface Recipient {
+  readonly id: ActorId;
+  readonly job: JobState | undefined;
+  readonly whose: OnBehalfOf;
+}
+
+export async function repetitionWarning(
+  system: Pick<ActorSystem, "read">,
+  signal: KeySignal,
+  { id, job, whose }: Recipient,
+): Promise<string> {
+  for (let left = SUCCESSORS_MAX; left > 0 && job?.keySignals?.successor !== undefined; left--) {
+    id = job.keySignals.successor;
+    job = ownJob(await system.read(id), whose);
+  }
+  const fate = job && whyUnhandled(job, signal);
+  if (fate === undefined) return `${REPEATED}. If this is another signal, give it its own key`;
+  const how = job!.state === "completed" ? " with fromStart" : "";
+  return `${REPEATED}. But the job ${id} ${fate}, and no other job gets it. Either retry that job${how}, ` +
+    "or send the signal with a new key";
+}
+
+function whyUnhandled(job: JobState, { name, body }: KeySignal): string | undefined {
+  if (job.keySignals?.successor !== undefined) return undefined;
+  if (job.finishedAtMs === null && !job.running?.cancelling) return undefined;
+  const end = job.finishedAtMs === null
+    ? "is being cancelled"
+    : job.state === "cancelled"
+    ? "was cancelled"
+    : `has ${job.state}`;
+  if (unreadByKey(job).some((one) => one.name === name && one.body === body)) {
+    return `${end} with such a signal unread`;
+  }
+  return leftByKey(job).interrupted === name
+    ? `${end} while it may still have been handling a signal of this name`
+    : undefined;
+}

@@ -1,0 +1,142 @@
+/** What the sender of a signal for a key is told when no job will read it, or when its library gets it wrong. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { deadlineNode } from "../support/deadline_node.ts";
+import { only } from "../support/protocol_node.ts";
+import { type Json, request, signalShop, takeAll } from "../support/signal_shop.ts";
+
+const RUNS = {
+  cart: takeAll,
+  deaf: (ctx: HandlerContext) => ctx.sleep("10s"),
+  /** It ends ten seconds after its first signal, and fails if that is "bad". */
+  async single(ctx: HandlerContext) {
+    const body = await ctx.waitFor("add");
+    await ctx.sleep("10s");
+    if (body === "bad") throw Object.assign(new Error("bad"), { retryable: false });
+  },
+};
+
+for (const cause of ["a user", "its deadline"]) {
+  Deno.test(`a job that ${cause} is cancelling takes no signal, and the next job gets it`, async () => {
+    const { ask, job, pass, send, until, workerOf } = await deadlineNode();
+    const worker = workerOf("w", { leaseMs: 60_000 });
+    const signal = request(1, { name: "greet" });
+    const sla = cause === "a user" ? undefined : { cancelAfter: "2s" };
+    const { id } = await ask<{ id: string }>("POST /job", { ...signal, signal: undefined, sla });
+    const attempt = only(await worker.poll());
+    if (cause === "a user") await ask("DELETE /jobs/unique?key=k");
+    else await pass(2_001);
+    const refused = await until(send("POST /job", signal));
+    assert.equal(refused.status, 503);
+    assert.match(JSON.stringify(refused.body), /is being cancelled.*Send it again/);
+    const byId = await ask<{ warnings: string[] }>(`POST /job/${id}/signal/add`, {});
+    assert.match(byId.warnings.join(), /being cancelled, so only a retry/);
+
+    await pass(1_000);
+    const waiting = send("POST /job", signal);
+    await pass(1_000);
+    await worker.report(attempt, { kind: "cancelled" });
+    const next = await job(((await until(waiting)).body as unknown as { id: string }).id);
+    const first = await job(id);
+    assert.deepEqual([first.state, first.signals, next.signals?.unread], [
+      "cancelled",
+      undefined,
+      1,
+    ]);
+  });
+}
+
+function shop() {
+  const node = signalShop(RUNS);
+  return {
+    ...node,
+    send: (body: string, name = "single", key = body) =>
+      node.add(body, { name }, { "idempotency-key": key }),
+  };
+}
+
+Deno.test("a repetition says that it is one", async () => {
+  const { send, ask, pass } = shop();
+  assert.equal((await send("tea")).warnings, undefined);
+  const submissions = [{ job: request("tea", { name: "single" }), idempotencyKey: "tea" }];
+  for (const span of ["1s", "1m"]) {
+    await pass(span);
+    assert.match((await send("tea")).warnings.join(), /not sent again.*give it its own key$/);
+    assert.match((await ask("POST /jobs/batch", { submissions })).text, /give it its own key/);
+  }
+});
+
+Deno.test("a repetition says that a failed job has left its signal, also if that is a successor", async () => {
+  const { send, ask, job, pass, count } = shop();
+  const { id } = await send("tea");
+  for (const body of ["bad", "jam"]) await send(body);
+  await pass("1m");
+  const { successor } = (await job(id)).signals;
+  const told = async (body: string) => (await send(body)).warnings.join();
+  assert.ok((await told("jam")).includes(`${successor} has failed with such a signal unread`));
+  assert.match(await told("bad"), /has failed while it may still have been handling/);
+  assert.equal(await count(), 2);
+  await ask(`POST /job/${successor}/retry`, { fromStart: true });
+  await pass("1m");
+  assert.match(await told("jam"), /give it its own key/);
+});
+
+Deno.test("so it does of a job that was cancelled, or has completed without reading any", async () => {
+  const { send, ask, pass } = shop();
+  await ask(`DELETE /job/${(await send("tea", "deaf")).id}`);
+  await pass("1s");
+  await send("jam", "deaf");
+  await pass("1m");
+  assert.match((await send("tea", "deaf")).warnings.join(), /was cancelled with such a signal/);
+  assert.match((await send("jam", "deaf")).warnings.join(), /has completed with.*with fromStart/);
+});
+
+Deno.test("the command line doesn't follow the job of a signal", async () => {
+  const { orrery, count } = shop();
+  assert.match(await orrery("submit cart --unique k --signal add --follow"), /no answer to one/);
+  assert.equal(await count(), 0);
+});
+
+const OLD_PYTHON = "orrery-python/0.9.0";
+
+Deno.test("a released library's signal is refused, and so are seconds that it sends as ms", async () => {
+  const { ask, count } = shop();
+  const timed = (cancelAfter: unknown) => ({ name: "cart", sla: { cancelAfter } });
+  const answers = async (job: Json, library: string) => {
+    const post = (path: string, body: object) =>
+      ask(`POST ${path}`, body, { "user-agent": library });
+    return [
+      await post("/job", job),
+      await post("/jobs", [job]),
+      await post("/jobs/batch", { submissions: [{ job }] }),
+      ...job["signal"] ? [] : [
+        await post("/job", { ...job, schedule: { every: "1h" } }),
+        await post("/flow", { jobs: [{ job }] }),
+      ],
+    ].map(({ text }) => text.includes("Upgrade the library to 0.10.0"));
+  };
+  assert.deepEqual(await answers(request(1), OLD_PYTHON), [true, true, true]);
+  assert.deepEqual(await answers(request(1), "orrery-go/0.9.0"), [true, true, true]);
+  assert.deepEqual(await answers(timed(30), OLD_PYTHON), Array(5).fill(true));
+  assert.equal(await count(), 0);
+  assert.ok(!(await answers(request(1), "orrery-python/0.10.0")).includes(true));
+  assert.ok(!(await answers(timed("30s"), OLD_PYTHON)).includes(true));
+  assert.ok(!(await answers(timed(30_000), "orrery-go/0.9.0")).includes(true));
+});
+
+Deno.test("so they are in the declaration and the reports of its worker", async () => {
+  const { ask } = shop();
+  const sla = { cancelAfter: 30 };
+  const work = async (handler: Json, reports: Json[] = []) => {
+    const worker = { id: "w", sdk: OLD_PYTHON, handlers: [{ name: "old", ...handler }] };
+    return (await ask("POST /work", { worker, reports })).text;
+  };
+  assert.match(await work({ sla }), /handlers\[0\]\.sla\.cancelAfter.*as milliseconds/);
+  assert.match(await work({ schedule: { every: "1h", sla } }), /as milliseconds/);
+  const child = (job: Json) => ({ request: JSON.stringify(job), payload: "null" });
+  const submit = { token: "t", seq: 1, kind: "submit", call: { ...child(request(1)), number: 1 } };
+  assert.match(await work({}, [submit]), /renames the keys in its body/);
+  const begin = [{ kind: "call", name: "cart", turn: 1, ...child({ name: "cart", sla }) }];
+  const wait = { token: "t", seq: 2, kind: "wait", known: 0, begin, awaited: [] };
+  assert.match(await work({}, [wait]), /as milliseconds/);
+});
