@@ -56,12 +56,7 @@ type Job struct {
 	FinishedAt  time.Time         `json:"finishedAt"`
 	Waiting     *Waiting          `json:"waiting"`
 	Collected   *Collected        `json:"collected"` // nil unless its payload was collected from items
-	Signals     *KeySignals       `json:"signals"`   // nil unless it has got a [Signal] by its unique key
 	Stream      *StreamSize       `json:"stream"`    // nil unless a step has emitted
-
-	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status, Metadata, UniqueKey, Stream,
-	// TraceContext, the key of Collected and all of Error but its name are then zero, whatever the job has.
-	ValuesHidden bool `json:"valuesHidden"`
 
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
@@ -79,6 +74,12 @@ type Job struct {
 	KeepPlace        bool              `json:"keepPlace"`
 	Collect          *bool             `json:"collect"` // false if its payload was submitted as a whole list
 	TraceContext     map[string]string `json:"traceContext"`
+
+	Signals *KeySignals `json:"signals"` // nil unless it has got a [Signal] by its unique key
+
+	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status, Metadata, UniqueKey, Stream,
+	// TraceContext, the key of Collected and all of Error but its name are then zero, whatever the job has.
+	ValuesHidden bool `json:"valuesHidden"`
 }
 
 // Milliseconds is a duration as a node shows it.

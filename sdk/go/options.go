@@ -24,7 +24,6 @@ type SubmitOptions struct {
 	SLA            *SLA
 	Retention      *Retention
 	Unique         *Unique
-	Signal         *Signal // for the job of the Unique key, which is created if there is none
 	Debounce       *Debounce
 	Throttle       *Throttle
 	Collect        *Collect // its zero fields come from the handler's
@@ -47,6 +46,8 @@ type SubmitOptions struct {
 
 	// Extra has further fields of POST /job, and values that can't be said above, such as a "priority" of 0.
 	Extra map[string]any
+
+	Signal *Signal // for the job of the Unique key, which is created if there is none
 }
 
 // Retry says how often and when a failed job runs again. A zero value means the default.

@@ -14,6 +14,7 @@ import time
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 from typing import Any, Literal, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode
 
@@ -109,7 +110,7 @@ class Outcome:
     warnings: tuple[str, ...] = field(default=(), compare=False)
     """Possible mistakes in an accepted job, such as an option in which it differs from its list."""
 
-    @property
+    @cached_property
     def idempotency_key(self) -> str | None:
         """Of a signal whose outcome is unknown: submit it again with this key."""
         key: str | None = (self.problem or {}).get("idempotencyKey")
