@@ -426,8 +426,8 @@ export interface CallEachOptions<Key = OpenKey> extends ChildOptions {
   /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
   readonly concurrency?: number;
   /**
-   * When so many children have failed for good or were cancelled, the items without a child are skipped. The children
-   * that exist still finish. 1 to 1,000,000. Default: every item gets its child.
+   * When so many children have failed for good or were cancelled, the items that haven't started are skipped. Those
+   * that have started still finish. 1 to 1,000,000. Default: every item runs.
    */
   readonly maxFailures?: number | undefined;
 }
@@ -440,7 +440,7 @@ export type ChildOutcome<Result = unknown> =
     | {
       readonly state: "failed" | "cancelled";
       readonly error: { readonly name: string; readonly message: string };
-      /** The item has no child because of `maxFailures`, so its `jobId` is empty. */
+      /** The item hasn't run because of `maxFailures`. If it had no child yet, its `jobId` is empty. */
       readonly skipped?: true;
     }
   );
@@ -451,7 +451,7 @@ export interface FanOut<Result = unknown> extends AsyncIterable<ChildOutcome<Res
   readonly completed: number;
   /** Items that failed, were cancelled or were skipped. */
   readonly failed: number;
-  /** With `maxFailures`: those of the failed items that have got no child. */
+  /** With `maxFailures`: those of the failed items that haven't run. */
   readonly skipped?: number;
 }
 

@@ -90,7 +90,13 @@ export function alertEventsOf(
     if (!before.breached.includes(level)) add(kind, "firing", missText(level, after));
     if (kind === "schedule.missed") continue;
     if (isMet(level, after) && (!isMet(level, before) || !before.breached.includes(level))) {
-      add(kind, "resolved", `${spec.name} has ${level === "start" ? "started" : "finished"} late`);
+      if (isCancelledByDeadline(after)) {
+        add(kind, "closed", `${spec.name} was cancelled at its deadline`);
+      } else {add(
+          kind,
+          "resolved",
+          `${spec.name} has ${level === "start" ? "started" : "finished"} late`,
+        );}
     }
   }
   const isCancelled = !after.purged && isCancelledByDeadline(after);

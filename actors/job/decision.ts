@@ -26,7 +26,7 @@ import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
-import { BY_PARENT } from "./waits/outbox.ts";
+import { BY_MAX_FAILURES, BY_PARENT } from "./waits/outbox.ts";
 import { logSignalWarning } from "./waits/signal_keys.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
 
@@ -101,7 +101,8 @@ function recordUser(step: JobStep, { message }: JobChange): JobStep {
   const cancels = message.kind === "cancel" || message.kind === "revoke";
   if (!("by" in message) || message.by === undefined) {
     // Otherwise this would pass for a cancellation by the parent.
-    if (!cancels || step.state.cancelledBy !== BY_PARENT) return step;
+    const { cancelledBy } = step.state;
+    if (!cancels || cancelledBy !== BY_PARENT && cancelledBy !== BY_MAX_FAILURES) return step;
     const { cancelledBy: _earlier, ...state } = step.state;
     return { ...step, state };
   }

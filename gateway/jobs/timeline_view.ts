@@ -21,7 +21,7 @@ const countsShape = {
   failed: z.int().meta({ description: "Failed or cancelled." }),
   skipped: z.int().optional().meta({
     description:
-      "Items that get no child, because `maxFailures` is reached. Absent without that option.",
+      "Items that don't run, because `maxFailures` is reached. Absent without that option.",
   }),
 };
 

@@ -6,9 +6,11 @@ import {
   FAN_OUT_CHARS_MAX,
   FAN_OUT_ITEMS_MAX,
   type FanOutResult,
+  isSkipped,
   type ItemOutcome,
   ITEMS_PER_PAGE_MAX,
   OUTCOMES_PER_PAGE,
+  SKIPPED_ERROR_NAME,
   WAIT_PAYLOAD_CHARS_MAX,
   type WaitAnswer,
   type WaitKey,
@@ -99,7 +101,7 @@ class OutcomePage {
 
 /** What the handler gets of a fan-out that has ended. */
 export function fanOutOf(
-  { batch, total, failed, skipped }: FanOutResult,
+  { batch, total, failed, skipped, revoked = 0 }: FanOutResult,
   { ask, parse }: { readonly ask: Ask; readonly parse: (text: string) => unknown },
 ): FanOut {
   const fill = async (outcomes: OutcomePage, page: number): Promise<void> => {
@@ -109,7 +111,7 @@ export function fanOutOf(
       outcomes.add(answer.outcomes, after);
     }
   };
-  const children = total - (skipped ?? 0);
+  const children = total - (skipped ?? 0) + revoked;
   return {
     total,
     completed: total - failed,
@@ -123,7 +125,7 @@ export function fanOutOf(
           if (outcomes.wanted !== undefined) await fill(outcomes, page);
           const { result, ...outcome } = outcomes.take();
           yield (result === undefined
-            ? outcome
+            ? isSkipped(outcome) ? { ...outcome, skipped: true } : outcome
             : { ...outcome, result: parse(result) }) as ChildOutcome;
         }
       }
@@ -134,6 +136,6 @@ export function fanOutOf(
 
 function skippedOutcome(index: number): ChildOutcome {
   const message = `item ${index} was skipped, because its fan-out had reached maxFailures`;
-  const error = { name: "ItemSkipped", message };
+  const error = { name: SKIPPED_ERROR_NAME, message };
   return { index, jobId: "", state: "cancelled", error, skipped: true };
 }

@@ -26,7 +26,7 @@ type CallEachOptions struct {
 	Job         SubmitOptions // those of each child, without ID, Key and Unique
 
 	// MaxFailures is how many children may fail for good or be cancelled, up to 1,000,000. When that many have,
-	// the items that have no child yet are skipped. Default: every item gets its child.
+	// the items that haven't started are skipped. Default: every item runs.
 	MaxFailures int
 }
 
@@ -74,7 +74,7 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 		ended, err := readStored[fanOutResult]("the fan-out's result", outcome.Result)
 		return &FanOut[R]{
 			Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, Skipped: ended.Skipped,
-			batch: ended.Batch, use: s.wait.use,
+			revoked: ended.Revoked, batch: ended.Batch, use: s.wait.use,
 		}, err
 	}}
 }
@@ -162,7 +162,8 @@ type FanOut[R any] struct {
 	Total     int
 	Completed int
 	Failed    int // or cancelled, or skipped
-	Skipped   int `json:",omitempty"` // those of the failed items that have got no child, because of MaxFailures
+	Skipped   int `json:",omitempty"` // those of the failed items that haven't run, because of MaxFailures
+	revoked   int // those of the skipped items that have a child
 	batch     string
 	use       use
 }
@@ -176,8 +177,11 @@ type Child[R any] struct {
 	Err    error // a [ChildError], or why its result doesn't fit R
 }
 
-// Skipped tells whether the item has no child because of MaxFailures. Its JobID is then empty.
-func (c Child[R]) Skipped() bool { return c.State == StateCancelled && c.JobID == "" }
+// Skipped tells whether the item hasn't run because of MaxFailures. If it had no child yet, its JobID is empty.
+func (c Child[R]) Skipped() bool {
+	child := childErrorIn(c.Err)
+	return c.State == StateCancelled && child != nil && child.Name == "ItemSkipped"
+}
 
 // Children reads the outcomes in the order of their items, page by page. It ends after the first error,
 // which is one of reading, not of a child. It may be used inside a step.
@@ -211,8 +215,8 @@ func (f *FanOut[R]) Children(ctx context.Context) iter.Seq2[Child[R], error] {
 	}
 }
 
-// created counts the items that have a child. They come before the skipped ones.
-func (f *FanOut[R]) created() int { return f.Total - f.Skipped }
+// created counts the items that have a child. They come before the others.
+func (f *FanOut[R]) created() int { return f.Total - f.Skipped + f.revoked }
 
 func (f *FanOut[R]) readPage(ctx context.Context, page int) (found []itemOutcome, err error) {
 	a, err := attemptIn(ctx, "Children")

@@ -206,6 +206,7 @@ type fanOutResult struct {
 	Total   int    `json:"total"`
 	Failed  int    `json:"failed"`
 	Skipped int    `json:"skipped"`
+	Revoked int    `json:"revoked"`
 }
 
 type itemOutcome struct {

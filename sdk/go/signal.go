@@ -127,7 +127,7 @@ type FanOutProgress struct {
 	Active    int    `json:"active"`
 	Completed int    `json:"completed"`
 	Failed    int    `json:"failed"`            // or cancelled
-	Skipped   int    `json:"skipped,omitempty"` // items that get no child, because of MaxFailures
+	Skipped   int    `json:"skipped,omitempty"` // items that don't run, because of MaxFailures
 }
 
 // UnreadSignal is a signal that no wait has taken yet.

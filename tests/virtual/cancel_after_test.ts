@@ -232,6 +232,13 @@ for (const on of [["sla.cancel"], ["job.failed"], ["sla.cancel", "job.failed"]])
   });
 }
 
+Deno.test("the alert of a late job doesn't say that it has finished when cancelAfter ends it", async () => {
+  const { add, incidents, pass } = await alertingNode({ on: ["sla.finish"] });
+  await add("a", "waits", { sla: { ...sla, finishWithin: "1s" } });
+  await pass(SPAN_MS + 5_000);
+  assert.match(JSON.stringify(only(await incidents())), /waits was cancelled at its deadline/);
+});
+
 async function alertingNode(rule: Json) {
   const channels = { ops: { type: "slack", urlEnv: "ORRERY_NOT_SET" } };
   const silence = [{ from: "2026-01-01T00:00:00Z", to: "2028-01-01T00:00:00Z" }];

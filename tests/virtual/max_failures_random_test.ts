@@ -1,6 +1,7 @@
 /**
  * Random fan-outs with `maxFailures` are run and repaired, while their parent is cancelled and retried, failed children are
- * deleted, and the node dies after any write. Each round runs the items that it must, and stops neither early nor late.
+ * deleted, and the node dies after any write. Some have a slow queue, in which children wait for their start.
+ * Each round runs the items that it must, and stops neither early nor late.
  */
 import assert from "node:assert/strict";
 import { decodeJob } from "../../actors/job/codec.ts";
@@ -25,11 +26,13 @@ class Trial {
   readonly #items: readonly number[];
   readonly #concurrency: number;
   readonly #maxFailures: number;
+  readonly #isPaced: boolean;
   readonly #ids = new Map<number, string>();
   #fates: readonly Fate[];
   #broken = new Set<number>();
   #ran: number[] = [];
   #received: unknown;
+  #childless = 0;
 
   constructor(private readonly random: Random, private readonly isLarge: boolean) {
     const length = isLarge ? random.pick([500, 513]) : random.int(1, 25);
@@ -37,10 +40,14 @@ class Trial {
     this.#fates = this.#items.map(() => "skipped");
     this.#concurrency = random.pick(isLarge ? [7, 60] : [1, 1, 2, 5]);
     this.#maxFailures = random.int(1, 4);
+    this.#isPaced = !isLarge && random.fork("paced").chance(0.5);
+    if (this.#isPaced) this.#concurrency += 3;
     this.node = new CrashingNode(this.#handlers());
   }
 
   async run(): Promise<void> {
+    const rate = { limit: 1, per: "second", burst: 1 } as const;
+    if (this.#isPaced) await this.node.client.queues.put("items", { rate });
     for (let round = 1; this.#fates.some((fate) => fate !== "completed"); round++) {
       assert.ok(round <= ROUNDS);
       const share = round === ROUNDS ? 0 : this.isLarge ? 0.015 : this.random.pick([0.2, 0.5, 1]);
@@ -49,7 +56,7 @@ class Trial {
       await this.#purgeSome();
       const isDisturbed = await this.#play(round);
       // An attempt that is cut off is repeated.
-      this.#judge(isDisturbed ? [...new Set(this.#ran)] : this.#ran);
+      this.#judge(isDisturbed ? [...new Set(this.#ran)] : this.#ran, isDisturbed);
       await this.#checkStore();
     }
   }
@@ -94,10 +101,13 @@ class Trial {
     await parent.apply("retry");
   }
 
-  #judge(ran: number[]): void {
+  #judge(ran: number[], isDisturbed: boolean): void {
     const [failed, skipped] = [this.#with("failed"), this.#with("skipped")];
-    const begun = skipped.slice(0, ran.length - failed.length);
-    assert.deepEqual(ran.sort((one, other) => one - other), [...failed, ...begun]);
+    const begun = this.#isPaced
+      ? skipped.filter((item) => ran.includes(item))
+      : skipped.slice(0, ran.length - failed.length);
+    const byIndex = (one: number, other: number) => one - other;
+    assert.deepEqual(ran.sort(byIndex), [...failed, ...begun].sort(byIndex));
     const failuresAmong = (items: number[]) => items.filter((one) => this.#broken.has(one)).length;
     if (begun.length < skipped.length) {
       this.stops++;
@@ -105,7 +115,9 @@ class Trial {
     }
     // When the last child was created, at most `concurrency - 1` others were unfinished.
     const known = failuresAmong(begun.slice(0, -1)) - (this.#concurrency - 1);
-    assert.ok(known < this.#maxFailures, "it has stopped late");
+    // In the slow queue, each child ends before the next one starts, unless a crash delays the news of that.
+    const excess = this.#isPaced && !isDisturbed ? failuresAmong(begun) - 1 : known;
+    assert.ok(excess < this.#maxFailures, "it has stopped late");
     this.#fates = this.#fates.map((fate, item) =>
       !ran.includes(item) ? fate : this.#broken.has(item) ? "failed" : "completed"
     );
@@ -127,9 +139,8 @@ class Trial {
         store.journal({ id, stream, after: 0, limit: 1_000 })
       ),
     )).flat().filter(({ text }) => text.startsWith("{"));
-    const skipped = this.#with("skipped").length;
-    assert.equal(lines.length, this.#items.length - skipped);
-    assert.equal(waits!.hasSkippedItems === true, skipped > 0);
+    assert.equal(lines.length, this.#items.length - this.#childless);
+    assert.equal(waits!.hasSkippedItems === true, this.#childless > 0);
   }
 
   #with(fate: Fate): number[] {
@@ -143,7 +154,7 @@ class Trial {
       name: "embed",
       run: async (ctx, { item }: { item: number; text: string }) => {
         this.#ids.set(item, ctx.jobId);
-        if (!this.isLarge) await ctx.sleep(`${3 - item % 3}s`);
+        if (!this.isLarge && !this.#isPaced) await ctx.sleep(`${3 - item % 3}s`);
         this.#ran.push(item);
         if (this.#broken.has(item)) throw Object.assign(new Error("down"), { retryable: false });
         return item;
@@ -154,11 +165,14 @@ class Trial {
       strict: this.random.chance(0.5),
       run: async (ctx) => {
         const batch = await ctx.callEach(embed, this.#items.map((item) => ({ item, text })), {
+          queue: "items",
           concurrency: this.#concurrency,
           maxFailures: this.#maxFailures,
         });
         const { total, completed, failed, skipped } = batch;
-        const outcomes = await Array.fromAsync(batch, (one) => [
+        const all = await Array.fromAsync(batch);
+        this.#childless = all.filter(({ jobId }) => jobId === "").length;
+        const outcomes = all.map((one) => [
           one.index,
           one.state === "completed" ? one.result : one.skipped ? "skipped" : one.state,
         ]);

@@ -207,8 +207,18 @@ export interface FanOutResult {
   readonly total: number;
   /** Items that haven't completed. The skipped ones are among them, so that no older reader takes these for successes. */
   readonly failed: number;
-  /** The last so many items have got no child, and have no stored outcome. Absent: it had no `maxFailures`. */
+  /** Items that haven't run because of `maxFailures`. Absent: it had none. */
   readonly skipped?: number | undefined;
+  /** So many of those have a child, which never started, and a stored outcome. The others are the last items. Absent: 0. */
+  readonly revoked?: number | undefined;
+}
+
+/** The error of an item that `maxFailures` has kept from running. */
+export const SKIPPED_ERROR_NAME = "ItemSkipped";
+
+/** Tells whether this is the outcome of such an item. A child that has thrown that error has failed instead. */
+export function isSkipped({ state, error }: Pick<ItemOutcome, "state" | "error">): boolean {
+  return state === "cancelled" && error?.name === SKIPPED_ERROR_NAME;
 }
 
 export const NO_ITEMS: FanOutResult = { batch: "", total: 0, failed: 0 };

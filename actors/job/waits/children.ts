@@ -7,7 +7,8 @@
  * Invariants: waits.W7. A child is created once, and its outcome is taken once. waits.W8. A fan-out has at most
  * `concurrency` unfinished children. waits.W9. A parent takes no cancellation for an outcome that its own end has
  * caused. If it was retried before that news has come, the child is retried then. waits.MF1. Once a fan-out has taken
- * `maxFailures` outcomes of children that haven't completed, it creates no child, and ends with its last one.
+ * `maxFailures` outcomes of children that haven't completed, it creates no child, cancels those that haven't
+ * started, and ends with its last one.
  * Not here: the messages between the two (outbox.ts, outbox_driver.ts).
  * @module
  */
@@ -18,6 +19,7 @@ import { batchOf, itemId, itemIndexOf, outcomesStream } from "../submitting/chil
 import { specOfSubmission } from "../submitting/submission_drafts.ts";
 import {
   type FanOutResult,
+  isSkipped,
   type ItemOutcome,
   NEW_WAITS_MAX,
   type NewWait,
@@ -30,14 +32,17 @@ import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, unchanged } from "../step.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
-import { largeChars } from "../value_limit.ts";
+import { largeChars, largeInputChars } from "../value_limit.ts";
 import { WaitsChange } from "./change.ts";
 import { awaitedFanOuts } from "./fan_out_counts.ts";
 import { attachedChildrenOf, childRetryTimeOf, draftOfChildNews } from "./outbox.ts";
 import {
   type ChildEnd,
+  childlessItemsOf,
   type FanOut,
+  hasFailedBefore,
   hasOldOutcome,
+  isStopped,
   itemsLeftOf,
   type OpenWait,
   skippedItemsOf,
@@ -49,6 +54,7 @@ import { nextUndoOf, takeCancelledCall, takeUndoEnd } from "./undo.ts";
 export const OUTCOME_CHARS_MAX = 512 * 1024;
 
 type Moment = Pick<ReducerContext, "nowMs">;
+type Origin = Pick<ReducerContext, "id" | "nowMs" | "nextVersion">;
 
 /** Creates the child of a call, or asks for the first children of a fan-out; returns what the wait keeps of them. */
 export function beginChildren(
@@ -89,10 +95,10 @@ export function beginChildren(
 export function childrenEnded(
   job: JobState,
   { ends, endedAtMs = [] }: Extract<JobMessage, { kind: "children-ended" }>,
-  { nowMs }: Moment,
+  context: Origin,
 ): JobStep {
   if (job.waits === undefined || job.state === "completed") return unchanged(job);
-  const change = new WaitsChange(job, nowMs);
+  const change = new WaitsChange(job, context.nowMs);
   const isFinished = job.finishedAtMs !== null;
   let chars = 0;
   const old = new Set(ends.filter((end, at) => precedesRepair(job, end, endedAtMs[at])));
@@ -104,7 +110,7 @@ export function childrenEnded(
       return isFinished && takeCancelledCall(change, end) === "later";
     }
     if (chars > OUTCOME_CHARS_MAX) return true;
-    const taken = take(change, end);
+    const taken = take(change, end, context);
     if (taken === "taken") chars += JSON.stringify(end).length;
     return taken === "later";
   });
@@ -175,7 +181,7 @@ function nextSpecOf(
   return { ...terms, runAtMs: Math.max(nowMs, runAtMs, childRetryTimeOf(job)) };
 }
 
-function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown" {
+function take(change: WaitsChange, end: ChildEnd, context: Origin): "taken" | "later" | "unknown" {
   for (const wait of change.waits.open) {
     if (wait.child === undefined) continue;
     const { fanOut } = wait;
@@ -189,21 +195,39 @@ function take(change: WaitsChange, end: ChildEnd): "taken" | "later" | "unknown"
     const stream = outcomesStream(batch, Math.floor(index / OUTCOMES_PER_PAGE));
     if (!change.mayWrite(stream)) return "later";
     change.writeCounted(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
-    const active = fanOut.active.filter((one) => one !== index);
+    const next = withoutActive(withOutcome(fanOut, index, end), index);
     change.replace(wait, {
       ...wait,
       ...(largeChars(end.result ?? "") > 0 && { hasLargeResult: true }),
-      fanOut: { ...(end.state === "completed" ? fanOut : withFailure(fanOut, index)), active },
+      fanOut: next,
     });
+    if (isStopped(next) && !isStopped(fanOut) && next.active.length > 0) { // (waits.MF1)
+      const { id, nowMs, nextVersion: version } = context;
+      const readsLarge = wait.hasLargeChild || largeInputChars(change.job.spec) > 0 || undefined;
+      const news = { revoke: id, readsLarge };
+      change.inserts.push(draftOfChildNews({ from: wait.child, nowMs, version }, news));
+    }
     return "taken";
   }
   return "unknown"; // (waits.W7)
 }
 
-function withFailure(fanOut: FanOut, index: number): FanOut {
-  const { failed, maxFailures, repair } = fanOut;
+function withoutActive(fanOut: FanOut, index: number): FanOut {
+  const { active, repair } = fanOut;
+  const others = (indexes: readonly number[]) => indexes.filter((one) => one !== index);
+  return {
+    ...fanOut,
+    active: others(active),
+    ...(repair?.wereSkipped && { repair: { ...repair, wereSkipped: others(repair.wereSkipped) } }),
+  };
+}
+
+function withOutcome(fanOut: FanOut, index: number, end: ChildEnd): FanOut {
+  const { failed, revoked = 0, maxFailures, repair } = fanOut;
+  if (end.state === "completed") return fanOut;
+  if (isSkipped(end)) return { ...fanOut, revoked: revoked + 1 };
   const counted = { ...fanOut, failed: failed + 1 };
-  if (!repair || maxFailures === undefined || !hasOldOutcome(fanOut, index)) return counted;
+  if (!repair || maxFailures === undefined || !hasFailedBefore(fanOut, index)) return counted;
   return { ...counted, repair: { ...repair, failedAgain: (repair.failedAgain ?? 0) + 1 } }; // (waits.R5)
 }
 
@@ -254,16 +278,18 @@ export function stepOf(
 function endFanOut(change: WaitsChange, wait: OpenWait, fanOut: FanOut): void {
   const { total, created, page, pageStart, template, delayMs, concurrency, maxFailures } = fanOut;
   const skipped = skippedItemsOf(fanOut);
+  const hasChildless = childlessItemsOf(fanOut) > 0;
   const result: FanOutResult = {
     batch: fanOut.repair?.to ?? batchOf(wait.child!),
     total,
     failed: fanOut.failed + skipped,
     ...(maxFailures !== undefined && { skipped }),
+    ...(fanOut.revoked !== undefined && { revoked: fanOut.revoked }),
   };
-  const rest = skipped > 0 && { firstSkipped: { created, page, pageStart }, delayMs };
+  const rest = hasChildless && { firstSkipped: { created, page, pageStart }, delayMs };
   const options = result.failed > 0 ? { template, concurrency, maxFailures, ...rest } : undefined;
   change.end(wait, { result: JSON.stringify(result), options });
-  if (skipped > 0) change.set({ hasSkippedItems: true });
+  if (hasChildless) change.set({ hasSkippedItems: true });
 }
 
 /** Makes the step an event while a fan-out is awaited, because a suspended handler can't report progress itself. */

@@ -14,6 +14,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ErrorReport } from "../attempt/error.ts";
+import { SKIPPED_ERROR_NAME } from "../attempt/waits.ts";
 import { isBlockedBy } from "../blockers.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
@@ -24,10 +25,13 @@ import { AT_ONCE } from "../../outbox/timing.ts";
 import { type JobState, LOG_STREAM, type Place } from "../state.ts";
 import { type JobStep, withInserts } from "../step.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
-import { type ChildEnd, isUndoing, type JobWaits } from "./state.ts";
+import { type ChildEnd, hasFailedBefore, isStopped, isUndoing, type JobWaits } from "./state.ts";
 
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";
+
+/** The `cancelledBy` of a child that had not started when its fan-out was stopped (waits.MF1). */
+export const BY_MAX_FAILURES = "(maxFailures)";
 
 export interface ChildRetry {
   readonly parent: ActorId;
@@ -45,6 +49,8 @@ export interface ChildNews {
   /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
+  /** A parent with a fan-out that has just been stopped. */
+  readonly revoke?: ActorId | undefined;
   readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
   /** To cancel or retry one of these children, a large job may have to be read. */
   readonly readsLarge?: true | undefined;
@@ -138,7 +144,7 @@ export function childRetryTimeOf(parent: JobState | undefined): number {
     : 0;
 }
 
-function hasLargeChild(waits: JobWaits | undefined): boolean {
+export function hasLargeChild(waits: JobWaits | undefined): boolean {
   return waits?.open.some((wait) => wait.hasLargeChild) ?? false;
 }
 
@@ -168,6 +174,23 @@ export function childrenOf(
   });
 }
 
+/** The unfinished children of stopped fan-outs that must not start (waits.MF1, waits.R5). */
+export function childrenToSkipOf(waits: JobWaits | undefined): ActorId[] {
+  return (waits?.open ?? []).flatMap(({ child, fanOut }) =>
+    fanOut && isStopped(fanOut)
+      ? fanOut.active.filter((index) => !hasFailedBefore(fanOut, index))
+        .map((index) => itemId(child!, index))
+      : []
+  );
+}
+
+/** What its parent is told of such a child. */
+export function skippedEndOf(jobId: ActorId, job: JobState): ChildEnd {
+  const message = `the child job ${jobId} was skipped, because its fan-out had reached maxFailures`;
+  const error = { name: SKIPPED_ERROR_NAME, message };
+  return { jobId, state: "cancelled", error, ...keysAfterDeletionOf(job) };
+}
+
 /** What its parent is told of a finished child. */
 export function endOf(jobId: ActorId, job: JobState): ChildEnd {
   const { state, result, error, cancelledBy } = job;
@@ -175,6 +198,7 @@ export function endOf(jobId: ActorId, job: JobState): ChildEnd {
   const keys = keysAfterDeletionOf(job);
   if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId), ...keys };
   const expiry = expiryOf(job);
+  if (expiry === null && cancelledBy === BY_MAX_FAILURES) return skippedEndOf(jobId, job);
   const byParent = expiry === null && cancelledBy === BY_PARENT;
   return {
     jobId,

@@ -19,16 +19,20 @@ import { ownJob } from "../ownership.ts";
 import type { JobState, Place } from "../state.ts";
 import {
   attachedChildrenOf,
+  BY_MAX_FAILURES,
   BY_PARENT,
   cancelledError,
   CHILD_OUTBOX,
   type ChildNews,
   childrenOf,
+  childrenToSkipOf,
   type ChildRetry,
   childRetryTimeOf,
   endOf,
   expiryOf,
+  hasLargeChild,
   keysAfterDeletionOf,
+  skippedEndOf,
 } from "./outbox.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -43,7 +47,7 @@ type Item =
     readonly atMs: number;
     readonly place: Place | undefined;
   }
-  | { readonly kind: "fill" | "cancel" | "check" }
+  | { readonly kind: "fill" | "cancel" | "check" | "revoke" }
   | { readonly kind: "pass-on" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -52,6 +56,7 @@ type Item =
 const DROPPED_PER_COMMIT = 20;
 
 const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
+const REVOKE: JobMessage = { kind: "revoke", by: BY_MAX_FAILURES };
 
 export interface ChildNewsOptions {
   readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
@@ -76,6 +81,7 @@ export class ChildNewsDriver {
   async #tell(id: ActorId, items: readonly Item[]): Promise<void> {
     for (const item of items) {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
+      else if (item.kind === "revoke") await this.#revokeChildren(id);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
@@ -90,6 +96,15 @@ export class ChildNewsDriver {
     if (ends.length > 0 || mustFill) {
       await this.#tellParent(id, ends, { mustFill, endedAtMs, places });
     }
+  }
+
+  /** The parent is read now, because a repair may have begun since the entry was made. */
+  async #revokeChildren(id: ActorId): Promise<void> {
+    const waits = (await this.#read(id))?.waits;
+    // The last ones go first, so that in an ordered queue none gets the turn of one that is cancelled.
+    const children = childrenToSkipOf(waits).reverse();
+    if (!hasLargeChild(waits)) await Promise.all(children.map((one) => this.#send(one, REVOKE)));
+    else for (const one of children) await this.#send(one, REVOKE);
   }
 
   async #drop(id: ActorId, streams: readonly string[]): Promise<void> {
@@ -109,6 +124,10 @@ export class ChildNewsDriver {
     if (awaited === undefined) return;
     if (child && (staysFinished(child, awaited) || keepsFailed && child.state === "failed")) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
+    }
+    const isUnstarted = child?.state === "cancelled" && child.startedAtMs === null;
+    if (isUnstarted && childrenToSkipOf(before?.waits).includes(id)) { // (waits.MF1)
+      return await this.#tellParent(parentId, [skippedEndOf(id, child)]);
     }
     const atMs = childRetryTimeOf(before);
     const reply = await this.#send(id, {
@@ -239,7 +258,7 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], retry, drop, check = [], passOn, readsLarge }: ChildNews,
+  { ended, fill, cancel = [], revoke, retry, drop, check = [], passOn, readsLarge }: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
   const size = readsLarge && { isLarge: true };
@@ -256,6 +275,7 @@ function itemsOf(
       item: { kind: "ended", end: ended.end, atMs, place: ended.place },
     });
   }
+  if (revoke) items.push({ to: revoke, item: { kind: "revoke" }, ...size });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (drop) {

@@ -3,8 +3,8 @@
  *
  * Intuition: journals only grow, and libraries expect one outcome for each item. So a repair goes through the old outcomes
  * in the order of their lines, and writes new journals. It copies the outcome of a completed item. A failed item becomes
- * active again, and its child is retried. After the last old outcome, the skipped items get their children as in any
- * fan-out. A library just sees a fan-out that hasn't ended yet.
+ * active again, and its child is retried. So does a skipped item that has a child. After the last old outcome, the other
+ * items get their children as in any fan-out. A library just sees a fan-out that hasn't ended yet.
  *
  * Invariants: waits.R1. Each old outcome is taken once, in the commit that copies it or asks for its child to run.
  * waits.R2. A page of old outcomes is deleted in the commit that takes its last line, so repairs add no storage.
@@ -29,20 +29,20 @@ import { largeChars, largeInputChars } from "../value_limit.ts";
 import { WaitsChange } from "./change.ts";
 import { stepOf } from "./children.ts";
 import { childRetryTimeOf, draftOfChildNews } from "./outbox.ts";
-import type { OpenWait } from "./state.ts";
+import { isStopped, type OpenWait } from "./state.ts";
 
 type Message = Extract<JobMessage, { kind: "repair-items" }>;
 
 /** `repair-items`: takes the next old outcomes, which are all from one page. Without any, they were not found. */
 export function repairItems(job: JobState, message: Message, context: ReducerContext): JobStep {
-  const { batch, created, completed, again, page, pageStart } = message;
+  const { batch, created, completed, page, pageStart } = message;
   const change = new WaitsChange(job, context.nowMs);
   const wait = change.waits.open.find(({ fanOut }) => fanOut?.repair?.to === batch);
   const fanOut = wait?.fanOut;
   if (!wait || !fanOut?.repair || fanOut.created !== created || job.finishedAtMs !== null) {
     return stepOf(change, false); // (waits.R1)
   }
-  const next = created + completed.length + again.length;
+  const next = created + completed.length + message.again.length;
   if (next === created) {
     const message = `items or outcomes of the fan-out ${JSON.stringify(wait.name)} are lost: ` +
       "rerun the job from it without onlyFailed";
@@ -53,7 +53,13 @@ export function repairItems(job: JobState, message: Message, context: ReducerCon
   const hasOldLeft = next < (repair.firstSkipped?.created ?? total);
   const outcomePage = Math.floor(created / OUTCOMES_PER_PAGE);
   change.set({ journalBytes: Math.max(0, (change.waits.journalBytes ?? 0) - message.oldBytes) });
-  for (const outcome of completed) {
+  // What was skipped stays so once the repair is stopped (waits.R5).
+  const staySkipped = isStopped(fanOut)
+    ? message.again.flatMap(({ skipped }) => skipped ?? [])
+    : [];
+  const again = message.again.filter(({ skipped }) => !skipped || !isStopped(fanOut));
+  const wereSkipped = again.flatMap(({ skipped }) => skipped?.index ?? []);
+  for (const outcome of [...completed, ...staySkipped]) {
     change.writeCounted(outcomesStream(batch, outcomePage), JSON.stringify(outcome));
   }
   runAgain(change, { wait, again }, context);
@@ -67,7 +73,13 @@ export function repairItems(job: JobState, message: Message, context: ReducerCon
       pageStart,
       ...(!hasOldLeft && repair.firstSkipped),
       active: [...active, ...again.map(({ index }) => index)],
-      repair: { ...repair, uncopied: repair.uncopied - message.copied },
+      ...(staySkipped.length > 0 && { revoked: (fanOut.revoked ?? 0) + staySkipped.length }),
+      repair: {
+        ...repair,
+        uncopied: repair.uncopied - message.copied,
+        ...(wereSkipped.length > 0 &&
+          { wereSkipped: [...repair.wereSkipped ?? [], ...wereSkipped] }),
+      },
     },
   });
   const step = stepOf(change, false);
@@ -86,7 +98,7 @@ function runAgain(
   const template = withoutExpiry(decodeBody(wait.fanOut!.template, wait.sinceMs));
   const runAtMs = Math.max(nowMs, template.runAtMs, childRetryTimeOf(job));
   const children: ActorId[] = [];
-  for (const { index, payload, ...keys } of again) {
+  for (const { index, payload, skipped: _, ...keys } of again) {
     const id = itemId(wait.child!, index);
     if (payload === undefined) children.push(id);
     else inserts.push(...draftsOfJob({ ...template, ...keys, payload, runAtMs }, { id, nowMs }));

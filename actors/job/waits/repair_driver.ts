@@ -10,7 +10,7 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { OutboxSystem } from "../../outbox/outbox_driver.ts";
-import { type ItemOutcome, OUTCOMES_PER_PAGE } from "../attempt/waits.ts";
+import { isSkipped, type ItemOutcome, OUTCOMES_PER_PAGE } from "../attempt/waits.ts";
 import { decodeJob } from "../codec.ts";
 import type { JobMessage } from "../messages.ts";
 import { batchOf, itemId, itemsStream, outcomesStream } from "../submitting/child_ids.ts";
@@ -45,6 +45,7 @@ export async function readRepairedItems(
   for (const { text } of await system.journal({ id, stream, ...range })) {
     const old: ItemOutcome = JSON.parse(text);
     const { index, incarnation } = old;
+    const item = { index, ...(isSkipped(old) && { skipped: old }) };
     if (old.state === "completed") {
       completed.push(old);
       copied++;
@@ -59,12 +60,12 @@ export async function readRepairedItems(
           if (oldBytes === 0) return undefined;
           break;
         }
-        again.push({ index, payload, ...(incarnation !== undefined && { incarnation }) });
+        again.push({ ...item, payload, ...(incarnation !== undefined && { incarnation }) });
         addedChars += payload.length;
       } else if (child?.state === "completed") {
         completed.push({ index, ...endOf(stored.id, child) });
         addedChars += child.result.length;
-      } else again.push({ index });
+      } else again.push(item);
     }
     oldBytes += utf8Bytes(text);
   }

@@ -81,7 +81,7 @@ export interface FanOut {
   readonly delayMs: number | null;
   readonly total: number;
   readonly concurrency: number;
-  /** It creates no further child when so many items have failed (waits.MF1). */
+  /** No further child is created or started when so many items have failed (waits.MF1). */
   readonly maxFailures?: number | undefined;
   /** Items that have a child. */
   readonly created: number;
@@ -91,11 +91,13 @@ export interface FanOut {
   /** Indexes of the children that haven't ended. */
   readonly active: readonly number[];
   readonly failed: number;
+  /** Skipped items whose children were cancelled before their start. They have stored outcomes, and aren't in `failed`. */
+  readonly revoked?: number | undefined;
   /** In a repair, `created` counts the old outcomes that are taken, and no item that is left comes before `page`. */
   readonly repair?: Repair | undefined;
 }
 
-/** The first item that a fan-out has skipped, with its page. */
+/** The first item to which a fan-out has given no child, with its page. */
 export type FirstSkipped = Pick<FanOut, "created" | "page" | "pageStart">;
 
 /** A fan-out that had ended runs its failed items again, and then its skipped ones (repair.ts). */
@@ -111,6 +113,8 @@ export interface Repair {
   readonly firstSkipped?: FirstSkipped | undefined;
   /** With `maxFailures`: how many of the fan-out's failed items had failed before the repair too. */
   readonly failedAgain?: number | undefined;
+  /** The active items whose old outcome says that they were skipped. */
+  readonly wereSkipped?: readonly number[] | undefined;
 }
 
 /** What a repair makes of its old outcomes from number `created` on. */
@@ -120,26 +124,44 @@ export interface RepairedItems extends Pick<FanOut, "created" | "page" | "pageSt
   /** `copied` of them are old outcomes. The others are those of children that have completed since. */
   readonly completed: readonly ItemOutcome[];
   readonly copied: number;
-  /** The items that become active. One whose child is deleted has its payload. */
-  readonly again:
-    readonly (Pick<ItemOutcome, "index" | "incarnation"> & { readonly payload?: string })[];
+  /** The items that become active. One whose child is deleted has its payload, and one that was skipped its old outcome. */
+  readonly again: readonly (Pick<ItemOutcome, "index" | "incarnation"> & {
+    readonly payload?: string;
+    readonly skipped?: ItemOutcome;
+  })[];
   /** The size of all these old outcomes. */
   readonly oldBytes: number;
 }
 
-export function completedItemsOf({ created, active, failed, repair }: FanOut): number {
-  return created - active.length - failed + (repair?.uncopied ?? 0);
+export function completedItemsOf({ created, active, failed, revoked = 0, repair }: FanOut): number {
+  return created - active.length - failed - revoked + (repair?.uncopied ?? 0);
 }
 
-/** The items that get no child, because `maxFailures` is reached (waits.MF1, waits.R5). */
+/** Tells whether `maxFailures` is reached (waits.MF1, waits.R5). */
+export function isStopped({ failed, maxFailures = Infinity, repair }: FanOut): boolean {
+  return failed - (repair?.failedAgain ?? 0) >= maxFailures;
+}
+
+/** The last items, which get no child because the fan-out is stopped. A repair still takes all old outcomes. */
+export function childlessItemsOf(fanOut: FanOut): number {
+  const { total, created, repair } = fanOut;
+  const old = repair === undefined ? 0 : repair.firstSkipped?.created ?? total;
+  return isStopped(fanOut) ? total - Math.max(created, old) : 0;
+}
+
+/** The items that don't run, because the fan-out is stopped. */
 export function skippedItemsOf(fanOut: FanOut): number {
-  const { total, created, failed, maxFailures = Infinity, repair } = fanOut;
-  return failed - (repair?.failedAgain ?? 0) >= maxFailures ? total - created : 0;
+  return childlessItemsOf(fanOut) + (fanOut.revoked ?? 0);
 }
 
 /** The items that the fan-out has yet to take up. */
 export function itemsLeftOf(fanOut: FanOut): number {
-  return fanOut.total - fanOut.created - skippedItemsOf(fanOut);
+  return fanOut.total - fanOut.created - childlessItemsOf(fanOut);
+}
+
+/** Tells whether this active item had failed before the present repair, so that `maxFailures` is not about it (waits.R5). */
+export function hasFailedBefore(fanOut: FanOut, index: number): boolean {
+  return hasOldOutcome(fanOut, index) && !fanOut.repair!.wereSkipped?.includes(index);
 }
 
 /** Tells whether this item has an outcome from before the fan-out's present repair. */
@@ -149,7 +171,7 @@ export function hasOldOutcome({ total, repair }: FanOut, index: number): boolean
 
 /** What the repair of a fan-out needs. */
 export interface RepairOptions extends Pick<FanOut, "template" | "concurrency" | "maxFailures"> {
-  /** Both are absent unless it has skipped items. */
+  /** Both are absent unless it has items without a child. */
   readonly firstSkipped?: FirstSkipped | undefined;
   readonly delayMs?: FanOut["delayMs"];
 }

@@ -2113,7 +2113,7 @@ export interface components {
             readonly completed: number;
             /** @description Failed or cancelled. */
             readonly failed: number;
-            /** @description Items that get no child, because `maxFailures` is reached. Absent without that option. */
+            /** @description Items that don't run, because `maxFailures` is reached. Absent without that option. */
             readonly skipped?: number;
         };
         readonly Job: {
@@ -2376,7 +2376,7 @@ export interface components {
             readonly completed: number;
             /** @description Failed or cancelled. */
             readonly failed: number;
-            /** @description Items that get no child, because `maxFailures` is reached. Absent without that option. */
+            /** @description Items that don't run, because `maxFailures` is reached. Absent without that option. */
             readonly skipped?: number;
         };
         readonly Undo: {

@@ -7,6 +7,7 @@
 import { readJournal } from "../../../actors/job/attempt/journal_driver.ts";
 import {
   type FanOutResult,
+  isSkipped,
   type ItemOutcome,
   OUTCOMES_PER_PAGE,
   waitId,
@@ -185,8 +186,8 @@ async function survey(
     if (seen >= SURVEY_MAX.children || chars >= SURVEY_MAX.chars) break;
     const ids: ActorId[] = [];
     for await (const { text } of readJournal(system, { id, stream: outcomesStream(batch, page) })) {
-      const { state, jobId }: ItemOutcome = JSON.parse(text);
-      if (state !== "completed") ids.push(actorId(jobId));
+      const outcome: ItemOutcome = JSON.parse(text);
+      if (outcome.state !== "completed" && !isSkipped(outcome)) ids.push(actorId(outcome.jobId));
       chars += text.length;
     }
     let deleted = ids.length;

@@ -225,6 +225,22 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
     ]);
   },
 
+  async "maxFailures skips the children that haven't started"(scene) {
+    const queue = `${scene.queue}.unserved`;
+    const id = await scene.script([
+      each(scene, "echo", [1, 2, 3, 4], { queue, concurrency: 3, maxFailures: 1 }),
+    ]);
+    const second = await until(async () => {
+      const { jobs } = await scene.api<{ jobs: { id: string }[] }>("GET", `/jobs?queue=${queue}`);
+      return jobs.find((job) => job.id.endsWith("-1")) ?? false;
+    }, () => "the children");
+    await scene.api("DELETE", `/job/${encodeURIComponent(second.id)}`);
+    const results = ["ItemSkipped", "JobCancelled", "ItemSkipped", "ItemSkipped"];
+    assert.deepEqual((await scene.ends(id)).result, [
+      { total: 4, completed: 0, failed: 4, skipped: 3, indexes: [0, 2, 3], results },
+    ]);
+  },
+
   async "a maxFailures that is out of range fails the job"(scene) {
     for (const maxFailures of [-1, 1_000_001]) {
       const id = await scene.script([each(scene, "echo", [1], { maxFailures })]);

@@ -324,7 +324,7 @@ class AsyncContext(BaseContext):
     ) -> Coroutine[Any, Any, AsyncFanOut[Any]]:
         """Runs a child job for each item, and returns when all have ended.
 
-        When `max_failures` children have failed or were cancelled, the items that have no child
+        When `max_failures` children have failed or were cancelled, the items that haven't run
         yet are skipped.
         """
         wait, call = self._begin_wait(

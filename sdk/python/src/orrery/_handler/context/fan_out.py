@@ -57,8 +57,9 @@ class Child(Generic[R]):
 
     @cached_property
     def skipped(self) -> bool:
-        """The item has no child because of `max_failures`, so its `job_id` is empty."""
-        return not self.job_id
+        """The item hasn't run because of `max_failures`. Without a child, `job_id` is empty."""
+        error = self.error
+        return self.state == "cancelled" and error is not None and error.name == "ItemSkipped"
 
     def result(self) -> R:
         """Its result. Raises `error` if it failed, was cancelled or was skipped."""
@@ -122,20 +123,21 @@ class _BaseFanOut(Generic[R]):
         self.failed: int = ended.get("failed", 0)
         """How many items failed, were cancelled or were skipped."""
         self.skipped: int = ended.get("skipped", 0)
-        """How many of the failed items have got no child, because of `max_failures`."""
+        """How many of the failed items haven't run, because of `max_failures`."""
         self.completed = self.total - self.failed
+        self._children: int = self.total - self.skipped + ended.get("revoked", 0)
         self._job = job
         self._batch = ended.get("batch")
 
     def _pages(self) -> Iterator[tuple[dict[str, Any], _Page]]:
         """Each page, with the request for it."""
-        children = self.total - self.skipped
+        children = self._children
         for page, first in enumerate(range(0, children, _OUTCOMES_PER_PAGE)):
             count = min(_OUTCOMES_PER_PAGE, children - first)
             yield {"kind": "outcomes", "batch": self._batch, "page": page}, _Page(first, count)
 
     def _skipped_items(self) -> Iterator[Child[R]]:
-        for index in range(self.total - self.skipped, self.total):
+        for index in range(self._children, self.total):
             message = f"item {index} was skipped, because its fan-out had reached max_failures"
             error = {"name": "ItemSkipped", "message": message}
             yield self._child({"index": index, "jobId": "", "state": "cancelled", "error": error})

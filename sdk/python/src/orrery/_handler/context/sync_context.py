@@ -301,7 +301,7 @@ class Context(BaseContext):
     ) -> FanOut[Any]:
         """Runs a child job for each item, and returns when all have ended.
 
-        When `max_failures` children have failed or were cancelled, the items that have no child
+        When `max_failures` children have failed or were cancelled, the items that haven't run
         yet are skipped.
         """
         return self.start_call_each(
