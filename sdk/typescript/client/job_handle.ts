@@ -431,7 +431,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 function deletedOr(error: unknown, id: string, submission: Submission | undefined): unknown {
   if (!(error instanceof RefusedError && error.status === 404)) return error;
   const detail =
-    `job ${id} has finished and was already deleted: set a longer \`retention\` to read its ` +
-    `result${submission?.isFromSql ? OR_ITEM : ""}`;
+    `job ${id} has finished and was already deleted: set a longer \`retention\` to read it` +
+    `${submission?.isFromSql ? OR_ITEM : ""}`;
   return new RefusedError({ ...error.problem, detail }, error.doubtful);
 }
