@@ -160,3 +160,13 @@ Deno.test("a rerun says that it holds back a signal whose body has changed", asy
   assert.deepEqual(got, ["tea"]);
   assert.match(`${await log()}`, /the signal "add" for "cart" is not sent.*another body/);
 });
+
+Deno.test("a job's log says once that a full mailbox holds back its signals", async () => {
+  const { node, log } = await startWithCart(async (ctx) => {
+    await ctx.sleep("1m");
+    await ctx.submit("other", null, to("x".repeat(60_000)));
+  });
+  for (let n = 0; n < 4; n++) await node.client.submit("other", null, to("x".repeat(60_000)));
+  await node.pass("10m");
+  assert.equal(`${await log()}`.match(/add for other waits.*?mailbox is full/g)?.length, 1);
+});

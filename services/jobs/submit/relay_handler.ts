@@ -13,6 +13,7 @@ import { joinKey, joinKeys } from "../../../actors/order/join_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { Refused } from "../../refused.ts";
 import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -39,7 +40,9 @@ export function relayHandler(
   const make = async (errand: RelayTask) => {
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
     const { gate } = errand;
-    if (hasSignal(gate)) return await signalRelayed(deps, { ...errand, gate }, submissions);
+    if (hasSignal(gate)) {
+      return await signalRelayed(deps, { ...errand, gate }, { submissions, logged });
+    }
     const earlier = await readIfMade(deps, errand);
     if (earlier !== undefined) {
       // The try that made it may have ended before it took its place.
@@ -96,10 +99,25 @@ async function collectRelayed(
 async function signalRelayed(
   deps: SubmissionDeps,
   { id, gate, spec }: RelayTask & { readonly gate: SignalRule },
-  submissions: OrderedSubmissions,
+  { submissions, logged }: {
+    readonly submissions: OrderedSubmissions;
+    readonly logged: Set<string>;
+  },
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
-  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "gated", gate } });
+  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "gated", gate } })
+    .catch(async (error) => {
+      if (!(error instanceof Refused && error.reason === "too-many-waiting") || logged.has(id)) {
+        throw error;
+      }
+      const line = `${new Date(deps.clock.wallMs()).toISOString()} the signal ` +
+        `${gate.signal.name} for ${spec.name} waits, and so do this job's later signals and ` +
+        `items, also for other keys. The job ${id} keeps trying to send it. ${error.message}`;
+      await deps.system.append({ id: spec.submittedBy!, stream: LOG_STREAM, lines: [line] });
+      if (logged.size >= LOGGED_MAX) logged.clear();
+      logged.add(id);
+      throw error;
+    });
   if ("record" in outcome) return { id: outcome.record.id, made: outcome.kind === "accepted" };
   const text = `the signal ${gate.signal.name} for ${spec.name} was not sent: ` +
     `${"why" in outcome ? outcome.why : `its unique key has ${outcome.id}`}`;

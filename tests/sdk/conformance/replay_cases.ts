@@ -111,10 +111,12 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       unique: { key: scene.queue },
     };
     const { id } = await scene.api<{ id: string }>("POST", "/job", { ...job, delay: "1h" });
+    // With this, the successor leaves the signal in its mailbox.
+    const payload = { do: [signal("never")] };
     await scene.api(
       "POST",
       "/jobs",
-      [1, 2].map((body) => ({ ...job, signal: { name: "add", body } })),
+      [1, 2].map((body) => ({ ...job, payload, signal: { name: "add", body } })),
     );
     await scene.api("POST", `/job/${id}/run`);
     await scene.ends(id);

@@ -38,7 +38,7 @@ from ..replay.step_runs import call_function
 from ..step_history import Step, Wait
 from ..step_options import StepOptions, StepWith, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
-from .asyncio_internals import is_in_task_group, is_unawaited
+from .asyncio_internals import forgotten_tasks, is_in_task_group
 from .base import BaseContext, HandlerSubmitOptions
 from .current_step import AsyncCurrentStep
 from .delivery_queue import DeliveryQueue
@@ -459,8 +459,8 @@ class AsyncContext(BaseContext):
             wait.is_awaited = False
         with self._attempt.lock:
             self._attempt.waits.note_delivery(wait)
-            if "byKey" in (wait.outcome or {}) and is_unawaited(self._attempt.task):
-                self._attempt.waits.lost_signals.note_forgotten(call.terms["signal"])
+            if "byKey" in (wait.outcome or {}) and (tasks := forgotten_tasks(self._attempt.task)):
+                self._attempt.waits.lost_signals.note_forgotten(call.terms["signal"], tasks)
         with self._deliveries.noting_errors():
             return call.value_of(wait.outcome or {})
 

@@ -12,10 +12,15 @@ def is_in_task_group(task: "asyncio.Task[Any] | None") -> bool:
     return "TaskGroup._on_task_done" in names
 
 
-def is_unawaited(main: "asyncio.Task[Any] | None") -> bool:
-    """Whether the running task is another than `main`, and nothing waits for its end."""
-    task = asyncio.current_task()
-    return task is not main and hasattr(task, "_callbacks") and not _callbacks_of(task)
+def forgotten_tasks(main: "asyncio.Task[Any] | None") -> list[object]:
+    """The running task and those that await it. Empty if `main` or anything else awaits them."""
+    tasks: list[object] = [asyncio.current_task()]
+    for task in tasks:
+        if task is main or not isinstance(task, asyncio.Task) or not hasattr(task, "_callbacks"):
+            return []
+        waiters = [getattr(one, "__self__", None) for one in _callbacks_of(task)]
+        tasks.extend(one for one in waiters if one not in tasks)
+    return tasks
 
 
 def has_timeout(loop: asyncio.AbstractEventLoop, tasks: Collection["asyncio.Task[Any]"]) -> bool:

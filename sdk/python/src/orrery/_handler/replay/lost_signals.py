@@ -24,15 +24,16 @@ class LostSignals:
         self._lost: set[str] = set()
         self._lost_by_key: dict[str, None] = {}
         """The names of those that were sent to the job's unique key."""
-        self._forgotten: dict[object, str] = {}
-        """Tasks that got such a signal while nobody awaited them, and have begun nothing since."""
+        self._forgotten: list[tuple[str, list[object]]] = []
+        """Such signals, each with the forgotten tasks that got it and have begun nothing since."""
 
     def note_use(self, wait: Wait | None = None, signal: str | None = None) -> None:
         self._moves += self._has_result
         self._has_result, self._unanswered = False, None
         if self._forgotten:
             with contextlib.suppress(RuntimeError):  # A thread has no task.
-                self._forgotten.pop(asyncio.current_task(), None)
+                task = asyncio.current_task()
+                self._forgotten = [one for one in self._forgotten if task not in one[1]]
         if wait is not None and signal is not None:
             self._pending[wait] = signal, self._moves
             if signal in self._lost:
@@ -46,9 +47,9 @@ class LostSignals:
             if moves < self._moves and "result" in (wait.outcome or {}):
                 self._unanswered = wait, signal
 
-    def note_forgotten(self, signal: str) -> None:
-        """The running task, which nobody awaits, gets this signal of the job's unique key."""
-        self._forgotten[asyncio.current_task()] = signal
+    def note_forgotten(self, signal: str, tasks: list[object]) -> None:
+        """These tasks, which the handler isn't awaiting, get a signal of the job's unique key."""
+        self._forgotten.append((signal, tasks))
 
     def note_rest(self) -> None:
         """The handler has reacted to its last result as far as it will."""
@@ -63,7 +64,7 @@ class LostSignals:
 
     def note_end(self) -> None:
         """asyncio doesn't tell whether a task's result was read, so these can't be handed back."""
-        for signal in [*self._lost_by_key, *self._forgotten.values()]:
+        for signal in [*self._lost_by_key, *(name for name, _ in self._forgotten)]:
             self._attempt.explain_once(
                 f'the signal "{signal}" of the job\'s unique key went to a wait_for in a task. If'
                 " the handler never read that task's result, the signal is lost: no later run or"
