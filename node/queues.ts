@@ -5,7 +5,6 @@
  * the limiters. A namespace's slots are the concurrency of an internal queue that stands for all of its queues.
  * @module
  */
-import { RECEIPT_KIND } from "../actors/job/collect/receipts_driver.ts";
 import { FLOW_KIND } from "../actors/flow/codec.ts";
 import { withKeptOutcomes } from "../actors/flow/upfront/storage.ts";
 import { namespacesOver, OWN_PREFIX } from "../actors/queue/namespaces.ts";
@@ -81,12 +80,9 @@ export function quotasOf(
     );
   const strict = strictNamespacesOf(storage);
   const tallies = async () => {
-    const [jobs, receipts, flows] = await Promise.all([
-      store.tallies(JOB_KIND),
-      storage.length === 0 ? [] : store.tallies(RECEIPT_KIND),
-      strict.length === 0 ? undefined : store.tallies(FLOW_KIND),
-    ]);
-    return new Map([...flows ? withKeptOutcomes(jobs, flows, strict) : jobs, ...receipts]);
+    if (strict.length === 0) return await store.tallies(JOB_KIND);
+    const [jobs, flows] = await Promise.all([store.tallies(JOB_KIND), store.tallies(FLOW_KIND)]);
+    return withKeptOutcomes(jobs, flows, strict);
   };
   return new Quotas({ clock, storage, tallies });
 }

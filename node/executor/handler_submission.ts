@@ -124,7 +124,7 @@ export function readSubmission(
       ...made.template,
       ...(namespaces !== undefined && { namespaces }),
       ...(limits !== undefined && { limits }),
-    }], "attempt");
+    }]);
     if (full) throw new SubmissionRefused(full.detail, true); // (submit.HS2)
     const { runAt: runAtMs = null, delay: delayMs = 0 } = request;
     const trace = traceOf(origin);

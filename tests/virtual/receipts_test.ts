@@ -1,7 +1,6 @@
-/** How long the receipts of items stay, for each sender, and what they count for. */
+/** How long the receipts of items stay, for each sender, and who counts them. */
 import assert from "node:assert/strict";
 import { STORED_KINDS } from "../../actors/features.ts";
-import { RECEIPT_BYTES } from "../../actors/job/collect/receipt_tally.ts";
 import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
 import { defineJob } from "../../mod.ts";
 import { everyActor } from "../../node/doctor/every_actor.ts";
@@ -23,7 +22,6 @@ async function scene(config: Json = {}) {
     name: "parent",
     async run(ctx) {
       await ctx.submit("list", "plain");
-      await ctx.submit("noop", "x".repeat(100_000));
       await ctx.submit("list", "with a key", { key: "k" });
       await ctx.step("first", () => ctx.submit("list", "in a step"));
       await ctx.step("last", () => null);
@@ -131,13 +129,9 @@ Deno.test("the items of ctx.submit need no receipts after their relays, even for
   assert.deepEqual(got, ["plain", "with a key", "in a step"]);
 });
 
-Deno.test("receipts fill a quota, which says so, but fail no job that runs (quota.QB6)", async () => {
-  const { post, ask, submit, job, purge, pass, world } = await scene({
-    namespaces: { default: { storageMiB: 2 } },
-  });
-  const { id } = await submit({ name: "parent", delay: "5m" });
-  let accepted = 0;
-  for (let round = 0; round < 8; round++) {
+Deno.test("receipts count for no quota, and orrery doctor tells what they take", async () => {
+  const { post, ask, purge, world } = await scene({ namespaces: { default: { storageMiB: 1 } } });
+  for (let round = 0; round < 4; round++) {
     const submissions = Array.from({ length: 900 }, (_, at) => ({
       job: { name: "list", payload: 1 },
       idempotencyKey: `${round}-${at}`,
@@ -145,19 +139,10 @@ Deno.test("receipts fill a quota, which says so, but fail no job that runs (quot
     const { outcomes } = await ask<{ outcomes: { status: number }[] }>("POST /jobs/batch", {
       submissions,
     });
-    accepted += outcomes.filter(({ status }) => status === 202).length;
+    assert.deepEqual([...new Set(outcomes.map(({ status }) => status))], [202]);
     await purge();
   }
-  const room = 2 * 2 ** 20 / RECEIPT_BYTES;
-  assert.ok(accepted > 0.9 * room && accepted <= room, `${accepted}`);
-  const { status, body } = await post({ payload: "x".repeat(100_000) });
-  assert.equal(status, 429);
-  assert.match(body.detail, new RegExp(`${accepted} receipts of collected items`));
+  assert.equal((await post({ payload: "x".repeat(100_000) })).status, 202);
   const [finding] = await Array.fromAsync(checkReceipts(world.store));
-  assert.match(
-    finding!.message,
-    new RegExp(`^${accepted} receipts .* about 2 MiB.*queue default`),
-  );
-  await pass(5 * MINUTE_MS);
-  assert.equal((await job(id)).state, "completed");
+  assert.match(finding!.message, /^3600 receipts .* about 1(\.4)? MiB.*queue default/);
 });

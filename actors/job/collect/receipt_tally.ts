@@ -1,11 +1,11 @@
 /**
- * ReceiptTally: how the store counts the receipts of items, for quotas and for `orrery doctor`.
+ * ReceiptTally: how the store counts the receipts of items, for `orrery doctor`.
  * @module
  */
 
 /** About what a receipt takes in a store. */
 export const RECEIPT_BYTES = 400;
-/** Before 0.10.0 the tally named no queue, so no quota counts those receipts. */
+/** Before 0.10.0 the tally named no queue. */
 const PREFIX = "items:";
 
 export function tallyOfReceipts(queue: string): string {

@@ -8,8 +8,7 @@
  * accepted, or none. quota.QB3. Jobs accepted while a count was under way are added to it, whether it includes them or
  * not.
  * quota.QB4. A change is refused only by a namespace that it makes larger. quota.QB5. What jobs hold that wait or run
- * never keeps a fan-out from its next child: they may hold it until that has run. quota.QB6. The receipts of items
- * count against new work, but never fail a job that runs, which could do nothing about them.
+ * never keeps a fan-out from its next child: they may hold it until that has run.
  * Not here: the timing of counts (quotas_driver.ts).
  * @module
  */
@@ -17,7 +16,6 @@ import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { covers, namespacesOver } from "../../queue/namespaces.ts";
 import { isRemoteControl } from "../../queue/own_traffic.ts";
 import { parseTally } from "../codec.ts";
-import { queueOfReceipts, RECEIPT_BYTES } from "../collect/receipt_tally.ts";
 import type { JobSpec } from "../spec.ts";
 import { bytesOfCaller } from "../stored/indexing.ts";
 import { ControlBounds } from "./control_bounds.ts";
@@ -47,9 +45,6 @@ export interface QuotaExceeded {
   readonly detail: string;
 }
 
-/** `attempt`: a job that runs asks for the room (quota.QB6). */
-export type Asker = "request" | "attempt";
-
 /** Checks quotas. */
 export interface QuotaCheck {
   /** Tells whether there is a quota for this job. */
@@ -57,7 +52,7 @@ export interface QuotaCheck {
   /** Resolves when the last count is no older than a second. Rejects with a `Fault`. */
   count(): Promise<void>;
   /** Accepts the jobs of one request by the last count, or returns the quota that they exceed. */
-  take(jobs: readonly RequestedJob[], asker?: Asker): QuotaExceeded | null;
+  take(jobs: readonly RequestedJob[]): QuotaExceeded | null;
 }
 
 /** Checks quotas for fan-outs. */
@@ -71,8 +66,6 @@ export interface FanOutQuotas extends QuotaCheck {
 /** A stored job, as far as its size counts. */
 export type SizedJob = Pick<JobSpec, "queue" | "payload" | "metadata" | "traceContext"> & {
   readonly checkpoint?: string;
-  /** For a list: how many receipts come with its items. */
-  readonly receipts?: number;
 };
 
 /** Checks quotas for requests that may turn out to add no job, or to change one. */
@@ -88,8 +81,6 @@ interface QueueLoad {
   bytes: number;
   /** Of `bytes`, those of jobs that run, or wait for a sleep, a signal or a child. */
   underWay?: number;
-  /** How many receipts of items are part of `bytes`. */
-  receipts?: number;
 }
 
 /** Stands for all queues: no namespace has this name. */
@@ -128,17 +119,13 @@ export class QuotaCounter {
     this.#since = new Map();
   }
 
-  /** Takes a count: jobs and the receipts of items, by tally. */
+  /** Takes a count: jobs by tally. */
   counted(tallies: ReadonlyMap<string, number>): void {
     this.#control.counted(tallies);
     this.#loads = new Map();
     for (const [tally, count] of tallies) {
       const parsed = parseTally(tally);
-      if (parsed === undefined) {
-        const [queue, bytes] = [queueOfReceipts(tally), count * RECEIPT_BYTES];
-        if (queue !== undefined) this.#count(queue, { waiting: 0, bytes, receipts: count });
-        continue;
-      }
+      if (parsed === undefined) continue;
       const { queue, state, bytesEach, waits } = parsed;
       const waiting = WAITING.has(state) ? count : 0;
       const bytes = count * bytesEach;
@@ -152,10 +139,10 @@ export class QuotaCounter {
   }
 
   /** Accepts the jobs of one request, or returns the quota that they exceed (quota.QB1, quota.QB2). */
-  take(jobs: readonly RequestedJob[], asker: Asker = "request"): QuotaExceeded | null {
+  take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     if (jobs[0]?.isControl) return this.#control.take(jobs[0], bytesOf(jobs[0]));
     if (!jobs.some((job) => this.holds(job))) return null;
-    const full = this.#fullStorage(jobs, (namespace) => bytesIn(namespace, jobs), { asker }) ??
+    const full = this.#fullStorage(jobs, (namespace) => bytesIn(namespace, jobs)) ??
       this.#fullWaiting(jobs);
     if (full === null) {
       for (const job of jobs) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
@@ -165,14 +152,14 @@ export class QuotaCounter {
 
   /** See {@link FanOutQuotas.takeItems}. */
   takeItems(queue: string, bytes: number): QuotaExceeded | null {
-    const full = this.#fullStorage([{ queue }], () => bytes, { asker: "attempt" });
+    const full = this.#fullStorage([{ queue }], () => bytes);
     if (full === null) this.#add(queue, { waiting: 0, bytes, underWay: bytes });
     return full;
   }
 
   /** See {@link FanOutQuotas.takeOnlyChild}. */
   takeOnlyChild(job: SizedJob): QuotaExceeded | null {
-    const full = this.#fullStorage([job], () => bytesOf(job), { atRest: true, asker: "attempt" });
+    const full = this.#fullStorage([job], () => bytesOf(job), { atRest: true });
     if (full === null) this.#add(job.queue, { waiting: 1, bytes: bytesOf(job) });
     return full;
   }
@@ -216,19 +203,18 @@ export class QuotaCounter {
   #fullStorage(
     jobs: readonly Pick<SizedJob, "queue">[],
     comingTo: (namespace: string) => number,
-    { atRest = false, asker = "request" }: { atRest?: boolean; asker?: Asker } = {},
+    { atRest = false } = {},
   ): QuotaExceeded | null {
     for (const namespace of new Set(jobs.flatMap(({ queue }) => this.#limitedOver(queue)))) {
       const mib = this.#storage.get(namespace)!;
       const coming = comingTo(namespace);
       if (coming <= 0) continue;
-      const { bytes: there = 0, underWay = 0, receipts = 0 } = this.#loads.get(namespace) ?? {};
-      const spared = (atRest ? underWay : 0) + (asker === "attempt" ? receipts * RECEIPT_BYTES : 0);
-      if (there - spared + coming <= mib * MIB) continue;
+      const { bytes: there = 0, underWay = 0 } = this.#loads.get(namespace) ?? {};
+      if (there - (atRest ? underWay : 0) + coming <= mib * MIB) continue;
       const detail =
         `the namespace ${namespace} has a storage quota of ${mib} MiB and uses about ` +
         `${Math.ceil(there / MIB)}: delete finished jobs (POST /jobs/purge), or shorten their ` +
-        "retention" + aboutReceipts(receipts, there);
+        "retention";
       return { quota: "storage", detail };
     }
     return null;
@@ -272,17 +258,9 @@ export class QuotaCounter {
   }
 }
 
-/** They are in no list of jobs, so nobody would think of them. */
-function aboutReceipts(count: number, allBytes: number): string {
-  if (count * RECEIPT_BYTES < allBytes / 10) return "";
-  return `. That includes ${count} receipts of collected items, of ${RECEIPT_BYTES} bytes each. ` +
-    "A purge frees those of clients' ids within ten minutes, but those of idempotency keys stay " +
-    "for at least three days";
-}
-
 function bytesOf(job: SizedJob): number {
   return utf8Bytes(job.payload) + utf8Bytes(job.checkpoint ?? "") + bytesOfCaller(job) +
-    (job.receipts ?? 0) * RECEIPT_BYTES + BYTES_BESIDE;
+    BYTES_BESIDE;
 }
 
 function bytesIn(namespace: string, jobs: readonly SizedJob[]): number {
@@ -295,8 +273,7 @@ function add(loads: Map<string, QueueLoad>, queue: string, load: QueueLoad): voi
   else addTo(sum, load);
 }
 
-function addTo(sum: QueueLoad, { waiting, bytes, underWay = 0, receipts = 0 }: QueueLoad): void {
-  sum.receipts = (sum.receipts ?? 0) + receipts;
+function addTo(sum: QueueLoad, { waiting, bytes, underWay = 0 }: QueueLoad): void {
   sum.waiting += waiting;
   sum.bytes += bytes;
   sum.underWay = (sum.underWay ?? 0) + underWay;

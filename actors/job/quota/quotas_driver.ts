@@ -8,7 +8,6 @@
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import {
-  type Asker,
   type FanOutQuotas,
   type QuotaAccount,
   QuotaCounter,
@@ -54,10 +53,10 @@ export class Quotas implements QuotaAccount, FanOutQuotas {
     return this.#counting;
   }
 
-  take(jobs: readonly RequestedJob[], asker?: Asker): QuotaExceeded | null {
+  take(jobs: readonly RequestedJob[]): QuotaExceeded | null {
     // A handler's submission can't wait for a count, but the next one must see the room that was freed.
     if (jobs.some((job) => this.holds(job))) void this.count().catch(reportIfBug);
-    return this.#counter.take(jobs, asker);
+    return this.#counter.take(jobs);
   }
 
   takeItems(queue: string, bytes: number): QuotaExceeded | null {

@@ -121,10 +121,6 @@ function plainIdOf({ naming }: Request): ActorId | undefined {
   return id !== undefined && isActorId(id) ? id : undefined;
 }
 
-function receiptsIn(items: readonly Item[]): number {
-  return items.filter(({ id }) => id !== undefined).length;
-}
-
 async function mayBePurged({ deps: { receipts }, spec, naming }: Request): Promise<boolean> {
   if (naming.kind !== "own" || naming.triedAtMs === undefined) return false;
   const tried = { triedAtMs: naming.triedAtMs, keptMs: receiptKeptMs(spec, naming) };
@@ -256,10 +252,7 @@ class ListsOfKey implements Rounds {
     const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
-      await reserveChange(quotas, {
-        before: { ...after, payload: "" },
-        after: { ...after, receipts: receiptsIn(items) },
-      });
+      await reserveChange(quotas, { before: { ...after, payload: "" }, after });
     }
     const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId).ask({
       kind: "collect",
@@ -301,7 +294,7 @@ class ListsOfKey implements Rounds {
     const runAtMs = isFull ? nowMs : list.runAtMs;
     const spec: JobSpec = { ...isFull ? closed(list) : list, runAtMs };
     const asked = await createWithinQuota(deps.quotas, {
-      jobs: [{ ...spec, receipts: receiptsIn(taken) }],
+      jobs: [spec],
       create: async () => {
         const asked = await askForKey(deps, { hash: this.hash, found: latest }, {
           kind: "admit",

@@ -214,8 +214,7 @@ class SignalsOfKey implements Rounds {
     this.sent = requests.length;
     const before = { queue: job.spec.queue, payload: "" };
     const payload = requests.map(({ signal }) => signal.body).join("");
-    const receipts = requests.filter(({ receipt }) => receipt !== undefined).length;
-    await reserveChange(quotas, { before, after: { ...before, payload, receipts } });
+    await reserveChange(quotas, { before, after: { ...before, payload } });
     const nowMs = clock.wallMs();
     const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId).ask({
       kind: "key-signals",
@@ -252,7 +251,7 @@ class SignalsOfKey implements Rounds {
     const submission = encodeBody(spec, nowMs);
     const keySignals = { count: 0, recent: "", submission, submittedAtMs: nowMs };
     const asked = await createWithinQuota(deps.quotas, {
-      jobs: [{ ...spec, payload: spec.payload + request.signal.body, receipts: receipts.length }],
+      jobs: [{ ...spec, payload: spec.payload + request.signal.body }],
       create: async () => {
         const asked = await askForKey(deps, { hash: this.hash, found }, {
           kind: "admit",
