@@ -16,12 +16,13 @@ Deno.test("orrery get shows a job's successor, and what one without a successor 
   const node = createTestNode({ handlers: [cart] });
   const send = (body: string) =>
     node.client.submit(cart, null, {
-      delay: "1s",
       unique: { key: "k" },
       signal: { name: "add", body },
     });
+  await node.client.queues.put("default", { paused: true });
   const { id } = await send("good");
   for (const body of ["bad", "later"]) await send(body);
+  await node.client.queues.put("default", { paused: false });
   await node.pass("1m");
   const card = async (id: string) => {
     const get = plan("get", id);
