@@ -12,6 +12,8 @@
  *       it does not use.
  *   dispatch.Q5. A job whose permit is being claimed keeps its slot, and its room under all other limits, until the
  *       answer: otherwise jobs that need no claim would take every turn of its key and queue.
+ *   dispatch.Q6. Where queues have weights, several jobs of a queue may do so, and each waits for as many more answers as
+ *       there are jobs before it: otherwise the queue would get only one of the slots that become free together.
  * @module
  */
 import type { Refusal } from "../actors/limiter/limits.ts";
@@ -43,6 +45,8 @@ const NO_GROUPS: GroupsOf = () => NONE;
 const NONE_AHEAD: JobsAhead = () => 0;
 /** Answers that a job waits for: one may be to an earlier claim, and its namespace has its own limiter. */
 const CLAIMS_MAX = 4;
+/** Jobs that may wait for the claims of one limit where queues have weights (dispatch.Q6). */
+const WEIGHTED_WAITERS_MAX = 16;
 
 /** A limit on the attempts of a lane. */
 export interface LaneLimit {
@@ -61,6 +65,8 @@ class QueueCounts {
   readonly taken = new ChurnMap<string, number>();
   /** In the same way, the jobs that wait for a claim. They are not in `taken`, which limiters are told of. */
   readonly claiming = new ChurnMap<string, number>();
+  /** The queues whose weight isn't 1. */
+  readonly weighted = new Set<string>();
   /** The queues that each group has refused. */
   readonly refused = new Map<string, Set<string>>();
   admission: Admission | null = null;
@@ -126,6 +132,8 @@ export class Slots {
   /** Sets a queue's limits; attempts already running are not affected. */
   limit(line: string, limits: QueueSlotLimits): void {
     this.#queues.limits.set(line, limits);
+    if ((limits.weight ?? 1) === 1) this.#queues.weighted.delete(line);
+    else this.#queues.weighted.add(line);
   }
 
   weightOf(line: string): number {
@@ -165,7 +173,11 @@ export class Slots {
    * After `claiming`: keeps one slot until the answer (dispatch.Q5). With a permit it is then reserved like any other;
    * without one, {@link denied} must follow.
    */
-  claim(lane: string, done: (isReserved: boolean) => void, claims = 1): void {
+  claim(
+    lane: string,
+    done: (isReserved: boolean) => void,
+    claimsLeft = this.#claimsFor(lane),
+  ): void {
     const { admission, claiming } = this.#queues;
     this.#reserved++;
     this.#countIn(lane, 1, claiming);
@@ -173,12 +185,21 @@ export class Slots {
       this.#reserved--;
       this.#countIn(lane, -1, claiming);
       const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
-      if (room === "claiming" && claims < CLAIMS_MAX) return this.claim(lane, done, claims + 1);
+      if (room === "claiming" && claimsLeft > 1) return this.claim(lane, done, claimsLeft - 1);
       if (room === 1) this.force(lane);
       else this.#reserved++;
       done(room === 1);
       this.freed(lane);
     });
+  }
+
+  /** (dispatch.Q6) */
+  #claimsFor(lane: string): number {
+    return CLAIMS_MAX + Math.min(this.#waitersMax - 1, this.#ahead(laneWithoutKey(lane)));
+  }
+
+  get #waitersMax(): number {
+    return this.#queues.weighted.size === 0 ? 1 : WEIGHTED_WAITERS_MAX;
   }
 
   /** A job that got no permit gives up its slot. */
@@ -292,7 +313,7 @@ export class Slots {
     }
     // Groups first: they have no rates, so nothing is used up if the lane is refused.
     for (const name of this.sharedOf(lane).toReversed()) {
-      const permit = this.#queues.admission?.admit(name, ahead) ?? "held";
+      const permit = this.#queues.admission?.admit(name, ahead, this.#waitersMax) ?? "held";
       if (permit === "held") room = 1;
       else return permit === "claiming" || name === lane ? permit : this.#refusedBy(name, lane);
     }

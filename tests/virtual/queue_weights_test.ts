@@ -171,3 +171,23 @@ Deno.test("a tenant isn't moved from or to an ordered queue", async () => {
   await assert.rejects(moveJobs("acme", "free", "paid"), /paid is ordered/);
   await assert.rejects(moveJobs("acme", "paid", "free"), /paid is ordered/);
 });
+
+for (
+  const limits of [
+    { rate: { limit: 1_000, per: "second" } },
+    { rate: { limit: 6_000, per: "minute" } },
+    { rate: { limit: 1_000, per: "minute" } },
+    { perKey: { rate: { limit: 6_000, per: "minute" } } },
+  ]
+) {
+  Deno.test(`a queue far below ${JSON.stringify(limits)} gets its weight when slots come together`, async () => {
+    const queues = { a: { weight: 4, ...limits } };
+    const { client, fill, next } = await start({ node: { slots: 10 }, queues });
+    await fill("b", 200);
+    const job = { name: "work", queue: "a", payload: "a", concurrencyKey: "acme" };
+    await client.submitMany(Array(200).fill(job));
+    await next(20);
+    const { a = 0 } = await next(100);
+    assert.ok(Math.abs(a - 80) <= 4, `${a} of 100`);
+  });
+}

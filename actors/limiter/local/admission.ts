@@ -15,8 +15,11 @@ export type JobsAhead = (name: string) => number;
 
 /** The permits of cluster-wide limits (dispatch.Q4). */
 export interface Admission {
-  /** Takes a permit for one more attempt, if there is one. After a refusal, capacity is freed when there may be one. */
-  admit(lane: string, ahead?: JobsAhead): PermitAnswer;
+  /**
+   * Takes a permit for one more attempt, if there is one. After a refusal, capacity is freed when there may be one.
+   * `waitersMax`: how many jobs may wait for the claims of one limit; absent: 1.
+   */
+  admit(lane: string, ahead?: JobsAhead, waitersMax?: number): PermitAnswer;
   /** After `claiming`: calls `then`, later, when the limiters of these lanes have answered or take too long. */
   afterClaims(lanes: readonly string[], then: () => void): void;
   /**

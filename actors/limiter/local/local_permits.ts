@@ -151,7 +151,7 @@ export class LocalPermits {
   }
 
   /** Admits a job of this lane, if its limits allow it (limiter.PB1). */
-  admit(lane: string, nowMs: number, ahead = NONE_AHEAD): PermitAnswer {
+  admit(lane: string, nowMs: number, ahead = NONE_AHEAD, waitersMax = 1): PermitAnswer {
     const line = laneWithoutKey(lane);
     const limits = this.#lines.get(line);
     if (limits === undefined) return "held";
@@ -172,7 +172,9 @@ export class LocalPermits {
       if (gate === undefined) return refusal;
       if (!this.#refuses(gate, { ahead: ahead(name), nowMs })) continue;
       if (name !== lane && gate.permits?.isDenied) this.#keepKeyPermit(lane, nowMs);
-      if (name === reached || ahead(name) > 0 || !this.#isClaiming(gate, nowMs)) return refusal;
+      if (name === reached || ahead(name) >= waitersMax || !this.#isClaiming(gate, nowMs)) {
+        return refusal;
+      }
       answer = "claiming";
     }
     for (const gate of answer === "held" ? this.#limitsOfLane(lane) : []) {

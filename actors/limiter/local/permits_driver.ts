@@ -78,8 +78,8 @@ export class PermitsDriver implements Admission {
     this.#flushSoon();
   }
 
-  admit(lane: string, ahead?: JobsAhead): PermitAnswer {
-    const room = this.#permits.admit(lane, this.#nowMs, ahead);
+  admit(lane: string, ahead?: JobsAhead, waitersMax?: number): PermitAnswer {
+    const room = this.#permits.admit(lane, this.#nowMs, ahead, waitersMax);
     if (room !== "held") this.#flushSoon();
     return room;
   }
