@@ -12,7 +12,7 @@ import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../ord
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
-import { takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
@@ -41,6 +41,8 @@ const STAGES: readonly Stage[] = [
   // This comes before `keepCancelTime`, which begins to count.
   takeDeclaredDeadline,
   keepCancelTime,
+  // This comes before `tellRelatives` and `tellSubscribers`, which pass the error on.
+  noteLongerDeadline,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
   // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.

@@ -124,3 +124,16 @@ Deno.test("a job's log warns of a child's cancelAfter that seems to be in second
     "ctx.submit: sla.cancelAfter: 5",
   ]);
 });
+
+Deno.test("a deadline's error says if the handler declares a longer one, also after a retry", async () => {
+  const { add, ask, job, pass } = await deadlineNode([
+    { name: "own", sla: { cancelAfter: "1h" }, run: (ctx) => ctx.waitFor("go") },
+  ]);
+  await Promise.all([add("a", "own"), add("b", "waits")]);
+  for (let round = 0; round < 2; round++) {
+    await pass(30_000);
+    assert.match((await job("a")).error!.message, /of 20s ran out at [^ ]*\. own declares 1h, but/);
+    await ask("POST /job/a/retry");
+  }
+  assert.doesNotMatch((await job("b")).error!.message, /declares/);
+});

@@ -43,3 +43,24 @@ for (const settings of [{ concurrency: 1 }, { perKey: { ordered: true } }, RATE]
     assert.deepEqual([ran().length, await result()], [30, counts(30, 0, 0)]);
   });
 }
+
+Deno.test("the job's log says that a fan-out has stopped, unless nothing was left", async () => {
+  const logOf = async ({ job }: ReturnType<typeof fanOutNode>) =>
+    JSON.stringify(await job.logs()).match(/has reached its maxFailures[^"]*/g) ?? [];
+  const [ordered, ...others] = await logOf(
+    await pacedNode("aAbcd", { perKey: { ordered: true } }, 1),
+  );
+  assert.match(
+    ordered!,
+    /of 3 that are left.*even the next one in an ordered queue.*--only-failed/,
+  );
+  assert.deepEqual(others, []);
+  for (const [text, lines] of [["aAbcd", 1], ["abA", 0]] as const) {
+    const node = fanOutNode(text);
+    await node.start();
+    await node.pass("1m");
+    const log = await logOf(node);
+    assert.equal(log.length, lines);
+    assert.doesNotMatch(log.join(), /ordered queue/);
+  }
+});

@@ -11,9 +11,28 @@ import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { LOG_STREAM } from "../state.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
+import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
 
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
+
+/** Adds to the error of a job that its deadline has just cancelled that its handler allows more by now. */
+export function noteLongerDeadline(
+  step: JobStep,
+  { before }: JobChange,
+  { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
+): JobStep {
+  const { error, spec } = step.state;
+  if (error?.name !== DEADLINE_ERROR_NAME || before.error?.name === DEADLINE_ERROR_NAME) {
+    return step;
+  }
+  const declaredMs = cancelAfterOf(spec) ?? 0;
+  if (declaredMs <= (spec.sla.cancelAfterMs ?? Infinity)) return step;
+  const message = `${error.message}. ${spec.name} declares ${writtenDuration(declaredMs)}, but a ` +
+    "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
+    "To get the new time, submit the job or store the schedule again";
+  return withState(step, { ...step.state, error: { ...error, message } });
+}
 
 /** (job.CA4) */
 export function takeDeclaredDeadline(

@@ -201,15 +201,34 @@ function take(change: WaitsChange, end: ChildEnd, context: Origin): "taken" | "l
       ...(largeChars(end.result ?? "") > 0 && { hasLargeResult: true }),
       fanOut: next,
     });
-    if (isStopped(next) && !isStopped(fanOut) && next.active.length > 0) { // (waits.MF1)
+    if (isStopped(next) && !isStopped(fanOut) && unfinishedItemsOf(next) > 0) { // (waits.MF1)
       const { id, nowMs, nextVersion: version } = context;
       const readsLarge = wait.hasLargeChild || largeInputChars(change.job.spec) > 0 || undefined;
-      const news = { revoke: id, readsLarge };
+      const news = { revoke: id, stopLine: stopLineOf(id, wait.name, next), readsLarge };
       change.inserts.push(draftOfChildNews({ from: wait.child, nowMs, version }, news));
     }
     return "taken";
   }
   return "unknown"; // (waits.W7)
+}
+
+function unfinishedItemsOf({ total, created, active }: FanOut): number {
+  return total - created + active.length;
+}
+
+/** What the parent's log says when its fan-out has reached `maxFailures`. */
+function stopLineOf(id: ActorId, name: string, fanOut: FanOut): string {
+  const others = fanOut.active.length === 0
+    ? ""
+    : " Children that have started by now finish, even the next one in an ordered queue; " +
+      "to stop exactly at a failure, give the fan-out a concurrency of 1.";
+  return `the fan-out ${
+    JSON.stringify(name)
+  } has reached its maxFailures of ${fanOut.maxFailures}, ` +
+    `so it skips the items that haven't started, of ${
+      unfinishedItemsOf(fanOut)
+    } that are left.${others} ` +
+    `To run the failed and skipped items later, retry ${id} from this fan-out with --only-failed`;
 }
 
 function withoutActive(fanOut: FanOut, index: number): FanOut {

@@ -51,6 +51,8 @@ export interface ChildNews {
   readonly cancel?: readonly ActorId[] | undefined;
   /** A parent with a fan-out that has just been stopped. */
   readonly revoke?: ActorId | undefined;
+  /** What that parent's log is to say. */
+  readonly stopLine?: string | undefined;
   readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
   /** To cancel or retry one of these children, a large job may have to be read. */
   readonly readsLarge?: true | undefined;

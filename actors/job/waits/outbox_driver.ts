@@ -47,7 +47,8 @@ type Item =
     readonly atMs: number;
     readonly place: Place | undefined;
   }
-  | { readonly kind: "fill" | "cancel" | "check" | "revoke" }
+  | { readonly kind: "fill" | "cancel" | "check" }
+  | { readonly kind: "revoke"; readonly stopLine: string | undefined }
   | { readonly kind: "pass-on" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -81,7 +82,7 @@ export class ChildNewsDriver {
   async #tell(id: ActorId, items: readonly Item[]): Promise<void> {
     for (const item of items) {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
-      else if (item.kind === "revoke") await this.#revokeChildren(id);
+      else if (item.kind === "revoke") await this.#revokeChildren(id, item.stopLine);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
@@ -99,12 +100,13 @@ export class ChildNewsDriver {
   }
 
   /** The parent is read now, because a repair may have begun since the entry was made. */
-  async #revokeChildren(id: ActorId): Promise<void> {
+  async #revokeChildren(id: ActorId, stopLine: string | undefined): Promise<void> {
     const waits = (await this.#read(id))?.waits;
     // The last ones go first, so that in an ordered queue none gets the turn of one that is cancelled.
     const children = childrenToSkipOf(waits).reverse();
     if (!hasLargeChild(waits)) await Promise.all(children.map((one) => this.#send(one, REVOKE)));
     else for (const one of children) await this.#send(one, REVOKE);
+    if (stopLine) await this.#send(id, { kind: "amend", amendment: { log: [stopLine] } });
   }
 
   async #drop(id: ActorId, streams: readonly string[]): Promise<void> {
@@ -258,7 +260,8 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], revoke, retry, drop, check = [], passOn, readsLarge }: ChildNews,
+  { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn, readsLarge }:
+    ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
   const size = readsLarge && { isLarge: true };
@@ -275,7 +278,7 @@ function itemsOf(
       item: { kind: "ended", end: ended.end, atMs, place: ended.place },
     });
   }
-  if (revoke) items.push({ to: revoke, item: { kind: "revoke" }, ...size });
+  if (revoke) items.push({ to: revoke, item: { kind: "revoke", stopLine }, ...size });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (drop) {
