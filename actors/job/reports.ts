@@ -6,6 +6,7 @@
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
+import { withLaterExpiry } from "./collect/late_items.ts";
 import { cancelLate, isPastCancelTime, withReminder } from "./deadlines/cancel_after.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
 import { keepsPlace, resumesInPlace } from "./kept_place.ts";
@@ -89,7 +90,7 @@ export function deadline(
   if (isPastCancelTime(job, context.nowMs)) return cancelLate(job, context); // (job.CA1)
   // The clock may have been set back since the deadline passed.
   const nowMs = Math.max(context.nowMs, atMs + 1);
-  const step = passed(job, nowMs);
+  const step = withLaterExpiry(passed(job, nowMs), nowMs, context);
   return isPastCancelTime(job, nowMs) ? withReminder(step, context) : step;
 }
 

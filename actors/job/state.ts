@@ -167,6 +167,8 @@ export interface JobState {
   readonly breached: readonly ServiceLevel[];
   /** From when `sla.cancelAfter` counts, ms; `NEVER_MS`: from its parents' end. Absent: from its spec's time, or its creation if that is later. */
   readonly cancelFromMs?: number;
+  /** If it expires at all, then not before this time, ms (collect/late_items.ts). */
+  readonly lateItemsExpireAtMs?: number;
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;
   /** The version of its last event, if later ones have made none, as those for chunks and cursors don't. */

@@ -11,7 +11,7 @@
  * @module
  */
 import { isBlockedBy } from "../../actors/job/blockers.ts";
-import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
+import { expiresAtMsOf } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
 import { heldSinceMs } from "../../actors/job/failure/hold.ts";
 import { firstStartOf } from "../../actors/job/first_start.ts";
@@ -395,7 +395,7 @@ function remainder(record: JobRecord) {
     createdAt: iso(job.createdAtMs),
     runAt: iso(isUntimed(job) ? job.startedAtMs ?? job.createdAtMs : job.runAtMs),
     keepPlace: spec.keepsPlace,
-    expiresAt: isoOrNull(expiresAtMs(spec)),
+    expiresAt: isoOrNull(expiresAtMsOf(job)),
     firstStartedAt: isoOrNull(firstStartOf(job)),
     startedAt: isoOrNull(job.startedAtMs),
     finishedAt: isoOrNull(job.finishedAtMs),

@@ -7,7 +7,7 @@
  */
 import { isMismatch } from "../../actors/job/failure/hold.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
-import { expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
+import { expiresAtMsOf } from "../../actors/job/deadlines/expiry.ts";
 import {
   type JobState,
   type JobStateName,
@@ -124,7 +124,7 @@ function hasExpiredUnbegun(end: End, { before, after }: Record<"before" | "after
   const neverBegan = end.kind === "never-was" || end.kind === "unknown-handler" ||
     end.kind === "interrupted" && end.begun === false;
   return neverBegan && before.attempts.length === 0 && after.state === "cancelled" &&
-    (after.finishedAtMs ?? -Infinity) >= (expiresAtMs(before.spec) ?? Infinity);
+    (after.finishedAtMs ?? -Infinity) >= (expiresAtMsOf(before) ?? Infinity);
 }
 
 /** The table. */

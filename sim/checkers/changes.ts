@@ -2,7 +2,7 @@
  * Changes: users' changes of an existing job: an expiry, another spec, another run, its deletion.
  * @module
  */
-import { EXPIRED_ERROR_NAME, expiresAtMs } from "../../actors/job/deadlines/expiry.ts";
+import { EXPIRED_ERROR_NAME, expiresAtMsOf } from "../../actors/job/deadlines/expiry.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { Commit } from "../record/events.ts";
 import type { Checker } from "./checker.ts";
@@ -15,7 +15,7 @@ export const expiry: Checker = {
     see: (event) => {
       if (event.kind !== "moved" || !event.before) return;
       const { id, before: { job: before }, after: { job } } = event;
-      const byMs = expiresAtMs(before.spec);
+      const byMs = expiresAtMsOf(before);
       const isNew = before.startedAtMs === null;
       if (!before.running && job.running && isNew && byMs !== null) {
         const { startedAtMs } = job.running;

@@ -231,6 +231,52 @@ Deno.test("a list expires only when all its items have", async () => {
   }
 });
 
+Deno.test("the duration in expires counts from the arrival of an item that joins an overdue list", async () => {
+  async function overdueList() {
+    const parts = scene();
+    await parts.client.queues.put("default", { paused: true });
+    const startMs = parts.node.now.getTime();
+    const job = await parts.add("a long first item, so that the others go to the journal", {
+      expires: "1h",
+    });
+    const seen = async () => {
+      const { state, expiresAt } = await job.get();
+      return [state, Math.round((Date.parse(expiresAt!) - startMs) / 60_000)];
+    };
+    return { ...parts, job, seen };
+  }
+
+  const { node, client, add, seen } = await overdueList();
+  await node.pass("1m");
+  await add(0, { expires: "1h" });
+  assert.deepEqual(await seen(), ["scheduled", 65]);
+  for (const minutes of [111, 161, 211]) {
+    await node.pass("50m");
+    await add(minutes, { expires: "1h" });
+    assert.deepEqual(await seen(), ["pending", minutes]);
+  }
+  assert.deepEqual(await linesOfJobs(client), []);
+  await add("shorter", { expires: "1m" });
+  await node.pass("59m");
+  assert.deepEqual(await seen(), ["pending", 211]);
+  await node.pass("2m");
+  assert.deepEqual(await seen(), ["cancelled", 211]);
+
+  const resumed = await overdueList();
+  await resumed.node.pass("60m");
+  await resumed.add(1, { expires: "1h" });
+  await resumed.node.pass("30m");
+  await resumed.client.queues.put("default", { paused: false });
+  assert.equal((await resumed.job.ended()).state, "completed");
+
+  const changed = await overdueList();
+  await changed.node.pass("60m");
+  await changed.add(1, { expires: "1h" });
+  await changed.job.update({ expires: "70m" });
+  await changed.node.pass("20m");
+  assert.deepEqual(await changed.seen(), ["cancelled", 75]);
+});
+
 Deno.test("a bulk action warns if it may hit items that it doesn't mean", async () => {
   const told = async (tags: string[], line: string, filter: Json) => {
     const { ask } = await protocolNode();

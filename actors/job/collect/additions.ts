@@ -22,6 +22,7 @@ import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
 import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, transitionTo, unchanged, withState } from "../step.ts";
+import { expiryOfLateItems } from "./late_items.ts";
 import {
   type Addition,
   additionOf,
@@ -82,7 +83,8 @@ function added(job: JobState, { spec: before, message, context }: Offering): Job
   const { nowMs } = context;
   const { lines } = before.collect.open;
   const { taken, isNextKnown, isFull } = offer(before, items);
-  const { list, differences } = withOptionsOf(before, options.slice(0, taken.length));
+  const joining = options.slice(0, taken.length);
+  const { list, differences } = withOptionsOf(before, joining);
   const spec = message.overtakes && taken.length > 0 ? withOvertaking(list) : list;
   const told = { taken: taken.length, isNextKnown, differences };
   const news = spec !== list && { isNews: true } as const;
@@ -91,18 +93,19 @@ function added(job: JobState, { spec: before, message, context }: Offering): Job
   const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
   const isPutOff = spec.expiry !== undefined && spec.expiry !== before.expiry;
   if (isPutOff) inserts.push(draftOfDeadline(spec, context)!);
+  const expiry = expiryOfLateItems({ ...job, spec }, joining, nowMs);
   const addition = additionOf(taken);
   const longer = taken.length === 0 ? spec : withAddition(spec, addition, lines);
   if (isFull) {
     const due = dueWithin(job, { nowMs, atMs: 0 });
-    const step = transitionTo(job, due, { nowMs, reply });
+    const step = transitionTo(job, { ...due, ...expiry }, { nowMs, reply });
     return closing({ ...step, carries: { inserts } }, longer);
   }
   const storedChars = job.tail?.storedChars ?? spec.payload.length;
   const isDoubled = longer.payload.length > 2 * storedChars; // (collect.A3)
   // Only the body has the options.
   const tail = isDoubled || spec !== before ? undefined : { lines: lines + 1, storedChars };
-  const step = transitionTo(job, { tail }, { nowMs, reply });
+  const step = transitionTo(job, { tail, ...expiry }, { nowMs, reply });
   const state = { ...step.state, spec: tail ? withAddition(spec, addition, tail.lines) : longer };
   const body = encodeSpec(state);
   const journal = { stream: ITEMS_STREAM, texts: [lineOf(addition)] };

@@ -56,7 +56,8 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
         "never run again: choose an earlier time, or cancel it and retry it later",
     );
   }
-  const next = { ...job, spec };
+  const { lateItemsExpireAtMs: _, ...withoutLateItems } = job;
+  const next = { ...changes.expiry === undefined ? job : withoutLateItems, spec };
   const { runAtMs = job.runAtMs } = changes;
   if (runAtMs === job.runAtMs && encodeSpec(next) === encodeSpec(job)) return unchanged(job); // (job.J16)
   const { nowMs } = context;

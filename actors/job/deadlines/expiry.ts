@@ -25,18 +25,24 @@ export function expiresAtMs({ expiry, runAtMs }: Pick<JobSpec, "expiry" | "runAt
   return "atMs" in expiry ? expiry.atMs : runAtMs + expiry.afterMs;
 }
 
+/** The same for a stored job, which may be a list with late items. */
+export function expiresAtMsOf({ spec, lateItemsExpireAtMs = -Infinity }: JobState): number | null {
+  const atMs = expiresAtMs(spec);
+  return atMs === null ? null : Math.max(atMs, lateItemsExpireAtMs);
+}
+
 /** Tells whether the job must not begin at `atMs` any more (job.J13, job.J14). */
 export function isExpired(job: JobState, atMs: number): boolean {
   if (job.spec.expiry === undefined) return false;
   if ("afterMs" in job.spec.expiry && isUnreleased(job)) return false;
-  return isUntouched(job) && atMs >= (expiresAtMs(job.spec) ?? Infinity);
+  return isUntouched(job) && atMs >= (expiresAtMsOf(job) ?? Infinity);
 }
 
 /** The next time at which a job that starts at `atMs` expires or is late, unless it has begun, ms; undefined: none. */
 export function beginDeadlineOf(job: JobState, atMs: number): number | undefined {
   const { spec } = job;
   if (spec.expiry === undefined && spec.sla.startWithinMs === null) return undefined;
-  const ahead = [expiresAtMs(spec), deadlinesOf(spec).startByMs]
+  const ahead = [expiresAtMsOf(job), deadlinesOf(spec).startByMs]
     .filter((ms): ms is number => ms !== null && ms > atMs);
   return isUntouched(job) && ahead.length > 0 ? Math.min(...ahead) : undefined;
 }
@@ -48,7 +54,7 @@ export function expire(job: JobState, nowMs: number): JobStep {
 
 /** What its expiry changes in a job. */
 export function expiryOf(job: JobState, nowMs: number): JobPatch {
-  const byMs = expiresAtMs(job.spec) ?? nowMs;
+  const byMs = expiresAtMsOf(job) ?? nowMs;
   const error = {
     name: EXPIRED_ERROR_NAME,
     message: `the job expired at ${new Date(byMs).toISOString()} before it started`,
@@ -62,7 +68,7 @@ export function outlivedExpiryLine(
   { state, runAtMs, waits }: JobState,
   nowMs: number,
 ): string | undefined {
-  const byMs = expiresAtMs(before.spec);
+  const byMs = expiresAtMsOf(before);
   const isPutOff = state === "retrying" || state === "scheduled" && !waits?.suspended;
   if (byMs === null || !isPutOff || before.runAtMs >= byMs || runAtMs < byMs) return undefined;
   return `${new Date(nowMs).toISOString()} the job will run again after its expiry at ` +

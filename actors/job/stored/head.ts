@@ -62,7 +62,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
  * G signals by its unique key (state.ts) ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
- * D from when its sla.cancelAfter counts.
+ * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -106,6 +106,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.lastJoin !== undefined) notes.j = job.lastJoin;
   if (job.afterParentsMs !== undefined) notes.P = job.afterParentsMs;
   if (job.cancelFromMs !== undefined) notes.D = job.cancelFromMs;
+  if (job.lateItemsExpireAtMs !== undefined) notes.E = job.lateItemsExpireAtMs;
   if (job.followers !== undefined) notes.F = job.followers;
   if (job.checkpointNote !== undefined) notes.k = job.checkpointNote;
   if (suspicion) notes.l = suspicion.level;
@@ -210,6 +211,7 @@ export function decodeHead(
   }
   if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
   if (annotations.raw("D") !== undefined) job.cancelFromMs = annotations.number("D", 0);
+  if (annotations.raw("E") !== undefined) job.lateItemsExpireAtMs = annotations.number("E", 0);
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
