@@ -89,6 +89,15 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "A job has ended with [signals for its key](unique-jobs.md#signal-the-job-of-a-key) that " +
       "no other job gets.",
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
+    "job.limit-passed":
+      "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +
+      "the node guesses that it makes progress. Logged once for each handler.",
+    "job.key-unordered":
+      "A job submits jobs that [inherit its ordered key](queues.md#inherited-keys), but take no " +
+      "place in its order. Logged once for each handler.",
+    "job.key-blocked":
+      "A job submits jobs that [inherit its ordered key](queues.md#inherited-keys), and may " +
+      "block it. Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
     "job.place-lost":

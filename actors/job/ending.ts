@@ -55,7 +55,7 @@ import {
   cooldownLine,
   type DeclaredMaxPostponements,
   type LastPassed,
-  passedLimitLine,
+  passedLimitWarning,
   type Progress,
   progressOf,
   raisedCounts,
@@ -74,6 +74,7 @@ import {
   transitionTo,
   unchanged,
   withInserts,
+  withNodeWarning,
 } from "./step.ts";
 import {
   type AttemptEnd,
@@ -566,8 +567,11 @@ function postponed(
     state: "scheduled",
     runAtMs,
   }, ending);
-  const passed = counts.postponements ? passedLimitLine(step.state, { limit, nowMs }) : undefined;
-  return withLogLine(withLogLine(step, cooldownLine(job.spec, counts, nowMs)), passed);
+  const logged = withLogLine(step, cooldownLine(job.spec, counts, nowMs));
+  const passed = counts.postponements ? passedLimitWarning(step.state, limit) : undefined;
+  if (passed === undefined) return logged;
+  const line = `${new Date(nowMs).toISOString()} ${passed.text}`;
+  return withNodeWarning(withLogLine(logged, line), passed);
 }
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */

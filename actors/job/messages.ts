@@ -465,7 +465,15 @@ export type JobEffect =
     readonly after: JobState;
     readonly runMs?: number | undefined;
     readonly hasPassed?: true;
-  };
+  }
+  /** Say this in the node's log too, because nobody may read the job's log before that is deleted. */
+  | { readonly kind: "warn"; readonly handler: string } & HandlerWarning;
+
+/** What is unclear in the program of a job's handler. */
+export interface HandlerWarning {
+  readonly event: string;
+  readonly text: string;
+}
 
 /** The effect of a start. */
 export type RunEffect = Extract<JobEffect, { kind: "run" }>;

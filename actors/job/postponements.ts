@@ -18,6 +18,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import { AWAITS_UPGRADE, type PauseScope, RESTART_AT_MS } from "./attempt/postponement.ts";
+import type { HandlerWarning } from "./messages.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobState } from "./state.ts";
 import type { JobPatch, JobStep } from "./step.ts";
@@ -139,19 +140,18 @@ export function tooManyPostponements(limit: number, ignored: Progress | undefine
   };
 }
 
-/** The line for the log of a job that has just passed its limit, and goes on because of a guess (job.PP3). */
-export function passedLimitLine(
+/** The warning about a job that has just passed its limit, and goes on because of a guess (job.PP3). */
+export function passedLimitWarning(
   { postponements = 0, forgivenPostponements = 0 }: Counts,
-  { limit, nowMs }: { readonly limit: number | undefined; readonly nowMs: number },
-): string | undefined {
+  limit: number | undefined,
+): HandlerWarning | undefined {
   if (limit === undefined || postponements + forgivenPostponements !== limit + 1) return undefined;
-  return `${new Date(nowMs).toISOString()} the job has been postponed ${
-    limit + 1
-  } times, which is ` +
+  const text = `the job has been postponed ${limit + 1} times, which is ` +
     `more than maxPostponements (${limit}) allows. It goes on because jobs.progressResetsPostponements ` +
     "takes its checkpoints, its steps or the success of other refused jobs for progress. If the " +
     "limit is to hold, set that option to false on the nodes. If progress is to reset the count, " +
     "set it to true yourself, and do the work in steps, because a checkpoint may only count refusals";
+  return { event: "job.limit-passed", text };
 }
 
 /** The warning about a job that has asked for this many cooldowns. */

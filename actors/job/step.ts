@@ -7,7 +7,7 @@
  */
 import type { ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
+import type { HandlerWarning, JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import type { JobState } from "./state.ts";
 
@@ -69,6 +69,12 @@ export function withInserts(step: JobStep, inserts: readonly Omit<Draft, "shard"
     ...step,
     carries: { ...carries, inserts: [...carries?.inserts ?? [], ...inserts] },
   };
+}
+
+/** `step`, with a warning for the node's log. */
+export function withNodeWarning(step: JobStep, warning: HandlerWarning): JobStep {
+  const effect = { kind: "warn", handler: step.state.spec.name, ...warning } as const;
+  return { ...step, effects: [...step.effects, effect] };
 }
 
 /** The step that does not change the job (job.J2). */

@@ -184,3 +184,46 @@ for (const defaults of ALL) {
     assert.match(byStep, restarts ? /^completed$/ : expected);
   });
 }
+
+for (const defaults of ["0.9", "0.10"]) {
+  Deno.test(`with the defaults ${defaults}, the node's log has these warnings once for each handler`, async () => {
+    const logged: [string, string][] = [];
+    const remind: Run = (ctx) => ctx.submit("noop", 1, { queue: "ledger", delay: "1h" });
+    const { client, pass } = commandNode({
+      remind,
+      async inStep(ctx) {
+        await ctx.step("remind", () => remind(ctx));
+        await ctx.step("rest", () => null);
+      },
+      async refused(ctx) {
+        await inCheckpoint(ctx, Number(ctx.lastCheckpoint ?? 0) + 1);
+        ctx.postpone("10s");
+      },
+    }, {
+      defaults,
+      retention: { completed: 0 },
+      queues: { ledger: { perKey: { ordered: true } } },
+    }, {
+      log(level, message, fields) {
+        if (level === "warn") logged.push([`${fields?.event} ${fields?.["handler"]}`, message]);
+      },
+    });
+    for (const name of ["remind", "inStep", "refused"]) {
+      for (const key of [1, 2, 3]) {
+        await client.submit(name, null, { concurrencyKey: `${name}-${key}`, maxPostponements: 3 });
+      }
+      await pass("65s");
+    }
+    const guesses = defaults === "0.9";
+    assert.deepEqual(
+      logged.map(([what]) => what),
+      guesses
+        ? ["job.key-unordered remind", "job.key-unordered inStep", "job.limit-passed refused"]
+        : ["job.key-blocked remind", "job.key-blocked inStep"],
+    );
+    assertLines(
+      logged.map(([, message]) => message),
+      guesses ? [NO_PLACE, NO_PLACE, PASSED] : [BLOCKS, BLOCKS],
+    );
+  });
+}

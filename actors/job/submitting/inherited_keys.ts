@@ -7,16 +7,17 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, may block its ordered key, or take no place in its order.
+ * pause, may block its ordered key, or take no place in its order. The last two also go to the node's log.
  * With its items, it says that their inherited key splits their list.
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
+import type { HandlerWarning } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import { LOG_STREAM } from "../state.ts";
-import { type JobChange, type JobStep, withState } from "../step.ts";
+import { type JobChange, type JobStep, withNodeWarning, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
@@ -62,6 +63,8 @@ interface Creator {
 interface Keyed {
   readonly spec: JobSpec;
   readonly warning?: string | undefined;
+  /** Present: the node logs that warning too, as this event. */
+  readonly event?: string;
 }
 
 /** For a step with inserts. */
@@ -78,6 +81,7 @@ function withKeys(
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
   let split: string | undefined;
+  let forNode: HandlerWarning | undefined;
   const inserts = step.carries!.inserts!.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
@@ -85,14 +89,17 @@ function withKeys(
       // No caller waits for a detached child, so it keeps the order of any key that it names.
       const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
       const keyed = keyedJob(spec, { creator, terms, isAwaited });
-      warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
+      const text = keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
+      warning ??= text;
+      if (text && keyed.event) forNode ??= { event: keyed.event, text };
       split ??= whySplit(spec, keyed.spec);
       return isAwaited && creator.turns.length > 0
         ? { ...keyed.spec, callersTurns: turns }
         : keyed.spec;
     })
   );
-  const keyed = { ...step, carries: { ...step.carries, inserts } };
+  const inserting = { ...step, carries: { ...step.carries, inserts } };
+  const keyed = forNode ? withNodeWarning(inserting, forNode) : inserting;
   const text = [keyWarning === undefined && warning, split].filter(Boolean).join(". Also, "); // (submit.IK3)
   if (text === "") return keyed;
   const line = `${new Date(nowMs).toISOString()} ${text}`;
@@ -131,10 +138,10 @@ function keyedJob(
   const heir = { ...spec, concurrencyKey: key };
   const withoutPlace = { ...heir, keyOrigin: "caller" } as const;
   if (isAwaited) return { spec: withoutPlace }; // (submit.IK2)
-  const isOrdered = rules.isOrdered(heir.queue);
+  if (!rules.isOrdered(heir.queue)) return { spec: settings.inherit.ordered ? heir : withoutPlace };
   return settings.inherit.ordered
-    ? { spec: heir, warning: isOrdered ? whyBlocking(heir, creator) : undefined }
-    : { spec: withoutPlace, warning: isOrdered ? whyUnordered(heir) : undefined };
+    ? { spec: heir, warning: whyBlocking(heir, creator), event: "job.key-blocked" }
+    : { spec: withoutPlace, warning: whyUnordered(heir), event: "job.key-unordered" };
 }
 
 /** For a submitted job that takes no place with its inherited key. */
