@@ -4,10 +4,10 @@
  */
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { controlKindOf, isControlHandler } from "../../actors/queue/own_traffic.ts";
+import { auditedCommandOf } from "../../services/access/celery_commands.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
 import type { Caller } from "../auth/access_requirements.ts";
 import type { Exemption } from "../auth/control_requests.ts";
-import { auditedCommandOf } from "./celery_commands.ts";
 
 const EVENT_LOG_ID = "celery-events:";
 

@@ -6,7 +6,7 @@
  * what they are held to.
  *
  * Invariants: access.KL1. No request of the key makes a job of another name run, except Celery's remote control, which
- * runs no work (queue.OT1). access.KL2. Its jobs, those of its
+ * runs no work (queue.OT1), as far as that only asks or revokes. access.KL2. Its jobs, those of its
  * schedules and flows, and what their handlers submit, know the key's limits.
  * @module
  */
@@ -26,6 +26,7 @@ import type { ScheduleService } from "../schedules/service.ts";
 import type { RetryOptions } from "../jobs/requests.ts";
 import type { JobService, Submission } from "../jobs/service.ts";
 import { layer } from "../jobs/submit/lists.ts";
+import { changingCommandOf } from "./celery_commands.ts";
 import type { KeyLimits } from "./permissions.ts";
 import { Refused } from "../refused.ts";
 import type { CallerServices } from "./caller.ts";
@@ -72,6 +73,7 @@ function limitedJobs(
     submitAll: layer((submission: Submission) => {
       const isExempt = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
       if (!isExempt) assertHandler(submission.spec.name);
+      else if (handlers !== null) assertOnlyAsksOrRevokes(submission.spec);
       return { ...submission, spec: { ...submission.spec, limits } };
     }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
@@ -130,6 +132,17 @@ function limitedJobs(
     isOrdered: "passes",
     feed: "passes",
   });
+}
+
+/** (access.KL1) */
+function assertOnlyAsksOrRevokes(spec: JobSpec): void {
+  const command = changingCommandOf(spec);
+  if (command === undefined) return;
+  throw new Refused(
+    "not-permitted",
+    "this key is restricted to certain handlers, so Celery's remote control may only ask and " +
+      `revoke. Send the command "${command}" with a key without handlers`,
+  );
 }
 
 function limitedSchedules(

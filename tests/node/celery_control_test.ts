@@ -118,14 +118,26 @@ Deno.test("keys' limits and the audit log leave out Celery's remote control, and
       pickled({ orrery_command: "ping" }),
       command(queue, "enable_events"),
     ];
-    for (const job of jobs) assert.equal(await statusOf("handlers", "POST /job", job), 202);
-    assert.equal(await statusOf("rated", "POST /job", jobs[0]), 202);
+    for (const job of jobs) assert.equal(await statusOf("rated", "POST /job", job), 202);
     const unknown = Array(4).fill("unknown");
     assert.deepEqual((await auditedUntil("very-last")).slice(6), [
       ...[...changing, "shutdown", "time_limit", ...unknown, "revoke_by_stamped_headers"]
-        .map((method) => `handlers submitJob ${method}`),
-      "rated submitJob shutdown",
+        .map((method) => `rated submitJob ${method}`),
     ]);
+  });
+
+  await test.step("a key with handlers may only ask and revoke", async () => {
+    const sent = (method: string, message = {}) =>
+      send("handlers", "POST /job", command(command().queue, method, message));
+    for (const method of ["stats", "enable_events", "revoke", "revoke_by_stamped_headers"]) {
+      assert.equal((await sent(method)).status, 202, method);
+    }
+    for (const method of ["shutdown", "rate_limit", "add_consumer", "own"]) {
+      const { status, body } = await sent(method);
+      assert.equal(status, 403, method);
+      assert.match(JSON.stringify(body), new RegExp(`${method}.*a key without handlers`));
+    }
+    assert.equal((await sent("ping", { body: "?" })).status, 403);
   });
 
   await test.step("a job with only a part of that form is held to the limits", async () => {

@@ -1,5 +1,6 @@
 /**
- * CeleryCommands: which command a job of Celery's remote control carries, and whether the audit log needs it.
+ * CeleryCommands: which command a job of Celery's remote control carries, whether the audit log needs it, and
+ * whether every key may send it.
  * @module
  */
 import type { JobSpec } from "../../actors/job/spec.ts";
@@ -11,6 +12,8 @@ const ROUTINE: ReadonlySet<string> = new Set([
   ...["query_task", "registered", "report", "reserved", "revoked", "scheduled", "stats"],
   ...["enable_events", "heartbeat"],
 ]);
+/** Any key with the scope `write` may cancel jobs. */
+const REVOKING: ReadonlySet<string> = new Set(["revoke", "revoke_by_stamped_headers"]);
 const METHOD = /^[\w.-]{1,100}$/;
 const UNKNOWN = "unknown";
 
@@ -24,6 +27,12 @@ export function auditedCommandOf(job: JobSpec): string | undefined {
   const method = readMethod(job.payload);
   if (typeof method !== "string" || !METHOD.test(method)) return UNKNOWN;
   return ROUTINE.has(method) ? undefined : method;
+}
+
+/** The name of the job's command, if that may do more than ask or revoke. */
+export function changingCommandOf(job: JobSpec): string | undefined {
+  const command = auditedCommandOf(job);
+  return command !== undefined && REVOKING.has(command) ? undefined : command;
 }
 
 /** A node reads only plain JSON. For other bodies, the library names the method in a header, which workers check. */
