@@ -229,6 +229,25 @@ Deno.test("a selected callback comes last, and a compensation doesn't run once i
   assert.deepEqual([ran, (await get("f/refund")).state], [["source", "callback"], "cancelled"]);
 });
 
+Deno.test("a rerun warns that a skipped compensation won't run if its parent fails now", async () => {
+  const { run, jobsOf, told, pass, ran, terms } = pipeline();
+  const wontRun = /skipped a compensation.*even if that job fails now.*yourself.*\bwork\b/;
+  const refund = ["charge", { key: "ship", onFailure: "compensate" } as const];
+  await run({ jobs: jobsOf({ charge: [], ship: ["charge"], refund }, false) });
+  assert.doesNotMatch(await told("retry f/charge --from-start --dry-run"), wontRun);
+  assert.match(await told("retry f/ship --from-step work --dry-run"), wontRun);
+  terms.fails = ["ship"];
+  for (const mode of ["--dry-run", "--yes"]) {
+    assert.match(await told(`retry-all --flow f --from-start ${mode}`), wontRun);
+  }
+  await pass("2m");
+  assert.deepEqual(ran, ["charge", "ship"]);
+  const text = await told("retry f/ship --resume-flow");
+  assert.match(text, wontRun);
+  assert.match(text, KEEPS_STATE);
+  assert.doesNotMatch(text, /from the job that has failed/);
+});
+
 const outcomeOf = ({ state, failed }: FlowSummary) => [state, ...failed].join(" ");
 
 Deno.test("a callback that is run again with its flow reports the new outcome", async () => {

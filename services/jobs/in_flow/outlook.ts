@@ -74,6 +74,8 @@ interface Standing {
   readonly whyNoResume: string | null;
   /** The handlers of the jobs that were started after its failure. */
   readonly started: readonly string[];
+  /** The handlers of the jobs that would have run if it had failed. */
+  readonly skippedCompensations: readonly string[];
   /** These two as in `Dependence`. Flows order plain retries themselves, so there only compensations have them. */
   readonly isBlocked: boolean;
   readonly failedBefore: readonly ActorId[];
@@ -157,12 +159,19 @@ export class Outlooks {
   }
 
   /** For a job that its flow counts as completed. */
-  #completed(job: JobState, { hasCallback }: Standing): Outlook | undefined {
+  #completed(job: JobState, { hasCallback, skippedCompensations }: Standing): Outlook | undefined {
     const { resumesFlow, fromStart, fromStep } = this.terms;
-    const warnings = resumesFlow ? [`the flow ${FLOW_WARNINGS.nothingToResume}`] : [];
-    if (job.state === "completed" && (fromStart || fromStep)) {
+    const isRerun = job.state === "completed" && Boolean(fromStart || fromStep);
+    const hasFailedSince = hasFailed(job);
+    const warnings = resumesFlow && !hasFailedSince
+      ? [`the flow ${FLOW_WARNINGS.nothingToResume}`]
+      : [];
+    if (isRerun || resumesFlow && hasFailedSince) {
       const callback = hasCallback ? `. ${ONLY_WITH_JOB}` : "";
       warnings.push(`the flow ${FLOW_WARNINGS.keepsState}${callback}`);
+    }
+    for (const name of isRerun || hasFailedSince ? skippedCompensations : []) {
+      warnings.push(`the flow ${FLOW_WARNINGS.noCompensation}. Its handler is ${name}`);
     }
     return warnings.length > 0 ? { warnings } : undefined;
   }
@@ -214,6 +223,9 @@ export class Outlooks {
       const edges = flow.graph.edgesOf(node);
       const aftermath = aftermathOf(flow, [node]);
       const started = Array.from(aftermath.started, (one) => jobs[one]!.name);
+      const skipped = flow.graph.childrenOf(node)
+        .filter(({ child, policy }) => policy === "compensate" && flow.nodes[child] === "s")
+        .map(({ child }) => jobs[child]!.name);
       const { isBlocked, failed } = dependenceOf(flow, { node, by });
       this.#standings.set(id, {
         flow: { id: flow.id, state, createdAtMs },
@@ -223,6 +235,7 @@ export class Outlooks {
         hasSkipped: [...aftermath.reopened].some((one) => flow.nodes[one] === "s"),
         whyNoResume: status === "s" ? whySkipped : status === "n" ? why ?? REVOKED : why,
         started: [...new Set(started)],
+        skippedCompensations: [...new Set(skipped)],
         isBlocked,
         failedBefore: failed.map((one) => flowJobId(flow.id, nodes[one]!.key)),
       });

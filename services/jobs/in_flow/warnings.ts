@@ -21,6 +21,10 @@ export const FLOW_WARNINGS = {
     "is not resumed, because this job had completed in it. To go on, resume the flow from the job that has failed",
   keepsState:
     "doesn't follow the rerun of a completed job, so a failure in that rerun doesn't change its state",
+  noCompensation:
+    "has skipped a compensation for a job that runs again, and won't start it even if that job " +
+    "fails now. To be sure of it, submit the flow anew instead, or submit the compensation " +
+    "yourself after a failure",
   callbackFollows:
     "runs its callback again when the retried jobs have ended, with their new outcomes, which may " +
     "differ from the flow's state. If a job fails while later ones wait for it, the callback " +
