@@ -39,7 +39,7 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import { Refused } from "../refused.ts";
+import { Refused, VersionRefused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
 import { announceKeptSignals } from "./kept_signals.ts";
 import { ReportRouter } from "./report_router.ts";
@@ -174,7 +174,7 @@ export class WorkerService {
         return this.#answer(this.#begin(request, mayPoll), hooks);
       }
       return requireFeature(this.#deps, feature)
-        .then(() => this.#answer(this.#begin(request, true), hooks));
+        .then(() => this.#answer(this.#begin(request, true), hooks), refuseWorker);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -419,6 +419,13 @@ export class WorkerService {
       ...history,
     };
   }
+}
+
+/** A library repeats the request and logs this message, so the worker looks alive meanwhile. */
+function refuseWorker(error: unknown): never {
+  if (!(error instanceof VersionRefused) || error.reason !== "older-nodes") throw error;
+  const message = `${error.message}. The worker gets no jobs until then, for any of its handlers`;
+  throw new VersionRefused({ kind: "older", message, version: error.version });
 }
 
 function senderOf({ id, key }: WorkerInfo): Sender {

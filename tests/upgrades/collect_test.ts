@@ -123,6 +123,7 @@ Deno.test("items beside 0.9.0", {
       async ({ process }) => (await declareRequiredKey(process.url)).json(),
     );
     assert.match(answers[0].detail, /collect.requireKey needs version 0\.10\.0/);
+    assert.match(answers[0].detail, /gets no jobs until then, for any of its handlers/);
     const advice = withUpgradeAdvice(new RefusedError(answers[1])).problem.detail;
     assert.match(advice, /collect.requireKey: upgrade all nodes to 0\.10\.0/);
   });
