@@ -53,6 +53,10 @@ import { z } from "../../deps.ts";
 
 const NOT_BY_HANDLERS_RULE =
   "is only supported by POST /job: ctx.submit accepts single jobs, optionally with a unique key";
+const SIGNAL_QUEUE_RULE =
+  "is required with signal, unless the handler declares one. This job was submitted with an API " +
+  "key that has namespaces, so each queue has its own unique keys. Name the queue that the key's " +
+  "other senders use";
 const notByHandlers = z.never(NOT_BY_HANDLERS_RULE).optional();
 
 /** What a handler may give `ctx.submit`, but for the payload. */
@@ -100,7 +104,11 @@ export function readSubmission(
     if (!checked.ok) throw refusal(checked.errors);
     const request = checked.value;
     const { namespaces, limits, queue: own } = origin.submitter;
-    const queue = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null) ?? own;
+    const named = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null);
+    if (named === undefined && request.signal !== undefined && namespaces !== undefined) {
+      throw refusal([{ path: "queue", message: SIGNAL_QUEUE_RULE }]);
+    }
+    const queue = named ?? own;
     if (limits?.handlers?.includes(request.name) === false) { // (submit.HS2)
       const message =
         `the API key that submitted this job is not allowed to submit ${request.name}`;
@@ -128,10 +136,11 @@ export function readSubmission(
     if (full) throw new SubmissionRefused(full.detail, true); // (submit.HS2)
     const { runAt: runAtMs = null, delay: delayMs = 0 } = request;
     const trace = traceOf(origin);
+    // The job that gets a signal serves all senders, so it inherits the key of none.
+    const declinesKey = request.concurrencyKey === null ||
+      signal !== undefined && made.template.concurrencyKey === null;
     return {
-      job: request.concurrencyKey === null
-        ? { ...made.template, keyOrigin: "declined" }
-        : made.template,
+      job: declinesKey ? { ...made.template, keyOrigin: "declined" } : made.template,
       runAtMs,
       delayMs,
       ...identityOf({ ...request, collects, signal }, { call, origin, queue }),

@@ -108,7 +108,7 @@ export type SubmitAnswer = (at: number, result: SubmitOutcome | Error) => void;
 
 /** What became of a submission. */
 export type SubmitOutcome =
-  | { readonly kind: "accepted"; readonly record: JobRecord }
+  | { readonly kind: "accepted"; readonly record: JobRecord; readonly warning?: string }
   | { readonly kind: "replayed"; readonly record: JobRecord; readonly warning?: string }
   | { readonly kind: "key-reused"; readonly id: string }
   /** Nothing was made, because it may have run already (`mayBeDeleted`), or its key no longer tells. */

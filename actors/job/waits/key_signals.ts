@@ -32,6 +32,7 @@ import {
 } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { isPassingOn, leftByKey, unreadByKey } from "./key_signal_state.ts";
+import { firstOvertaken } from "./overtaken_signals.ts";
 import { fillOf, namesOf, whyFull } from "./signals.ts";
 import { NO_WAITS, type Signal } from "./state.ts";
 
@@ -75,9 +76,13 @@ export function receiveKeySignals(
     return unchanged(job, { kind: "refused", state: job.state, why, reason: "mailbox-full" });
   }
   change.inserts.push(...signals.slice(0, taken).flatMap(({ receipt }) => receipt ?? []));
-  const step = change.step({ kind: "done", taken });
+  const overtaken = job.keySignals?.hasOvertaken
+    ? -1
+    : firstOvertaken(signals.slice(0, taken), job.keySignals);
+  const step = change.step({ kind: "done", taken, ...(overtaken >= 0 && { overtaken }) });
   const keySignals = {
     ...job.keySignals,
+    ...(overtaken >= 0 && { hasOvertaken: true } as const),
     count: count + taken,
     recent: (recent + marks.slice(0, taken).join("")).slice(-RECENT_MAX * MARK_CHARS),
     submission,

@@ -22,11 +22,16 @@ import {
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import type { JobState } from "../../../actors/job/state.ts";
+import { type JobState, type KeySignals, LOG_STREAM } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { RELAYED_KEPT_MIN_MS } from "../../../actors/job/submitting/relay.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { isPassingOn, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
+import {
+  firstOvertaken,
+  relayedAtMsOf,
+  whyOvertaken,
+} from "../../../actors/job/waits/overtaken_signals.ts";
 import { MAILBOX_CHARS_MAX } from "../../../actors/job/waits/signals.ts";
 import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
@@ -44,6 +49,7 @@ import { Refused } from "../../refused.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
+import { firstSignalWarning, unlessUnavailable } from "./first_signal.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { repetitionWarning } from "./repeated_signal.ts";
@@ -148,7 +154,7 @@ class SignalsOfKey implements Rounds {
     if (requests.length === 0) return;
     const { holder } = found;
     if (holder === null || job === null || !holds({ holder, job }, deps.clock.wallMs())) {
-      return await this.#begin(found, requests[0]!);
+      return await this.#begin(found, requests[0]!, job?.keySignals);
     }
     const why = whyNoSignals({ holder, job }, { hash: this.hash, spec });
     if (why !== undefined) {
@@ -221,6 +227,7 @@ class SignalsOfKey implements Rounds {
       signals: requests.map((request) => ({
         ...contentOf(request),
         receipt: receiptOf(request, { jobId, nowMs }),
+        relayedAtMs: relayedAtMsOf(request.spec),
       })),
       since: job.keySignals?.count ?? 0,
       submission: encodeBody(spec, nowMs),
@@ -235,11 +242,19 @@ class SignalsOfKey implements Rounds {
     if (reply.kind === "refused" && reply.reason === "being-cancelled") return reply.reason;
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
-    this.#answer(reply.taken!, { kind: "merged", how: "kept", record });
+    if (reply.overtaken !== undefined) await logOvertaken(jobId, requests[reply.overtaken]!);
+    const outcome = { kind: "merged", how: "kept", record } as const;
+    const isFirst = job.keySignals === undefined;
+    if (isFirst) this.#answerFirst(outcome);
+    this.#answer(reply.taken! - Number(isFirst), outcome);
   }
 
-  /** Has the key admit a new job with this signal. */
-  async #begin(found: SharedKeyState, request: Request): Promise<"busy" | void> {
+  /** Has the key admit a new job with this signal. `before`: what the key's last job has got. */
+  async #begin(
+    found: SharedKeyState,
+    request: Request,
+    before: KeySignals | undefined,
+  ): Promise<"busy" | void> {
     const { deps, spec, receipt } = request;
     const { system, clock, queues, feed } = deps;
     const nowMs = clock.wallMs();
@@ -249,7 +264,14 @@ class SignalsOfKey implements Rounds {
     const receipts = [receiptOf(request, { jobId, nowMs })].filter((one) => one !== undefined);
     const mailbox = [{ ...contentOf(request), atMs: nowMs, byKey: true } as const];
     const submission = encodeBody(spec, nowMs);
-    const keySignals = { count: 0, recent: "", submission, submittedAtMs: nowMs };
+    const isOvertaken = firstOvertaken([{ relayedAtMs: relayedAtMsOf(spec) }], before) === 0;
+    const keySignals: KeySignals = {
+      count: 0,
+      recent: "",
+      submission,
+      submittedAtMs: nowMs,
+      ...(isOvertaken && { hasOvertaken: true }),
+    };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [{ ...spec, payload: spec.payload + request.signal.body }],
       create: async () => {
@@ -273,13 +295,28 @@ class SignalsOfKey implements Rounds {
     const job = withFirstSignals(newJob(spec, asked.atMs), { mailbox, keySignals });
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
-    this.#answer(1, { kind: "accepted", record: recordOfState(job, place, { nowMs, queues }) });
+    if (isOvertaken) await logOvertaken(jobId, request);
+    this.#answerFirst({ kind: "accepted", record: recordOfState(job, place, { nowMs, queues }) });
+  }
+
+  /** Answers a job's first signal. The later ones don't wait for its warning. */
+  #answerFirst(outcome: Extract<SubmitOutcome, { readonly kind: "accepted" | "merged" }>): void {
+    const { deps, spec, answer } = this.waiting.shift()!;
+    const warned = firstSignalWarning(deps, outcome.record, spec);
+    answer.resolve(warned.then((warning) => ({ ...outcome, ...warning })));
   }
 
   /** (submit.KS1) */
   #answer(count: number, outcome: SubmitOutcome): void {
     for (const { answer } of this.waiting.splice(0, count)) answer.resolve(outcome);
   }
+}
+
+async function logOvertaken(id: ActorId, { deps, spec, signal }: Request): Promise<void> {
+  const lines = [
+    `${new Date(deps.clock.wallMs()).toISOString()} ${whyOvertaken(signal.name, spec)}`,
+  ];
+  await deps.system.append({ id, stream: LOG_STREAM, lines }).catch(unlessUnavailable);
 }
 
 function whoseIs({ namespaces }: JobSpec): { readonly namespaces?: readonly string[] } {

@@ -26,6 +26,7 @@ export interface SubmissionDeps {
     | "ref"
     | "shardOf"
     | "sweep"
+    | "tallies"
   >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   /** `mayRepeat`: an earlier try of the submission got the same id. */

@@ -82,17 +82,24 @@ async function collectRelayed(
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
   const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
-  if (spec.submittedBy !== undefined && "warning" in outcome) {
-    const text = `${spec.name}: ${outcome.warning}`;
-    const key = `${spec.submittedBy} ${outcome.record.id} ${text}`;
-    if (!logged.has(key)) {
-      const lines = [`${new Date(deps.clock.wallMs()).toISOString()} ${text}`];
-      await deps.system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines });
-      if (logged.size >= LOGGED_MAX) logged.clear();
-      logged.add(key);
-    }
-  }
+  await logWarning(deps, outcome, { spec, logged });
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
+}
+
+/** Writes the outcome's warning, if it has one, to the log of the submitting job. */
+async function logWarning(
+  { system, clock }: SubmissionDeps,
+  outcome: Extract<SubmitOutcome, { readonly record: unknown }>,
+  { spec, logged }: Pick<RelayTask, "spec"> & { readonly logged: Set<string> },
+): Promise<void> {
+  if (spec.submittedBy === undefined || outcome.warning === undefined) return;
+  const text = `${spec.name}: ${outcome.warning}`;
+  const key = `${spec.submittedBy} ${outcome.record.id} ${text}`;
+  if (logged.has(key)) return;
+  const lines = [`${new Date(clock.wallMs()).toISOString()} ${text}`];
+  await system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines });
+  if (logged.size >= LOGGED_MAX) logged.clear();
+  logged.add(key);
 }
 
 /** The signal's idempotency key tells a repetition (submit.RH1). A full mailbox throws, so the relay is tried again. */
@@ -118,7 +125,11 @@ async function signalRelayed(
       logged.add(id);
       throw error;
     });
-  if ("record" in outcome) return { id: outcome.record.id, made: outcome.kind === "accepted" };
+  if ("record" in outcome) {
+    // A repetition is the relay's own, and no news to the sender.
+    if (outcome.kind !== "replayed") await logWarning(deps, outcome, { spec, logged });
+    return { id: outcome.record.id, made: outcome.kind === "accepted" };
+  }
   const text = `the signal ${gate.signal.name} for ${spec.name} was not sent: ` +
     `${"why" in outcome ? outcome.why : `its unique key has ${outcome.id}`}`;
   const line = `${

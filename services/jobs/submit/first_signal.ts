@@ -1,0 +1,113 @@
+/**
+ * FirstSignal: the warnings for a job that has just got its first signal by its unique key: it blocks an ordered key, or
+ * the key has another job too.
+ *
+ * Intuition: senders with namespaces have their unique keys by queue, and all others share theirs (access.N3). Only the
+ * program knows whether two such keys are meant to be one. The other job is looked for after the commit, so of two jobs
+ * that are created at once, at least one finds the other.
+ * Cost: the tallies, and one read of the key's record for each queue with unfinished jobs.
+ * @module
+ */
+import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
+import { LOG_STREAM } from "../../../actors/job/state.ts";
+import { parseTally } from "../../../actors/job/stored/indexing.ts";
+import { covers, OWN_PREFIX } from "../../../actors/queue/namespaces.ts";
+import { uniqueKeyId } from "../../../actors/unique/behaviour.ts";
+import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { Fault } from "../../../runtime/fault.ts";
+import { actorId } from "../../../runtime/ids.ts";
+import type { Snapshot } from "../../../runtime/snapshot.ts";
+import { UnreadableRecord } from "../../../runtime/unreadable.ts";
+import type { JobRecord } from "../requests.ts";
+import { keepsOrder } from "./list_order.ts";
+import type { SubmissionDeps } from "./needs.ts";
+import { storedKey } from "./shared_key.ts";
+import { keyWithin, shownUniqueKey } from "./unique_ids.ts";
+
+/** So many queues are searched for another job of the key, those nearest to the job's own first. */
+const QUEUES_MAX = 64;
+
+const FINISHED: readonly string[] = ["completed", "failed", "cancelled"];
+
+/** The field `warning` of the signal's outcome, which the job's log gets too. `asked` is the job of its submission. */
+export async function firstSignalWarning(
+  deps: SubmissionDeps,
+  { id, job: { spec } }: JobRecord,
+  asked: JobSpec,
+): Promise<{ warning?: string }> {
+  const twin = await twinOf(deps, asked).catch(unlessUnavailable);
+  const texts = [
+    keepsOrder(deps, spec) && whyBlocking(spec),
+    twin !== undefined && whyTwo(twin, { spec, asked }),
+  ];
+  const warning = texts.filter(Boolean).join(". Also, ");
+  if (warning === "") return {};
+  const lines = [`${new Date(deps.clock.wallMs()).toISOString()} ${warning}`];
+  await deps.system.append({ id: actorId(id), stream: LOG_STREAM, lines }).catch(unlessUnavailable);
+  return { warning };
+}
+
+/** The signal is durable, so its answer doesn't fail for want of a warning. */
+export function unlessUnavailable(error: unknown): undefined {
+  if (!(error instanceof Fault || error instanceof UnreadableRecord)) throw error;
+}
+
+function whyBlocking({ name, concurrencyKey, queue }: JobSpec): string {
+  return `the job of ${name} that gets this signal has the ordered key "${concurrencyKey}" in the ` +
+    `queue ${queue}. So it reads no signal until that key's earlier jobs have ended, and the later ` +
+    "ones can't start while it waits for signals. Signals keep their order without that: give the " +
+    "job no concurrencyKey, or a queue that isn't ordered";
+}
+
+function whyTwo(
+  twin: Snapshot,
+  { spec, asked }: { readonly spec: JobSpec; readonly asked: JobSpec },
+): string {
+  const { queue, namespaces } = decodeJob(twin).spec;
+  // A team may read the logs of its queues' jobs, whoever has submitted them.
+  const other = asked.namespaces !== undefined || queue === spec.queue
+    ? `${twin.id} in the queue ${queue}`
+    : "one in another queue";
+  const cure = asked.namespaces !== undefined && namespaces !== undefined
+    ? "An API key with namespaces has its unique keys by queue, so name the same queue in all of them"
+    : "API keys with namespaces don't share unique keys with other senders. So send all of them to " +
+      "one queue with API keys that have namespaces, or from jobs and schedules that such keys have created";
+  return `signals for the unique key "${
+    shownUniqueKey(asked)
+  }" now go to two jobs of ${spec.name}, and each gets only a part of them: the one that gets this ` +
+    `signal, and ${other}. ${cure}. If you mean two jobs, give them different keys`;
+}
+
+/** An unfinished job of the same handler that the sender may see, and whose submitter wrote the same unique key. */
+async function twinOf({ system }: SubmissionDeps, asked: JobSpec): Promise<Snapshot | undefined> {
+  const key = shownUniqueKey(asked)!;
+  const queues = await busyQueues(system, asked);
+  const hashes = [key, ...queues.map((queue) => keyWithin(key, [queue]))]
+    .filter((stored) => stored !== asked.uniqueKey)
+    .map((stored) => sharedKeyHash({ mode: "unique", key: stored }));
+  const records = await system.readAll(hashes.map(uniqueKeyId));
+  const onBehalfOf = asked.namespaces === undefined ? {} : { namespaces: asked.namespaces };
+  for (const hash of hashes.filter((_, at) => records[at] !== undefined)) {
+    const { job } = await storedKey(system, { hash, onBehalfOf });
+    if (job !== null && !isOver(job) && decodeJob(job).spec.name === asked.name) return job;
+  }
+  return undefined;
+}
+
+/** The sender's queues that have unfinished jobs. */
+async function busyQueues(
+  system: SubmissionDeps["system"],
+  { queue: own, namespaces }: JobSpec,
+): Promise<string[]> {
+  const queues = new Set([own]);
+  for (const tally of (await system.tallies(JOB_KIND)).keys()) {
+    const parsed = parseTally(tally);
+    if (parsed === undefined || FINISHED.includes(parsed.state)) continue;
+    const { queue } = parsed;
+    if (!queue.startsWith(OWN_PREFIX) && covers(namespaces ?? null, queue)) queues.add(queue);
+  }
+  const near = own.split(".", 1);
+  return [...queues].sort((a, b) => Number(covers(near, b)) - Number(covers(near, a)))
+    .slice(0, QUEUES_MAX);
+}
