@@ -7,7 +7,7 @@ import { hasHold, released } from "./failure/hold.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, withState } from "./step.ts";
 import { withChildNews } from "./waits/outbox.ts";
-import { withUnreadLogged } from "./waits/signals.ts";
+import { whyUnseen, withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
 import { whatIsLeft } from "./waits/key_signals.ts";
 
@@ -29,7 +29,8 @@ export function tellRelatives(step: JobStep, { before, context }: JobChange): Jo
 export function logUnreadSignals(step: JobStep, { before }: JobChange): JobStep {
   const { finishedAtMs } = step.state;
   if (finishedAtMs === null || !endsOrBeginsAgain(step.state, before)) return step;
-  return withUnreadLogged(step, finishedAtMs, step.state.keySignals && whatIsLeft(step.state));
+  const left = step.state.keySignals && whatIsLeft(step.state);
+  return withUnreadLogged(step, finishedAtMs, left ?? whyUnseen(before, step.state));
 }
 
 /** Deletes the journals of the earlier run when another begins. */

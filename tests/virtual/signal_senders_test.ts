@@ -69,7 +69,7 @@ Deno.test("whoever first signals a job with an ordered key is told that it block
   const unique = { key: "earlier" };
   await delay("1s", { unique, concurrencyKey: "bob" });
   assert.match(`${(await add(1, { unique })).warnings}`, BLOCKS);
-  assert.equal((await add(2, { unique })).warnings, undefined);
+  assert.doesNotMatch(`${(await add(2, { unique })).warnings}`, BLOCKS);
   const unordered = { unique: { key: "free" }, concurrencyKey: "ann", queue: "other" };
   assert.equal((await add(1, unordered)).warnings, undefined);
 });
@@ -142,5 +142,62 @@ for (const name of ["cart", "brief"]) {
     assert.equal(lines.length, 1);
     assert.match(lines[0]!, /call a client in a step/);
     if (name === "brief") assert.ok(lines[0]!.includes(sender));
+  });
+}
+
+Deno.test("each signal for a delayed job is told when that job is due", async () => {
+  const { add, delay, send, pass, log } = shop();
+  await delay("1h");
+  const DUE = /isn't due until 2027-01-10T13:00:00/;
+  for (const body of [1, 2]) assert.match(`${(await add(body)).warnings}`, DUE);
+  assert.match(`${await log(await send({}))}`, DUE);
+  await pass("1h");
+  assert.equal((await add(3)).warnings, undefined);
+});
+
+Deno.test("a signal for a held job is told so", async () => {
+  let first = "add";
+  const { add, pass } = signalShop(
+    {
+      cart: {
+        strict: true,
+        async run(ctx: HandlerContext) {
+          await ctx.waitFor(first, { name: "first" });
+          return takeAll(ctx);
+        },
+      },
+    },
+    { defaults: "0.10" },
+    { holdsJobs: true },
+  );
+  await add(1);
+  await pass("1s");
+  first = "other";
+  await add(2);
+  await pass("5s");
+  assert.match(`${(await add(3)).warnings}`, /that job is held/);
+});
+
+Deno.test("a job that waits with a key isn't advised to get a key's signal with one", async () => {
+  const cart = (ctx: HandlerContext) => ctx.waitFor("add", { key: 1 });
+  const { add, pass, log } = signalShop({ cart }, { jobs: { strictSignalKeys: true } });
+  const { id } = await add(1);
+  await pass("1s");
+  assert.match(`${await log(id)}`, /the handler must wait for it without one/);
+});
+
+for (const isSignalled of [true, false]) {
+  Deno.test(`a deadline's log tells whether a wait had ended before it: ${isSignalled}`, async () => {
+    async function run(ctx: HandlerContext) {
+      await ctx.step("reserve", () => null, { undo: "noop" });
+      await ctx.waitFor("paid");
+    }
+    const { ask, pass, log } = signalShop({ order: { run, sla: { cancelAfter: "1m" } } });
+    const { id } = await ask("POST /job", { name: "order" });
+    await pass("1s");
+    await ask("PUT /queue/default", { paused: true });
+    if (isSignalled) await ask(`POST /job/${id}/signal/paid`, {});
+    await pass("2m");
+    assert.equal(/the handler may never have got it/.test(`${await log(id)}`), isSignalled);
   });
 }

@@ -42,8 +42,10 @@ export function whyNotTaken(signal: Signal, waits: JobWaits): string | undefined
     (named.length > WAITS_NAMED_MAX ? " and others" : "");
   const key = signal.key === undefined ? "without a key" : `with the key "${signal.key}"`;
   return `no wait takes the signal "${signal.name}" ${key} now, because the job waits for ${names}, ` +
-    "and with jobs.strictSignalKeys the keys must be equal. The signal stays in the mailbox. If it " +
-    "is meant for a present wait, send it again with that wait's key";
+    "and with jobs.strictSignalKeys the keys must be equal. The signal stays in the mailbox. " +
+    (signal.byKey
+      ? "A signal for a unique key has no key of its own, so the handler must wait for it without one"
+      : "If it is meant for a present wait, send it again with that wait's key");
 }
 
 /** As {@link whyNotTaken}, for the mailbox. Signals with a key are left out, because they often come early. */

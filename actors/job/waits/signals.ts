@@ -13,6 +13,7 @@ import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
 import { isBeingCancelled } from "../deadlines/being_cancelled.ts";
+import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { WaitsChange } from "./change.ts";
 import { DROP_ADVICE, isForAnyKey, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
 import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
@@ -162,14 +163,22 @@ export function whyNoRoomFor(
     "handler never awaited, and its mailbox has no room for them. Await each ctx.waitFor";
 }
 
-/** `step`, which ends its job at `nowMs`, with lines about its unread signals (waits.W13). `leftByKey` is the one for those by its key. */
-export function withUnreadLogged(step: JobStep, nowMs: number, leftByKey?: string): JobStep {
+/** For a job that its deadline cancels while it is due after a wait. Only its journal says what has ended that wait. */
+export function whyUnseen({ state, waits }: JobState, ended: JobState): string | undefined {
+  const isWoken = state === "pending" && waits?.seen !== undefined && waits.ended > waits.seen;
+  if (!isWoken || !isCancelledByDeadline(ended)) return undefined;
+  return "a wait had ended before the job's deadline, but the job was still waiting for its turn to " +
+    "go on. If a signal ended that wait, the handler may never have got it. The job's timeline shows the wait's outcome";
+}
+
+/** `step`, which ends its job at `nowMs`, with lines about its unread signals (waits.W13). `other` is one about those that aren't in its mailbox, or came by its key. */
+export function withUnreadLogged(step: JobStep, nowMs: number, other?: string): JobStep {
   const mailbox = step.state.waits?.mailbox.filter(({ byKey }) => !byKey) ?? [];
   const { stream = LOG_STREAM, texts = [] } = step.carries?.lines ?? {};
-  if (mailbox.length === 0 && leftByKey === undefined || stream !== LOG_STREAM) return step;
+  if (mailbox.length === 0 && other === undefined || stream !== LOG_STREAM) return step;
   const left = mailbox.length > 0 && `the job has ended with ${mailbox.length} unread ` +
       `${mailbox.length === 1 ? "signal" : "signals"}: ${namesOf(mailbox)}`;
-  const lines = [left, leftByKey].filter(Boolean)
+  const lines = [left, other].filter(Boolean)
     .map((text) => `${new Date(nowMs).toISOString()} ${text}`);
   return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, ...lines] } } };
 }

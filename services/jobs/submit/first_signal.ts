@@ -33,11 +33,15 @@ const FINISHED: readonly string[] = ["completed", "failed", "cancelled"];
 /** The field `warning` of the signal's outcome, which the job's log gets too. `asked` is the job of its submission. */
 export async function firstSignalWarning(
   deps: SubmissionDeps,
-  { id, job: { spec } }: JobRecord,
+  { record: { id, job: { spec } }, warning: other }: {
+    readonly record: JobRecord;
+    readonly warning?: string;
+  },
   asked: JobSpec,
 ): Promise<{ warning?: string }> {
   const twin = await twinOf(deps, asked).catch(unlessUnavailable);
   const texts = [
+    other,
     keepsOrder(deps, spec) && whyBlocking(spec),
     twin !== undefined && whyTwo(twin, { spec, asked }),
   ];

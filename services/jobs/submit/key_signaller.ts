@@ -11,6 +11,7 @@
  * Not here: the job's side (actors/job/waits/key_signals.ts).
  * @module
  */
+import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import {
   decodeReceipt,
@@ -19,6 +20,7 @@ import {
   RECEIPT_KEPT_MIN_MS,
   receiptId,
 } from "../../../actors/job/collect/receipts_driver.ts";
+import { isHeld } from "../../../actors/job/failure/hold.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
@@ -33,6 +35,7 @@ import {
   whyOvertaken,
 } from "../../../actors/job/waits/overtaken_signals.ts";
 import { MAILBOX_CHARS_MAX } from "../../../actors/job/waits/signals.ts";
+import { NEVER_MS } from "../../../actors/job/waits/state.ts";
 import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import type { KeySignal, SignalRule } from "../../../actors/unique/spec.ts";
@@ -46,6 +49,7 @@ import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { Refused } from "../../refused.ts";
+import type { JobRecord } from "../requests.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
@@ -243,7 +247,8 @@ class SignalsOfKey implements Rounds {
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
     if (reply.overtaken !== undefined) await logOvertaken(jobId, requests[reply.overtaken]!);
-    const outcome = { kind: "merged", how: "kept", record } as const;
+    const warning = whyNotReadSoon(record, clock.wallMs());
+    const outcome = { kind: "merged", how: "kept", record, ...(warning && { warning }) } as const;
     const isFirst = job.keySignals === undefined;
     if (isFirst) this.#answerFirst(outcome);
     this.#answer(reply.taken! - Number(isFirst), outcome);
@@ -302,7 +307,7 @@ class SignalsOfKey implements Rounds {
   /** Answers a job's first signal. The later ones don't wait for its warning. */
   #answerFirst(outcome: Extract<SubmitOutcome, { readonly kind: "accepted" | "merged" }>): void {
     const { deps, spec, answer } = this.waiting.shift()!;
-    const warned = firstSignalWarning(deps, outcome.record, spec);
+    const warned = firstSignalWarning(deps, outcome, spec);
     answer.resolve(warned.then((warning) => ({ ...outcome, ...warning })));
   }
 
@@ -340,6 +345,20 @@ function whyNoSignals(
   if (!option) return undefined;
   return `the job that has this key was submitted with ${option}, so it can't get signals by its ` +
     "key. Submit it without that, or send the signal to its id";
+}
+
+/** The warning for a signal whose job is delayed or held; undefined: it is neither. */
+function whyNotReadSoon({ id, job }: JobRecord, nowMs: number): string | undefined {
+  const stays = `the signal stays in the mailbox of the job ${id} for now, because that job`;
+  if (isHeld(job)) {
+    return `${stays} is held: its handler's code doesn't fit its history. Its log says what to do`;
+  }
+  const isDelayed = job.state === "scheduled" && job.runAtMs > nowMs && job.runAtMs !== NEVER_MS &&
+    !isBlockedBy(job, "waits");
+  if (!isDelayed) return undefined;
+  return `${stays} isn't due until ${
+    new Date(job.runAtMs).toISOString()
+  }. To start it earlier, update its runAt`;
 }
 
 function contentOf({ deps, signal: { name, body } }: Request) {
