@@ -29,6 +29,7 @@ function setup() {
     ref: fake.ref.bind(fake),
     shardOf: fake.shardOf.bind(fake),
     sweep: fake.sweep.bind(fake),
+    tallies: fake.tallies.bind(fake),
     append: ({ id, lines }: { id: ActorId; lines: readonly string[] }) => {
       told.push(...lines.map((line) => `${id}: ${line}`));
       return Promise.resolve(true);
