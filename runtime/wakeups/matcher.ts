@@ -22,8 +22,8 @@
  *     Otherwise the consumer whose actor has just freed the room would keep it for ever.
  *   wakeups.L10. A queue has as many turns in a row as its weight, and the other rules count these as one. It saves none
  *     up while it is empty or blocked.
- *   wakeups.L11. While a queue with a weight waits in the same pools, no queue gets less than its turns: those of a short
- *     one are as long as others', and an actor that comes back costs no turn.
+ *   wakeups.L11. While a queue with a weight waits in the same pools, queues get their turns: a short one has extra turns
+ *     only for its first `SHORT_QUEUE_MAX` actors, its other turns are as long as others', and an actor that comes back costs no turn.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -262,6 +262,10 @@ export class Matcher {
       queue.owed = Math.max(0, queue.owed - taken);
       queue.repaid += taken;
     } else queue.taken += taken;
+    for (const { queues } of pools) {
+      const same = queues.get(queue.name);
+      if (same !== undefined) same.served += taken;
+    }
     this.#endTurn(key, { pools, weight, ofQueue: !isOwed && taken >= turn });
     return taken;
   }

@@ -235,6 +235,18 @@ Deno.test("long queues share by their weights, and no short one gets less (wakeu
   }));
 });
 
+Deno.test("a queue that stays short and busy goes by its weight (wakeups.L11)", () => {
+  const { add, take } = setup({ p: 4 });
+  for (const queue of "pabcdefgh") add(`${queue} x k`, { count: 400 });
+  add("s x k", { count: 25 });
+  const order = queuesOf(Array.from({ length: 330 }, () => {
+    const [path] = take("x");
+    if (path === "s x k") add(path);
+    return path!;
+  })).slice(-130);
+  assert.deepEqual(["p", "s", "a"].map((queue) => order.split(queue).length - 1), [40, 10, 10]);
+});
+
 Deno.test("a burst ends no later with a weight, and hardly later beside one (wakeups.L5)", () => {
   const startsUntilDone = (weights: Record<string, number>) => {
     const { add, take } = setup(weights);

@@ -46,6 +46,8 @@ export class QueueNode {
   turnsLeft = 0;
   /** Its last row ended among queues with weights (wakeups.L11). */
   goesByWeight = false;
+  /** Actors that it has had since it was last empty. */
+  served = 0;
   /** How often it has given a turn back. */
   returned = 0;
   /** Actors that it gets without a turn for those that came back, and how many it has got in this row (wakeups.L11). */
@@ -63,7 +65,7 @@ export class QueueNode {
   }
 
   get isShort(): boolean {
-    return this.size <= SHORT_QUEUE_MAX;
+    return this.size <= SHORT_QUEUE_MAX && !(this.goesByWeight && this.served > SHORT_QUEUE_MAX);
   }
 
   noteWeight(weight: number): void {
