@@ -195,9 +195,9 @@ const handlers = z.strictObject({
     description:
       "Each stored step restarts `handlers.timeout`, so that it ends only attempts that hang.",
   }),
-  dropCancelledResults: field(z.boolean().optional(), {
+  dropLateResults: field(z.boolean().optional(), {
     description:
-      "Drops what a step that has emitted returns after its job was cancelled. If it isn't set, that result is stored with a warning.",
+      "Drops what a step that has emitted returns after it was told to stop. If it isn't set, that result is stored with a warning.",
   }),
 }).prefault({}).transform(({ timeout, ...rest }) => ({
   ...rest,

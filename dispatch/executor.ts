@@ -27,7 +27,7 @@ export interface HandlerInfo {
   /** It is strict unless its code says otherwise. */
   readonly isStrictByDefault?: true;
   /** As in `HandlerDefaults`. */
-  readonly dropCancelledResults?: boolean | undefined;
+  readonly dropLateResults?: boolean | undefined;
   /** From the signal to an attempt's end, whatever its code does, ms; absent: the default. */
   readonly graceMs?: number;
   /** The file it came from, relative to the handlers folder; null for built-in ones. */

@@ -58,7 +58,7 @@ export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unw
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
   /** As in `HandlerDefaults`. */
-  readonly dropCancelledResults?: boolean | undefined;
+  readonly dropLateResults?: boolean | undefined;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
@@ -204,8 +204,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout, dropCancelledResults }:
-      InlineCode,
+    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout, dropLateResults }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -220,7 +219,7 @@ export class InlineRunner {
       maxAttempts: attempt.order.maxAttempts,
       timeoutMs: attempt.timeoutMs,
       stepsRestartTimeout,
-      dropCancelledResults,
+      dropLateResults,
       graceMs: attempt.graceMs,
       fence,
       scheduledForMs,

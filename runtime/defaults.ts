@@ -34,7 +34,7 @@ const TABLES = {
       strict: true,
       timeout: "10m",
       stepsRestartTimeout: true,
-      dropCancelledResults: true,
+      dropLateResults: true,
     },
     inherit: { concurrencyKey: true, retry: true },
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
@@ -72,8 +72,8 @@ export interface HandlerDefaults {
   readonly timeoutMs: number | null;
   /** Each stored result of a step begins that timeout anew. */
   readonly stepsRestartTimeout: boolean;
-  /** Drops what a step that has emitted returns after a cancellation. Absent: that is stored, with a warning. */
-  readonly dropCancelledResults?: boolean | undefined;
+  /** Drops what a step that has emitted returns after it was told to stop. Absent: it is stored, with a warning. */
+  readonly dropLateResults?: boolean | undefined;
 }
 
 /** Its sections, with their fields. */
@@ -82,7 +82,7 @@ type Table = Readonly<Record<string, object>> & {
     readonly strict: boolean;
     readonly timeout: string;
     readonly stepsRestartTimeout?: boolean;
-    readonly dropCancelledResults?: boolean;
+    readonly dropLateResults?: boolean;
   };
 };
 

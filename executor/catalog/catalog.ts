@@ -235,8 +235,8 @@ function handlerOf(
         { stepsRestartTimeout: true }),
       file,
       ...(rules.defaults?.strict && { isStrictByDefault: true }),
-      ...(rules.defaults?.dropCancelledResults !== undefined &&
-        { dropCancelledResults: rules.defaults.dropCancelledResults }),
+      ...(rules.defaults?.dropLateResults !== undefined &&
+        { dropLateResults: rules.defaults.dropLateResults }),
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),
       ...(queue === undefined ? {} : { queue }),

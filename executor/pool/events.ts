@@ -117,8 +117,8 @@ export function wireOrderOf(
     ...(order.timeoutMs === null && handler.info.stepsRestartTimeout &&
       { stepsRestartTimeout: true }),
     ...(handler.info.isStrictByDefault && { isStrictByDefault: true }),
-    ...(handler.info.dropCancelledResults !== undefined &&
-      { dropCancelledResults: handler.info.dropCancelledResults }),
+    ...(handler.info.dropLateResults !== undefined &&
+      { dropLateResults: handler.info.dropLateResults }),
     graceMs: handler.info.graceMs ?? GRACE_MS,
     scheduledForMs: order.scheduledForMs,
     fence: order.fence,

@@ -66,7 +66,7 @@ export interface WireOrder {
   readonly timeoutMs: number | null;
   readonly stepsRestartTimeout?: true;
   readonly isStrictByDefault?: true;
-  readonly dropCancelledResults?: boolean | undefined;
+  readonly dropLateResults?: boolean | undefined;
   /** From its signal until its end, whatever it does. */
   readonly graceMs: number;
   readonly scheduledForMs: number;

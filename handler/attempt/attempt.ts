@@ -133,7 +133,7 @@ export class Attempt implements StepHost, CheckpointHost {
       strict,
       retry: parts.retry,
       unwind: parts.unwind,
-      dropCancelledResults: facts.dropCancelledResults,
+      dropLateResults: facts.dropLateResults,
       nextTurn,
       host: this,
       log: this.log,

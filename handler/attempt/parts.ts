@@ -31,7 +31,7 @@ export interface AttemptFacts {
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
   /** As in `HandlerDefaults`. */
-  readonly dropCancelledResults?: boolean | undefined;
+  readonly dropLateResults?: boolean | undefined;
   /** Absent: the default. */
   readonly graceMs?: number | undefined;
   readonly fence: number;

@@ -2,11 +2,11 @@
  * LateResults: whether the result of a step that returns after its signal has aborted is stored, and what the log says.
  *
  * Intuition: the libraries for models end a stream without an error at an abort, so such a result may be half an
- * answer. But it may also be that of a payment, which must not be repeated. Only chunks tell the two apart. After a
- * cancellation, half an answer may be just what a stop button wants, so an option decides.
+ * answer. But it may also be that of a payment, which must not be repeated, or the text that a stop button keeps.
+ * Chunks are only a hint, because a payment may emit its progress, so an option decides.
  *
- * Invariant: handler.LR1. A late result isn't stored if its step, or a step inside it, has emitted, unless its job
- * was cancelled and `dropCancelledResults` is off.
+ * Invariant: handler.LR1. With `dropLateResults`, a late result isn't stored if its step, or a step inside it, has
+ * emitted.
  * @module
  */
 import { JSON } from "../attempt/primordials.ts";
@@ -17,32 +17,26 @@ type LateResult =
   | { readonly isStored: true; readonly line?: string }
   | { readonly isStored: false; readonly line: string };
 
-/** `abort` has told the step to stop. */
 export function judgeLateResult(
   { name, hasChunks, inner }: StepScope,
-  abort: AbortSignal,
-  dropCancelledResults: boolean | undefined,
+  dropLateResults: boolean | undefined,
 ): LateResult {
   if (!hasChunks) return { isStored: true, line: lateResultStored(name) };
-  if (dropCancelledResults || abort.reason?.reason !== "cancelled") {
-    return { isStored: false, line: lateResultDropped(name, inner.length > 0) }; // (handler.LR1)
-  }
-  if (dropCancelledResults === false) return { isStored: true };
-  return { isStored: true, line: cancelledResultStored(name) };
+  if (dropLateResults === undefined) return { isStored: true, line: halfAnswerStored(name) };
+  if (!dropLateResults) return { isStored: true };
+  return { isStored: false, line: lateResultDropped(name, inner.length > 0) }; // (handler.LR1)
 }
 
-function cancelledResultStored(step: string): string {
-  return `the step ${
-    JSON.stringify(step)
-  } has emitted, and returned after its job was cancelled. ` +
-    "Its result may be incomplete, but it is stored, so a retry doesn't run the step again. To " +
-    "drop such results, set dropCancelledResults to true, on the worker or in the node's " +
+function halfAnswerStored(step: string): string {
+  return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
+    "Its result may be half an answer, but it is stored, so a retry doesn't run the step again. " +
+    "To drop such results, set dropLateResults to true, on the worker or in the node's " +
     "`handlers`. To keep them without this warning, set it to false";
 }
 
 function lateResultDropped(step: string, hasInner: boolean): string {
   return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
-    "Its result may be incomplete, so it is not stored, and a retry runs the step again" +
+    "Its result may be half an answer, so dropLateResults drops it, and a retry runs the step again" +
     (hasInner ? ", but not those steps inside it that are stored" : "");
 }
 

@@ -90,7 +90,7 @@ export interface StepParts {
   readonly bigint?: BigIntChoice;
   readonly strict?: boolean | undefined;
   /** As in `HandlerDefaults`. */
-  readonly dropCancelledResults?: boolean | undefined;
+  readonly dropLateResults?: boolean | undefined;
   readonly unwind?: Unwind | undefined;
   /** The handler's rules. */
   readonly retry?: RetryWithClasses | undefined;

@@ -606,7 +606,7 @@ export class Steps {
     }
     if (!scope.hasFailed) {
       if (abort === undefined) return result;
-      const late = judgeLateResult(scope, abort, this.#parts.dropCancelledResults);
+      const late = judgeLateResult(scope, this.#parts.dropLateResults);
       if (!late.isStored) {
         lost(late.line);
         throw abort.reason;

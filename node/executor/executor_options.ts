@@ -26,7 +26,7 @@ export function executorOptionsOf(
       strict: handlers.strict,
       timeoutMs: handlers.timeoutMs,
       stepsRestartTimeout: handlers.stepsRestartTimeout,
-      dropCancelledResults: handlers.dropCancelledResults,
+      dropLateResults: handlers.dropLateResults,
     },
     sandboxes,
     dedicatedSandboxes: executors.dedicatedWorkers,

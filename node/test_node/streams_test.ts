@@ -68,7 +68,7 @@ Deno.test("time passes while stream() waits, and a stream without an end is an e
   await assert.rejects(lastOf(endless.stream()), /this wait would never end/);
 });
 
-Deno.test("a step that has emitted, and returns at its attempt's timeout, runs again", async () => {
+Deno.test("the defaults decide whether a step that has emitted keeps a late result", async () => {
   const answer = defineJob({
     name: "answer",
     timeout: "1m",
@@ -80,8 +80,10 @@ Deno.test("a step that has emitted, and returns at its attempt's timeout, runs a
         return "half";
       }),
   });
-  const node = createTestNode({ handlers: [answer] });
-  const job = await node.client.submit(answer);
-  await node.pass("1h");
-  assert.deepEqual([await job.result(), await job.emitted()], ["whole", [2]]);
+  for (const [defaults, text, attempt] of [["0.9", "half", 1], ["0.10", "whole", 2]] as const) {
+    const node = createTestNode({ handlers: [answer], defaults });
+    const job = await node.client.submit(answer);
+    await node.pass("1h");
+    assert.deepEqual([await job.result(), await job.emitted()], [text, [attempt]]);
+  }
 });

@@ -269,7 +269,7 @@ export class TestExecutor implements Executor {
       timeoutMs,
       stepsRestartTimeout: this.#defaults.stepsRestartTimeout && order.timeoutMs === null &&
         handler.hasDefaultTimeout,
-      dropCancelledResults: this.#defaults.dropCancelledResults,
+      dropLateResults: this.#defaults.dropLateResults,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

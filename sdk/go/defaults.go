@@ -15,7 +15,7 @@ const NoTimeout = -time.Millisecond
 var defaultsTables = map[string]WorkerOptions{
 	"0.8":  {Strict: true, Timeout: 10 * time.Minute},
 	"0.9":  {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
-	"0.10": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true, DropCancelledResults: true},
+	"0.10": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true, DropLateResults: true},
 }
 
 // withDefaults fills in the options that Defaults stands for, where they aren't set.
@@ -31,8 +31,8 @@ func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	if o.StepsRestartTimeout && o.NoStepsRestartTimeout {
 		return o, errors.New("orrery: the worker has both StepsRestartTimeout and NoStepsRestartTimeout; set only one")
 	}
-	if o.DropCancelledResults && o.NoDropCancelledResults {
-		return o, errors.New("orrery: the worker has both DropCancelledResults and NoDropCancelledResults; set only one")
+	if o.DropLateResults && o.NoDropLateResults {
+		return o, errors.New("orrery: the worker has both DropLateResults and NoDropLateResults; set only one")
 	}
 	if o.Timeout < 0 && o.Timeout != NoTimeout {
 		return o, fmt.Errorf("orrery: the worker's Timeout must be above zero or NoTimeout, but is %v", o.Timeout)
@@ -40,7 +40,7 @@ func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	o.Strict = o.Strict || table.Strict && !o.NotStrict
 	o.Timeout = cmp.Or(o.Timeout, table.Timeout)
 	o.StepsRestartTimeout = o.StepsRestartTimeout || table.StepsRestartTimeout && !o.NoStepsRestartTimeout
-	o.DropCancelledResults = o.DropCancelledResults || table.DropCancelledResults && !o.NoDropCancelledResults
+	o.DropLateResults = o.DropLateResults || table.DropLateResults && !o.NoDropLateResults
 	return o, nil
 }
 

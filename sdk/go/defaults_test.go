@@ -32,7 +32,7 @@ func TestDefaultsGiveWayToExplicitOptions(t *testing.T) {
 			t.Errorf("%+v: got %s and the error %v", c, got, err)
 		}
 	}
-	for _, wrong := range []WorkerOptions{{Defaults: "latest"}, {Strict: true, NotStrict: true}, {StepsRestartTimeout: true, NoStepsRestartTimeout: true}, {DropCancelledResults: true, NoDropCancelledResults: true}, {Timeout: -1}} {
+	for _, wrong := range []WorkerOptions{{Defaults: "latest"}, {Strict: true, NotStrict: true}, {StepsRestartTimeout: true, NoStepsRestartTimeout: true}, {DropLateResults: true, NoDropLateResults: true}, {Timeout: -1}} {
 		if _, err := wrong.withDefaults(); err == nil {
 			t.Errorf("%+v was accepted", wrong)
 		}

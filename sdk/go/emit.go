@@ -17,9 +17,8 @@ const chunkCharsMax = 256 << 10
 // Emit waits only if chunks come faster than the node stores them. A step's chunks are durable before its result.
 // The goroutines of a step may call Emit side by side, until the step's function returns.
 //
-// Once ctx has ended, Emit returns its cause. A step that has emitted, itself or in a step inside it, fails with
-// that cause even if its function then returns a result, because the result may be incomplete. After a cancellation
-// of the job, it does so only with [WorkerOptions].DropCancelledResults.
+// Once ctx has ended, Emit returns its cause. It adds the chunk all the same, because a late result counts, unless
+// the worker has [WorkerOptions].DropLateResults.
 func Emit(ctx context.Context, value any) error {
 	a, err := attemptIn(ctx, "Emit")
 	if err != nil {
@@ -48,7 +47,7 @@ type tryOutput struct {
 	failure     error // why it has failed, or is bound to
 	hasReturned bool  // its function has
 	hasChunks   bool  // it has emitted, or a step inside it has, perhaps in an earlier attempt
-	isLate      bool  // its function has returned a result after its context had ended, but within its Timeout
+	isLate      bool  // its function has returned a result after its context had ended, and the log is yet to say so
 }
 
 type tryOutputKey struct{}

@@ -184,8 +184,20 @@ func TestChunksAreDiscardedHoweverAStepFails(t *testing.T) {
 	}
 }
 
+func TestALateResultHasAllItsChunks(t *testing.T) {
+	node := newFakeNode(t)
+	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond}, func(ctx context.Context) error {
+		<-ctx.Done()
+		equal(t, Emit(ctx, 1), ErrStepTimeout)
+		return nil
+	})
+	entries, step := node.streamUntil("step", 1)
+	equal(t, fmt.Sprint(entries, step.Emitted, step.Result), "[1] 1null")
+}
+
 func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 	node := newFakeNode(t)
+	node.dropsLateResults = true
 	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond}, func(ctx context.Context) error {
 		<-ctx.Done()
 		equal(t, Emit(ctx, 1), ErrStepTimeout)
@@ -197,6 +209,7 @@ func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 
 func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 	node := newFakeNode(t)
+	node.dropsLateResults = true
 	node.run(emitting, func(ctx context.Context) (any, error) {
 		group, cancel := context.WithCancelCause(ctx)
 		equal(t, answer(group, nil, func(ctx context.Context) error {
@@ -211,6 +224,7 @@ func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 
 func TestEachTryWithADroppedResultHasItsUndo(t *testing.T) {
 	node, tries := newFakeNode(t), 0
+	node.dropsLateResults = true
 	node.run(emitting, func(ctx context.Context) (any, error) {
 		return StepWith(ctx, "book", func(ctx context.Context) (int, error) {
 			tries++

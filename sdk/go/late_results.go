@@ -8,12 +8,12 @@ import (
 
 // This file decides about a step whose function returns a result after its context has ended. A library may end a
 // stream without an error then, so the result may be half an answer. But it may also be that of a payment, which
-// must not be repeated. Only chunks tell the two apart. After a cancellation, half an answer may be just what a stop
-// button wants, so an option decides.
+// must not be repeated, or the text that a stop button keeps. Chunks are only a hint, because a payment may emit its
+// progress, so an option decides.
 
-// cancelledResults is what the worker's options say of a step that has emitted, and returns after a cancellation.
+// lateResults is what the worker's options say of a step that has emitted, and returns after it was told to stop.
 // With neither field, its result is stored with a warning.
-type cancelledResults struct{ drop, keep bool }
+type lateResults struct{ drop, keep bool }
 
 const ifIncomplete = "If the result may be incomplete, use orrery retry with --from-step, and let the step return ctx.Err() as its error"
 
@@ -26,7 +26,7 @@ func noteChunks(step *runningStep) {
 }
 
 // judgeResult is called when the step's function has returned a result. It returns the error with which the try
-// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result that is stored.
+// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result without chunks.
 func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun bool) error {
 	cause := context.Cause(ctx)
 	// A connection with the same deadline may have ended just before the context's timer fired.
@@ -35,15 +35,12 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	step.output.isLate = cause != nil && !isOverrun
-	if cause == nil || !step.output.hasChunks || step.isAbandoned {
-		return nil
-	}
-	if cause == ErrCancelled && !isOverrun && !a.worker.cancelled.drop {
+	step.output.isLate = cause != nil && (step.output.hasChunks || !isOverrun)
+	if cause == nil || !step.output.hasChunks || step.isAbandoned || !a.worker.late.drop {
 		return nil
 	}
 	line := fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
-		"Its result may be incomplete, so it is not stored, and a retry runs the step again", step.name)
+		"Its result may be half an answer, so DropLateResults drops it, and a retry runs the step again", step.name)
 	if len(step.inner) > 0 {
 		line += ", but not those steps inside it that are stored"
 	}
@@ -54,11 +51,11 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 // logLateResult is called when the step's result is stored. The caller holds a.mu.
 func (a *attempt) logLateResult(step *runningStep) {
 	switch {
-	case !step.output.isLate, step.output.hasChunks && a.worker.cancelled.keep:
+	case !step.output.isLate, step.output.hasChunks && a.worker.late.keep:
 	case step.output.hasChunks:
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after its job was cancelled. "+
-			"Its result may be incomplete, but it is stored, so a retry doesn't run the step again. To drop such results, "+
-			"set the worker's DropCancelledResults. To keep them without this warning, set NoDropCancelledResults", step.name))
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
+			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. To drop such results, "+
+			"set the worker's DropLateResults. To keep them without this warning, set NoDropLateResults", step.name))
 	default:
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q returned after it was told to stop, and its result is stored, "+
 			"so a retry doesn't run it again. "+ifIncomplete, step.name))

@@ -29,7 +29,8 @@ type StepOptions[T any] struct {
 	Key any
 
 	// Timeout ends the context of each try with [ErrStepTimeout]. If the function then returns an error, the
-	// try fails with the name "StepTimeoutError". A result that comes late counts, unless the step has emitted.
+	// try fails with the name "StepTimeoutError". A result that comes late counts, unless
+	// [WorkerOptions].DropLateResults drops it.
 	Timeout time.Duration
 
 	// Retry tries the step again by itself, with the defaults of a job's retries. The handler gets only

@@ -48,9 +48,14 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 }
 
 func (a *attempt) logOverrun(step *runningStep) {
-	a.worker.queueLogLine(a, fmt.Sprintf("the step %q has gone on after its Timeout of %v, and a late result counts "+
-		"unless the step has emitted. To end the step in time, pass its context to the calls that it makes. "+
-		ifIncomplete, step.name, step.timeout))
+	line := fmt.Sprintf("the step %q has gone on after its Timeout of %v. "+
+		"To end the step in time, pass its context to the calls that it makes", step.name, step.timeout)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !step.output.hasChunks {
+		line += ". Without chunks, a late result counts. " + ifIncomplete
+	}
+	a.worker.queueLogLine(a, line)
 }
 
 // countsTimeout is false if On leaves the job's timeout out, and NotOn doesn't name it: then the job's rules decide.

@@ -59,10 +59,10 @@ type WorkerOptions struct {
 	OnRetry     func(ctx context.Context, err error)
 	OnFailed    func(ctx context.Context, err error)
 
-	// DropCancelledResults drops what a step that has emitted returns after its job was cancelled.
-	// Without it, that result is stored, and the job's log warns that it may be incomplete.
-	DropCancelledResults   bool
-	NoDropCancelledResults bool // stores it without the warning, and declines the DropCancelledResults of Defaults
+	// DropLateResults drops what a step that has emitted returns after its context has ended, so that a retry runs
+	// the step again. Without it, that result is stored, and the job's log warns that it may be half an answer.
+	DropLateResults   bool
+	NoDropLateResults bool // stores it without the warning, and declines the DropLateResults of Defaults
 }
 
 // Worker asks Orrery for jobs and runs each in a goroutine.
@@ -77,7 +77,7 @@ type Worker struct {
 	listeners  listeners
 	lease      time.Duration
 	strict     bool
-	cancelled  cancelledResults
+	late       lateResults
 	timeout    time.Duration // the default of its handlers
 	compat     compat
 	log        *slog.Logger
@@ -158,7 +158,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		strict:        options.Strict,
-		cancelled:     cancelledResults{drop: options.DropCancelledResults, keep: options.NoDropCancelledResults},
+		late:          lateResults{drop: options.DropLateResults, keep: options.NoDropLateResults},
 		timeout:       options.Timeout,
 		compat:        compat,
 		log:           cmp.Or(options.Logger, slog.Default()),

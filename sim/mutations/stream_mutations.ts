@@ -44,7 +44,7 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "late-result-stored",
-    breaks: "a step that has emitted is stored although it returns after its signal has aborted",
+    breaks: "a node stores the late result of a step that has emitted, despite dropLateResults",
     streams: true,
     afterEmit(ctx) {
       for (const scope of (attemptOf(ctx) as Attempt).steps.scope?.withOuter ?? []) {

@@ -10,7 +10,7 @@ import type { Random } from "../world/random.ts";
 import { digestOf, type Emitted } from "./checker.ts";
 import type { Part, PlannedStep, Program } from "./plan.ts";
 
-/** Only the nodes have the first, and only the workers the second. */
+/** Only the nodes have the first, and only the workers the second. Only the nodes drop late results. */
 export const HANDLER_NAMES = { local: "write-here", remote: "write-there" } as const;
 
 /** Where a part of a program runs. */
@@ -81,8 +81,8 @@ export class Handlers {
         await delay(timeoutMs + random.int(0, 300), { clock });
       }
       if (step.returnsEarly && signal.aborted) {
-        // That result is stored, as for a stop button, so its chunks must stay.
-        if (signal.reason?.reason === "cancelled") return emitted;
+        // That result is stored, so its chunks must stay.
+        if (ctx.name === HANDLER_NAMES.remote) return emitted;
         return own.hasChunks ? [...emitted, [++this.#chunks, "the rest that was cut off"]] : [];
       }
       if (at === before + after) return emitted;

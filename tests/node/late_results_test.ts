@@ -1,4 +1,4 @@
-/** In the handlers folder, a step that has emitted and returns after its signal has aborted runs again. */
+/** In the handlers folder, `dropLateResults` decides about the late result of a step that has emitted. */
 import assert from "node:assert/strict";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { eventually } from "../support/eventually.ts";
@@ -18,13 +18,13 @@ const handler = (name: string, isolation: string) =>
     });
   } };`;
 
-const DROPPED = /has emitted, and returned after it was told to stop/;
-const WARNED = /returned after its job was cancelled.*may be incomplete.*dropCancelledResults/;
+const DROPPED = /has emitted, and returned after it was told to stop.*dropLateResults drops it/;
+const WARNED = /told to stop.*may be half an answer, but it is stored.*dropLateResults/;
 
 for (const drops of [undefined, true, false]) {
-  Deno.test(`late results in sandboxes and inline, with dropCancelledResults: ${drops}`, async (test) => {
+  Deno.test(`late results in sandboxes and inline, with dropLateResults: ${drops}`, async (test) => {
     await using workspace = await Workspace.create({
-      config: { timings: { drainTimeout: "1s" }, handlers: { dropCancelledResults: drops } },
+      config: { timings: { drainTimeout: "1s" }, handlers: { dropLateResults: drops } },
     });
     await workspace.writeHandler("sandboxed", handler("sandboxed", ""));
     await workspace.writeHandler("inline", handler("inline", 'isolation: "inline",'));
@@ -42,15 +42,15 @@ for (const drops of [undefined, true, false]) {
           return { id: job.id, emits };
         })
       ));
-    const check = async (jobs: Awaited<ReturnType<typeof begin>>, isDropped: boolean) => {
+    const check = async (jobs: Awaited<ReturnType<typeof begin>>) => {
       for (const { id, emits } of jobs) {
         const job = client.job(id);
-        const text = emits && isDropped ? "whole" : "half";
+        const text = emits && drops ? "whole" : "half";
         assert.equal(await job.result(), text);
         assert.deepEqual(await job.emitted(), emits ? [text] : []);
         const log = await (await fetch(`${node.url}/job/${id}/logs`)).text();
         if (!emits) assert.match(log, /its result is stored.*may be incomplete/);
-        else if (isDropped || drops === undefined) assert.match(log, isDropped ? DROPPED : WARNED);
+        else if (drops !== false) assert.match(log, drops ? DROPPED : WARNED);
         else assert.doesNotMatch(log, /returned after/);
       }
     };
@@ -62,7 +62,7 @@ for (const drops of [undefined, true, false]) {
         await job.ended();
         await job.retry();
       }
-      await check(jobs, drops === true);
+      await check(jobs);
     });
 
     await test.step("after the node has stopped", async () => {
@@ -70,7 +70,7 @@ for (const drops of [undefined, true, false]) {
       await node.end("SIGTERM");
       node = await workspace.start();
       client = createClient({ url: node.url });
-      await check(jobs, true);
+      await check(jobs);
     });
   });
 }

@@ -15,8 +15,6 @@ export interface Difference {
   readonly reason: `${"wrong" | "lifted"}: ${string}`;
   /** It depends on a race in the test, so it needn't occur. */
   readonly isOccasional?: true;
-  /** A test in Go whose panic would end all others, so it isn't run. `test` is its whole name. */
-  readonly panics?: true;
 }
 
 /** A test that expects the refusal of a value of some 300 kB. */
@@ -37,9 +35,6 @@ const BOTH = ["0.4.0", "0.5.0"] as const;
 function silentGuess(test: string, failure: RegExp, what: string): Difference {
   return { releases: ["0.9.0"], test, failure, reason: `wrong: ${what} without a warning` };
 }
-
-const HALF_ANSWER =
-  "wrong: a step that had emitted was stored although it returned after it was told to stop";
 
 export const DIFFERENCES: readonly Difference[] = [
   {
@@ -318,18 +313,5 @@ export const DIFFERENCES: readonly Difference[] = [
     test: "a timeline has the present run, with durations and each try of a step",
     failure: /\+ +'\d+ms step pay failed Error: down',\n- +' step pay failed Error: down'/,
     reason: "wrong: a step was shown with the time since the row before, in place of its duration",
-  },
-  {
-    releases: ["0.9.0"],
-    test: "test_a_late_result_has_all_its_chunks",
-    failure: /discard answer/,
-    reason: HALF_ANSWER,
-  },
-  {
-    releases: ["0.9.0"],
-    test: "TestAResultInTheGracePeriodKeepsAllItsChunks",
-    failure: /ended as failed: TimeoutError/,
-    reason: HALF_ANSWER,
-    panics: true,
   },
 ];

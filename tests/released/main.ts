@@ -75,7 +75,7 @@ if (duplicates.length > 0) {
 }
 
 const allowed = DIFFERENCES.filter(({ releases }) => releases.includes(release));
-const unseen = new Set(allowed.filter(({ isOccasional, panics }) => !isOccasional && !panics));
+const unseen = new Set(allowed.filter(({ isOccasional }) => !isOccasional));
 
 async function judge(run: Run): Promise<TestTotals> {
   const beganMs = performance.now();

@@ -10,7 +10,6 @@ import { planFiles } from "../../tools/test_plan.ts";
 import { pythonWithTools } from "../sdk/conformance/languages.ts";
 import { ROOT } from "../support/node_process.ts";
 import { type Case, casesOf } from "./cases.ts";
-import { DIFFERENCES } from "./differences.ts";
 import { privatePythonTests, publicTests } from "./selection.ts";
 import { shareFolder, type Stage } from "./stage.ts";
 import { unchangedTests } from "./unchanged.ts";
@@ -29,8 +28,6 @@ export interface Run {
 const RUN_MS_MAX = 1_800_000;
 /** The tests in each of these folders share a process: loading the product takes longer than most of them. */
 const IN_ONE_PROCESS = ["tests/virtual/", "node/test_node/", "sdk/typescript/", "cli/"];
-
-const PANICKING = DIFFERENCES.filter(({ panics }) => panics).map(({ test }) => test);
 
 /** What `--short` runs: workflows in all three languages, types, the command line, and jobs over HTTP. */
 const SHORT: readonly string[] = [
@@ -130,7 +127,6 @@ export async function perform(
       env: {
         ...!isDeno && { ORRERY_URL: `http://127.0.0.1:${noNode.addr.port}` },
         NO_COLOR: "1",
-        GOFLAGS: `${Deno.env.get("GOFLAGS") ?? ""} -skip=^(${PANICKING.join("|")})$`,
         PYTEST_ADDOPTS: pytestOptions.map((one) => `'${one}'`).join(" "),
       },
       stdin: "null",

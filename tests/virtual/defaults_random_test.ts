@@ -26,11 +26,11 @@ const OF_0_9 = [
   "progressResetsPostponements",
   "inherit.ordered",
 ] as const;
-type Option = typeof OF_0_9[number] | "dropCancelledResults";
+type Option = typeof OF_0_9[number] | "dropLateResults";
 const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = {
   "0.8": OF_0_8,
   "0.9": OF_0_9,
-  "0.10": [...OF_0_8, "stepsRestartTimeout", "dropCancelledResults"],
+  "0.10": [...OF_0_8, "stepsRestartTimeout", "dropLateResults"],
 };
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 
@@ -146,7 +146,7 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
       handlers: {
         timeout: spell("timeout", "10m"),
         stepsRestartTimeout: spell("stepsRestartTimeout", true),
-        dropCancelledResults: spell("dropCancelledResults", true),
+        dropLateResults: spell("dropLateResults", true),
       },
       inherit: { ordered: spell("inherit.ordered", false) },
       jobs: {

@@ -96,7 +96,7 @@ const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
     assert.equal(state, isOn ? "completed" : "failed");
   },
 
-  async dropCancelledResults(isOn) {
+  async dropLateResults(isOn) {
     let tries = 0;
     const node = setup(isOn, (ctx) =>
       ctx.step("reply", async () => {

@@ -453,7 +453,7 @@ async def work(settings: dict[str, Any]) -> None:
         lease=timedelta(milliseconds=settings["leaseMs"]),
         stop_timeout=timedelta(milliseconds=settings["stopMs"]),
         defaults=settings.get("defaults"),
-        drop_cancelled_results=settings.get("dropCancelledResults"),
+        drop_late_results=settings.get("dropLateResults"),
     )
     workers.append(worker)
     async with worker:

@@ -146,7 +146,7 @@ export class Attempts {
       },
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
-      dropCancelledResults: settings.dropCancelledResults,
+      dropLateResults: settings.dropLateResults,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       strict: handler?.definition.strict ?? settings.strict,

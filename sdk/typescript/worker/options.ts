@@ -43,8 +43,8 @@ export interface WorkerOptions {
   readonly timeout?: DurationLike | undefined;
   /** Each stored step restarts that timeout, so that it ends only the attempts that hang. */
   readonly stepsRestartTimeout?: boolean | undefined;
-  /** Drops what a step that has emitted returns after its job was cancelled. Default: that is stored, with a warning. */
-  readonly dropCancelledResults?: boolean | undefined;
+  /** Drops what a step that has emitted returns after it was told to stop. Default: it is stored, with a warning. */
+  readonly dropLateResults?: boolean | undefined;
   /** Makes its handlers strict, except those that say `strict: false`. */
   readonly strict?: boolean | undefined;
   /** Gets the failures of jobs with their stacks, and the worker's own warnings. Default: `console`. */

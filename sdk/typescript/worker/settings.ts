@@ -45,7 +45,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "defaults",
   "timeout",
   "stepsRestartTimeout",
-  "dropCancelledResults",
+  "dropLateResults",
 ];
 
 /** A checked handler. */
@@ -72,7 +72,7 @@ export interface Settings {
   readonly defaults: WorkerOptions["defaults"];
   readonly strict: boolean;
   readonly stepsRestartTimeout: boolean;
-  readonly dropCancelledResults: boolean | undefined;
+  readonly dropLateResults: boolean | undefined;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -102,10 +102,10 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(typeof strict === "boolean", "`strict` must be true or false");
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
   check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
-  const { dropCancelledResults = table?.dropCancelledResults } = options;
+  const { dropLateResults = table?.dropLateResults } = options;
   check(
-    dropCancelledResults === undefined || typeof dropCancelledResults === "boolean",
-    "`dropCancelledResults` must be true or false",
+    dropLateResults === undefined || typeof dropLateResults === "boolean",
+    "`dropLateResults` must be true or false",
   );
   const { library, onReconnect = () => {} } = options;
   check(typeof onReconnect === "function", "`onReconnect` must be a function");
@@ -179,7 +179,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     defaults,
     strict,
     stepsRestartTimeout,
-    dropCancelledResults,
+    dropLateResults,
     middleware,
     log,
     warn,

@@ -22,11 +22,12 @@ const fresh = (...actions: Action[]) => actions.map((action) => ({ ...action, fr
 const CUT_OFF = fresh(say("waiting"), caught(UNTIL_STOPPED));
 const WHOLE = [["whole"]];
 const DROPPED =
-  /^the step "answer" has emitted, and returned after it was told to stop.*not stored/;
+  /^the step "answer" has emitted, and returned after it was told to stop.*drop_?late_?results drops it/i;
 const STORED =
   /^the step "answer" returned after it was told to stop, and its result is stored.*If the result may be incomplete.*--from-step/;
-const CANCELLED =
-  /^the step "answer" has emitted, and returned after its job was cancelled.*may be incomplete.*drop_?cancelled_?results/i;
+const WARNED =
+  /^the step "answer" has emitted, and returned after it was told to stop.*may be half an answer, but it is stored.*drop_?late_?results/i;
+const DROPPING = { dropLateResults: true };
 
 const waiting = (worker: Program, id: string) =>
   until(() => worker.said(id).some(({ text }) => text === "waiting"), () => `${id} to wait`);
@@ -57,19 +58,57 @@ async function stopAnswer(scene: Scene): Promise<string> {
   return id;
 }
 
-/** Also checks that its text and its result stay, even for a retry. */
-async function stopAndRetry(scene: Scene): Promise<string> {
-  const id = await stopAnswer(scene);
-  assert.deepEqual(await read(scene, id), [["answer", "text"], "cancelled"]);
-  await scene.api("POST", `/job/${id}/retry`);
-  assert.deepEqual((await scene.ends(id)).result, [["caught", "half"]]);
-  assert.deepEqual(await read(scene, id), [["answer", "text"], "completed"]);
-  return id;
+/** The cases for a worker that stores late results. `warning` is what the job's log says of each. */
+function keeping(
+  how: string,
+  settings: Parameters<Scene["worker"]>[0],
+  warning?: RegExp,
+): typeof LATE_CASES {
+  /** The step has run once, and its result and its text stay. */
+  async function assertKept(scene: Scene, id: string): Promise<void> {
+    assert.match(JSON.stringify((await scene.ends(id)).result), /"caught","half"/);
+    assert.deepEqual(await read(scene, id), [["answer", "text"], "completed"]);
+    if (warning !== undefined) return await assertLogged(scene, id, warning);
+    const lines = await scene.log(id);
+    assert.deepEqual(lines.filter((line) => /"answer".*(returned|incomplete)/.test(line)), []);
+  }
+  const answer = step("answer", emit("text"), ...CUT_OFF, value("half"));
+
+  return {
+    async [`late: ${how}, a stop button keeps its text, even for a retry`](scene: Scene) {
+      await scene.worker(settings);
+      const id = await stopAnswer(scene);
+      assert.deepEqual(await read(scene, id), [["answer", "text"], "cancelled"]);
+      await scene.api("POST", `/job/${id}/retry`);
+      await assertKept(scene, id);
+    },
+
+    async [`late: ${how}, a deploy doesn't repeat a step that has emitted`](scene: Scene) {
+      const first = await scene.worker({ ...settings, stopMs: 1 });
+      const id = await scene.script([CHECKPOINT, answer]);
+      await waiting(first, id);
+      first.signal("SIGTERM");
+      await scene.worker(settings);
+      await assertKept(scene, id);
+    },
+
+    async [`late: ${how}, a timeout doesn't repeat a step that has emitted`](scene: Scene) {
+      await scene.worker(settings);
+      const ids = [
+        await scene.script([CHECKPOINT, answer], { timeout: "5s" }),
+        await scene.script([CHECKPOINT, { ...step("outer", answer), timeoutMs: 2_000 }]),
+      ];
+      for (const id of ids) await assertKept(scene, id);
+    },
+  };
 }
 
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
-  async "late: after a deploy, only steps that haven't emitted keep a late result"(scene) {
-    const first = await scene.worker({ stopMs: 1, dropCancelledResults: false });
+  ...keeping("without the option", { defaults: "0.9" }, WARNED),
+  ...keeping("with the option declined", { defaults: "0.10", dropLateResults: false }),
+
+  async "late: with the option, only steps that haven't emitted outlast a deploy"(scene) {
+    const first = await scene.worker({ ...DROPPING, stopMs: 1 });
     const end = [...CUT_OFF, value("whole")];
     const script = (action: Action) => scene.script([CHECKPOINT, action]);
     const own = await script(step("answer", ...fresh(emit("half")), emit("text"), ...end));
@@ -97,7 +136,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "late: a replayed inner step that has emitted counts for the step around it"(scene) {
-    const worker = await scene.worker({ dropCancelledResults: true });
+    const worker = await scene.worker(DROPPING);
     const fail = { op: "fail", name: "Flaky", message: "try again", attempt: 1 };
     const cutOff = [say("waiting"), caught(UNTIL_STOPPED)];
     const id = await scene.script([step("answer", step("inner", emit("text")), fail, ...cutOff)]);
@@ -105,17 +144,6 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await scene.api("DELETE", `/job/${id}`);
     await scene.ends(id, "cancelled");
     await assertLogged(scene, id, DROPPED);
-  },
-
-  async "late: a stop button keeps its text, and the log names the option"(scene) {
-    await scene.worker({ defaults: "0.9" });
-    await assertLogged(scene, await stopAndRetry(scene), CANCELLED);
-  },
-
-  async "late: a stop button that declines the option keeps its text without a warning"(scene) {
-    await scene.worker({ defaults: "0.10", dropCancelledResults: false });
-    const lines = await scene.log(await stopAndRetry(scene));
-    assert.deepEqual(lines.filter((line) => /returned (after|although)/.test(line)), []);
   },
 
   async "late: the newest defaults discard a cancelled answer"(scene) {
@@ -128,7 +156,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "late: with the option, a cancelled answer is discarded, and a retry writes it anew"(
     scene,
   ) {
-    await scene.worker({ dropCancelledResults: true });
+    await scene.worker(DROPPING);
     const id = await scene.script([
       CHECKPOINT,
       step("answer", emit("text"), ...CUT_OFF, value("whole")),
@@ -143,7 +171,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "late: a result that isn't stored is still undone"(scene) {
-    const worker = await scene.worker();
+    const worker = await scene.worker(DROPPING);
     const undo = { name: scene.name("script"), queue: scene.queue, payload: { do: [say("undo")] } };
     const answer = { ...step("answer", emit("text"), caught(UNTIL_STOPPED)), timeoutMs: 2_000 };
     const id = await scene.script([{ ...answer, undo, attempts: 1 }]);
@@ -154,8 +182,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     );
   },
 
-  async "late: the attempt's timeout never completes a job with half an answer"(scene) {
-    await scene.worker();
+  async "late: with the option, the attempt's timeout leaves no half answer"(scene) {
+    await scene.worker(DROPPING);
     const answer = step("answer", emit("text"), ...CUT_OFF, value("whole"));
     const options = { timeout: "5s" };
     const ids = [
@@ -169,8 +197,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     }
   },
 
-  async "late: a step's timeout fails a try that has emitted, itself or in an inner step"(scene) {
-    await scene.worker();
+  async "late: with the option, a step's timeout fails a try with chunks, also inner ones"(scene) {
+    await scene.worker(DROPPING);
     const answer = step("answer", emit("text"), caught(UNTIL_STOPPED));
     const limits = { timeoutMs: 2_000, attempts: 2 };
     const ids = [

@@ -22,8 +22,8 @@ type settings struct {
 	Options, Collect bool
 	LeaseMs, StopMs  milliseconds
 
-	Defaults             string
-	DropCancelledResults *bool
+	Defaults        string
+	DropLateResults *bool
 }
 
 type milliseconds int64
@@ -110,9 +110,9 @@ func runWorker(client *orrery.Client, s settings) error {
 	var err error
 	worker, err = orrery.NewWorker(client, orrery.WorkerOptions{
 		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(), Handlers: handlers,
-		Defaults:               s.Defaults,
-		DropCancelledResults:   s.DropCancelledResults != nil && *s.DropCancelledResults,
-		NoDropCancelledResults: s.DropCancelledResults != nil && !*s.DropCancelledResults,
+		Defaults:          s.Defaults,
+		DropLateResults:   s.DropLateResults != nil && *s.DropLateResults,
+		NoDropLateResults: s.DropLateResults != nil && !*s.DropLateResults,
 	})
 	if err != nil {
 		return err

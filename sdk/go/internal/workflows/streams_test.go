@@ -99,9 +99,31 @@ func TestAnInterruptedWorkersChunksAreTakenBack(t *testing.T) {
 	equal(t, status, `"writing"`)
 }
 
+// The job's timeout stores the try as failed, and its result then counts as that of the next one.
+func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
+	s := newScene(t)
+	s.options.Timeout = 2 * time.Second
+	s.start(func(ctx context.Context) (string, error) {
+		return orrery.StepWith(ctx, "answer", func(ctx context.Context) (string, error) {
+			count := s.note("answer")
+			_ = orrery.Emit(ctx, count)
+			<-ctx.Done()
+			for !slices.ContainsFunc(must(s.job.Timeline(t.Context())).Entries, func(e orrery.TimelineEntry) bool { return e.Error != nil }) {
+				time.Sleep(25 * time.Millisecond)
+			}
+			_ = orrery.Emit(ctx, -count)
+			return fmt.Sprint(count), nil
+		}, &orrery.StepOptions[string]{Retry: quickly(3)})
+	})
+	chunks := s.streamed(nil)
+	stored := must(s.job.Result(t.Context()))
+	equal(t, chunks, "answer="+stored+", answer=-"+stored)
+}
+
 // The job's timeout stores the try as failed, and its result doesn't take the place of that failure.
 func TestAResultInTheGracePeriodIsDroppedWithItsChunks(t *testing.T) {
 	s := newScene(t)
+	s.options.DropLateResults = true
 	s.options.Timeout = 2 * time.Second
 	s.start(func(ctx context.Context) (string, error) {
 		return orrery.StepWith(ctx, "answer", func(ctx context.Context) (string, error) {

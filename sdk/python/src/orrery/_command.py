@@ -52,9 +52,9 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": argparse.BooleanOptionalAction,
         "help": "each stored step restarts the default timeout",
     },
-    "drop_cancelled_results": {
+    "drop_late_results": {
         "action": argparse.BooleanOptionalAction,
-        "help": "drops what a step that has emitted returns after a cancellation",
+        "help": "drops what a step that has emitted returns after it was told to stop",
     },
     "reserve_step_keywords": {
         "action": argparse.BooleanOptionalAction,

@@ -266,6 +266,29 @@ def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects)
     assert log_of(job).count('the step "export" emits, and may resume from its cursor') == 1
 
 
+@pytest.fixture
+def drop_late_results(shared_rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Sets that option for one test, on the worker or the test node that all tests share."""
+    rig = shared_rig
+    defaults = rig.node._jobs.defaults if isinstance(rig, TestNodeRig) else rig.worker._defaults
+    monkeypatch.setitem(vars(defaults), "drop_late_results", True)
+
+
+def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
+    def run(ctx: orrery.Context, _: None) -> None:
+        def answer() -> None:
+            until(lambda: ctx.stopped)
+            with pytest.raises(orrery.Stopped):
+                ctx.emit("late")
+
+        ctx.step("answer", answer, timeout="1ms")
+
+    job = shared_rig.start_def(run)
+    assert told(job.stream()) == [("answer", "late"), "completed"]
+    assert "may be half an answer, but it is stored" in log_of(job)
+
+
+@pytest.mark.usefixtures("drop_late_results")
 def test_a_late_result_fails_a_step_whose_first_chunk_is_late_too(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
@@ -287,6 +310,7 @@ def test_a_late_result_fails_a_step_whose_first_chunk_is_late_too(shared_rig: Ri
     assert 'the step "answer" has emitted, and returned after it was told to stop' in log_of(job)
 
 
+@pytest.mark.usefixtures("drop_late_results")
 def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
@@ -305,9 +329,13 @@ def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -
 
 @pytest.mark.skipif(sys.version_info < (3, 11), reason="needs TaskGroup")
 @pytest.mark.parametrize("has_undo", [False, True])
-def test_a_step_that_swallows_the_cancellation_of_its_group_runs_again(
-    shared_rig: Rig, has_undo: bool
+@pytest.mark.parametrize("drops", [False, True])
+def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
+    shared_rig: Rig, request: pytest.FixtureRequest, has_undo: bool, drops: bool
 ) -> None:
+    if drops:
+        request.getfixturevalue("drop_late_results")
+
     async def run(ctx: orrery.AsyncContext, _: None) -> str:
         has_emitted = asyncio.Event()
 
@@ -332,8 +360,10 @@ def test_a_step_that_swallows_the_cancellation_of_its_group_runs_again(
         return str(task.result())
 
     job = shared_rig.start_async(run)
-    assert result_of(job) == "whole"
-    assert told(job.stream()) == [("answer", 1), "discard answer", ("answer", 2), "completed"]
+    assert result_of(job) == ("whole" if drops else "half")
+    again = ["discard answer", ("answer", 2)] if drops else []
+    assert told(job.stream()) == [("answer", 1), *again, "completed"]
+    assert "drop_late_results" in log_of(job)
 
 
 @pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.timeout")

@@ -32,7 +32,7 @@ interface Settings {
   readonly leaseMs: number;
   readonly stopMs: number;
   readonly defaults?: "0.9" | "0.10";
-  readonly dropCancelledResults?: boolean;
+  readonly dropLateResults?: boolean;
   readonly options?: boolean;
   readonly collect?: boolean;
 }
@@ -395,7 +395,7 @@ async function work(settings: Settings): Promise<void> {
     concurrency,
     lease: leaseMs,
     defaults: settings.defaults,
-    dropCancelledResults: settings.dropCancelledResults,
+    dropLateResults: settings.dropLateResults,
   });
   process.once("SIGTERM", () => worker.stop({ timeout: stopMs }).then(() => process.exit(0)));
   await worker.start();

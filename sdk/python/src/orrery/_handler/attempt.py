@@ -85,7 +85,7 @@ class Attempt:
     ) -> None:
         self.is_strict = defaults.strict if handler.strict is None else handler.strict
         self.reserves_step_keywords = defaults.reserve_step_keywords
-        self.drops_cancelled_results = defaults.drop_cancelled_results
+        self.drops_late_results = defaults.drop_late_results
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()

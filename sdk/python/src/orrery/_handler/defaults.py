@@ -22,7 +22,7 @@ class Defaults:
     strict: bool = False
     timeout: Duration = NO_TIMEOUT
     steps_restart_timeout: bool = False
-    drop_cancelled_results: bool | None = None
+    drop_late_results: bool | None = None
     """With `None`, such results are stored with a warning."""
     reserve_step_keywords: bool = False
     exit_when_refused: bool = False
@@ -71,7 +71,7 @@ TABLES = {
         strict=True,
         timeout="10m",
         steps_restart_timeout=True,
-        drop_cancelled_results=True,
+        drop_late_results=True,
         exit_when_refused=True,
         on_commit="all",
         inherit_concurrency_key=True,

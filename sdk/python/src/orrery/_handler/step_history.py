@@ -100,8 +100,6 @@ class Step:
     """This try has emitted, or a step inside it has, perhaps in an earlier attempt."""
     stop: BaseException | None = None
     """What had told this try to stop when its function returned."""
-    is_cancelled: bool = False
-    """That was the cancellation of its job, and no timeout of a step had passed."""
     is_given_up: bool = False
     """Its caller's task was cancelled, and has passed that on, so it won't take the result."""
     cursor: str = "null"

@@ -75,8 +75,8 @@ class Worker:
         strict: the default of the handlers' `strict`.
         timeout: the default of the handlers' `timeout`, or `"none"`.
         steps_restart_timeout: each stored step restarts that default timeout.
-        drop_cancelled_results: drops what a step that has emitted returns after its job was
-            cancelled. If it isn't set, that result is stored with a warning.
+        drop_late_results: drops what a step that has emitted returns after it was told to
+            stop. If it isn't set, that result is stored with a warning.
         reserve_step_keywords: `key` and `timeout` in `ctx.step` are the step's, even if its
             function has `**kwargs`.
         exit_when_refused: `run` raises if a node that wasn't there at the start refuses the
@@ -108,7 +108,7 @@ class Worker:
         strict: bool | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
-        drop_cancelled_results: bool | None = None,
+        drop_late_results: bool | None = None,
         reserve_step_keywords: bool | None = None,
         exit_when_refused: bool | None = None,
         timezone: str | None = None,
@@ -141,7 +141,7 @@ class Worker:
             strict=strict,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
-            drop_cancelled_results=drop_cancelled_results,
+            drop_late_results=drop_late_results,
             reserve_step_keywords=reserve_step_keywords,
             exit_when_refused=exit_when_refused,
         )

@@ -117,7 +117,7 @@ _WORKER: dict[str, Rule] = {
     "DEFAULTS": _defaults,
     "STRICT": _flag,
     "STEPS_RESTART_TIMEOUT": _flag,
-    "DROP_CANCELLED_RESULTS": _flag,
+    "DROP_LATE_RESULTS": _flag,
     "RESERVE_STEP_KEYWORDS": _flag,
     "EXIT_WHEN_REFUSED": _flag,
     "TIMEZONE": _zone,

@@ -34,7 +34,7 @@ class TestNode(testing.TestNode):
         defaults: str | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
-        drop_cancelled_results: bool | None = None,
+        drop_late_results: bool | None = None,
         reserve_step_keywords: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
@@ -44,8 +44,8 @@ class TestNode(testing.TestNode):
     ) -> None:
         if steps_restart_timeout is None:
             steps_restart_timeout = setting("STEPS_RESTART_TIMEOUT")
-        if drop_cancelled_results is None:
-            drop_cancelled_results = setting("DROP_CANCELLED_RESULTS")
+        if drop_late_results is None:
+            drop_late_results = setting("DROP_LATE_RESULTS")
         if reserve_step_keywords is None:
             reserve_step_keywords = setting("RESERVE_STEP_KEYWORDS")
         super().__init__(
@@ -58,7 +58,7 @@ class TestNode(testing.TestNode):
             defaults=setting("DEFAULTS") if defaults is None else defaults,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
-            drop_cancelled_results=drop_cancelled_results,
+            drop_late_results=drop_late_results,
             reserve_step_keywords=reserve_step_keywords,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,

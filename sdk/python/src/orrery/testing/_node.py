@@ -50,7 +50,7 @@ class TestNode:
         defaults: as for a node and its workers. The other arguments win over it.
         timeout: as for a worker.
         steps_restart_timeout: as for a worker.
-        drop_cancelled_results: as for a worker.
+        drop_late_results: as for a worker.
         reserve_step_keywords: as for a worker.
         inherit_concurrency_key: as a node's `inherit.concurrencyKey`.
         inherit_retry: as a node's `inherit.retry`.
@@ -73,7 +73,7 @@ class TestNode:
         defaults: str | None = None,
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
-        drop_cancelled_results: bool | None = None,
+        drop_late_results: bool | None = None,
         reserve_step_keywords: bool | None = None,
         inherit_concurrency_key: bool | None = None,
         inherit_retry: bool | None = None,
@@ -89,7 +89,7 @@ class TestNode:
             strict=strict,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
-            drop_cancelled_results=drop_cancelled_results,
+            drop_late_results=drop_late_results,
             reserve_step_keywords=reserve_step_keywords,
             inherit_concurrency_key=inherit_concurrency_key,
             inherit_retry=inherit_retry,

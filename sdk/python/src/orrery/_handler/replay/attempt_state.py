@@ -37,7 +37,7 @@ class AttemptState(Protocol):
     began_at: float
     is_strict: bool
     reserves_step_keywords: bool
-    drops_cancelled_results: bool | None
+    drops_late_results: bool | None
     is_trial: bool
     revision: int
     is_revised: bool

@@ -74,8 +74,6 @@ class StepRuns:
         else:
             self._warn_if_overrun(step, 0)
             step.stop = self._stop_of(step)
-            report = self._attempt.stop_report
-            step.is_cancelled = report == {"kind": "cancelled"} and step.seconds_left > 0
         finally:
             self._end(step, is_cut_off)
 
@@ -100,7 +98,7 @@ class StepRuns:
 
     def warn_of_ignored_cancellation(self, step: Step) -> None:
         """Its caller gets the result, and may want just what there is after its own timeout."""
-        if step.has_chunks and step.stop is None:
+        if step.has_chunks and step.stop is None and self._attempt.drops_late_results is not False:
             self._attempt.explain(
                 f'the step "{step.name}" has emitted, and returned although its task was cancelled,'
                 " as by asyncio.timeout or asyncio.wait_for. Its result may be incomplete, but it"
@@ -175,9 +173,10 @@ class StepRuns:
             if step.is_overrun or self._attempt.stop_report is not None:
                 return
             step.is_overrun = True
+            advice = f". Without chunks, a late result is stored. {IF_INCOMPLETE}"
             self._attempt.explain(
                 f'the step "{step.name}" has gone on after its timeout of'
                 f" {step.timeout_seconds:g} s. Only a worker with --processes interrupts a blocking"
-                " call, after the handler's grace: give that call a timeout of its own. A late"
-                f" result is stored, unless the step has emitted. {IF_INCOMPLETE}"
+                " call, after the handler's grace: give that call a timeout of its own"
+                + ("" if step.has_chunks else advice)
             )

@@ -233,8 +233,7 @@ class Steps:
         A task's cancellation can't come between them.
         """
         self._attempt.enforce(None, step)
-        may_stay = step.is_cancelled and not self._attempt.drops_cancelled_results
-        if step.stop is not None and step.has_chunks and not may_stay:
+        if step.stop is not None and step.has_chunks and self._attempt.drops_late_results:
             self._drop_late(step, result)
             raise step.stop
         with self._attempt.lock:
@@ -258,7 +257,7 @@ class Steps:
                 self._attempt.send(step.cursor_report("null"))
             if verdict["verdict"] == "ok":
                 self._attempt.checkpoints.submissions.forget(step.calls)
-                if step.stop is not None and not step.is_overrun:
+                if step.stop is not None and (step.has_chunks or not step.is_overrun):
                     self._explain_late(step)
                 self.unfinished.note_stored(step)
             else:
@@ -475,7 +474,8 @@ class Steps:
         """A library may end a stream without an error when it is stopped, with half an answer."""
         self._attempt.explain(
             f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
-            " result may be incomplete, so it is not stored, and a retry runs the step again"
+            " result may be half an answer, so drop_late_results drops it, and a retry runs the"
+            " step again"
             + (", but not those steps inside it that are stored" if step.inner else "")
         )
         if step.undo is not None:
@@ -491,11 +491,11 @@ class Steps:
                 f'the step "{step.name}" returned after it was told to stop, and its result is'
                 f" stored, so a retry doesn't run it again. {IF_INCOMPLETE}"
             )
-        elif self._attempt.drops_cancelled_results is None:
+        elif self._attempt.drops_late_results is None:
             self._attempt.explain(
-                f'the step "{step.name}" has emitted, and returned after its job was cancelled. Its'
-                " result may be incomplete, but it is stored, so a retry doesn't run the step"
-                " again. To drop such results, give the worker drop_cancelled_results=True. To"
+                f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
+                " result may be half an answer, but it is stored, so a retry doesn't run the step"
+                " again. To drop such results, give the worker drop_late_results=True. To"
                 " keep them without this warning, set it to False"
             )
 

@@ -72,7 +72,8 @@ class Stream:
             output.last = self._reports.count
             for one in step.outwards():
                 one.has_chunks = True
-            # A step with undo may finish after a stop, so that its effect can be undone.
+            # A late result may still count, so it must have this chunk. And a step with undo may
+            # finish after a stop, so that its effect can be undone.
             if step.seconds_left <= 0 or all(one.undo is None for one in step.outwards()):
                 attempt.raise_if_stopped()
             return self._reports.obstacle
