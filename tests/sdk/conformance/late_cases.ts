@@ -72,7 +72,10 @@ function keeping(
     const lines = await scene.log(id);
     assert.deepEqual(lines.filter((line) => /"answer".*(returned|incomplete)/.test(line)), []);
   }
-  const answer = step("answer", emit("text"), ...CUT_OFF, value("half"));
+  const answer = step("answer", emit("text"), say("waiting"), caught(UNTIL_STOPPED), value("half"));
+  // The defaults make every handler strict.
+  const start = (scene: Scene, action: Action, options = {}) =>
+    scene.script([action], { name: scene.name("strict"), ...options });
 
   return {
     async [`late: ${how}, a stop button keeps its text, even for a retry`](scene: Scene) {
@@ -85,7 +88,7 @@ function keeping(
 
     async [`late: ${how}, a deploy doesn't repeat a step that has emitted`](scene: Scene) {
       const first = await scene.worker({ ...settings, stopMs: 1 });
-      const id = await scene.script([CHECKPOINT, answer]);
+      const id = await start(scene, answer);
       await waiting(first, id);
       first.signal("SIGTERM");
       await scene.worker(settings);
@@ -95,8 +98,8 @@ function keeping(
     async [`late: ${how}, a timeout doesn't repeat a step that has emitted`](scene: Scene) {
       await scene.worker(settings);
       const ids = [
-        await scene.script([CHECKPOINT, answer], { timeout: "5s" }),
-        await scene.script([CHECKPOINT, { ...step("outer", answer), timeoutMs: 2_000 }]),
+        await start(scene, answer, { timeout: "5s" }),
+        await start(scene, { ...step("outer", answer), timeoutMs: 2_000 }),
       ];
       for (const id of ids) await assertKept(scene, id);
     },
