@@ -257,8 +257,6 @@ class Steps:
                 self._attempt.send(step.cursor_report("null"))
             if verdict["verdict"] == "ok":
                 self._attempt.checkpoints.submissions.forget(step.calls)
-                if step.stop is not None and (step.has_chunks or not step.is_overrun):
-                    self._explain_late(step)
                 self.unfinished.note_stored(step)
             else:
                 self.stream.note_unstored(output, verdict)
@@ -273,6 +271,9 @@ class Steps:
                 )
             if others := [verdict for verdict in verdicts if verdict["verdict"] != "ok"]:
                 return end(others[0])
+            # After the step's verdict, a worker that is stopping may not get to send the line.
+            if step.stop is not None and (step.has_chunks or not step.is_overrun):
+                self._explain_late(step)
             sent = self._waits.store_step(step, step.report(text) | nested | emitted)
             sent.add_done_callback(lambda _: end(sent.result()))
 
