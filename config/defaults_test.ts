@@ -42,7 +42,7 @@ Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
 });
 
 Deno.test("the defaults of 0.10 are those of 0.9 without their guesses, and with more options", () => {
-  const jobs = { progressResetsPostponements: false, finishStartedFirst: true };
+  const jobs = { progressResetsPostponements: false };
   const declined = { inherit: { ordered: true }, jobs };
   const handlers = { dropLateResults: true };
   assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined, handlers }));

@@ -40,7 +40,6 @@ const TABLES = {
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
     jobs: {
       dropRemovedRetry: true,
-      finishStartedFirst: true,
       freshIdempotencyKeys: true,
       strictSignalKeys: true,
     },

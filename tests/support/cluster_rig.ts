@@ -330,6 +330,7 @@ function configFlags(
   if (!isOlder(read(`${source}deno.json`).version, "0.7.0")) return [];
   const config = read(workspace.path("cluster.json"));
   delete config.node?.excludeWhenSlow;
+  delete config.jobs?.finishStartedFirst;
   const file = `cluster-${name}.json`;
   Deno.writeTextFileSync(workspace.path(file), JSON.stringify(config));
   return ["--config", file];

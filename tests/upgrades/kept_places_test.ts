@@ -17,7 +17,7 @@ Deno.test("a node of 0.9.0 finishes the workflows that have kept their places", 
   const source = await folderOfRelease("0.9.0");
   await using rig = await ClusterRig.start(["new", "old"], {
     sourceOf: (name) => name === "old" ? source : undefined,
-    args: { new: ["--defaults", "0.10"] },
+    config: { jobs: { finishStartedFirst: true } },
   });
   await rig.untilBalanced();
   const [upgraded, old] = [rig.nodes[0]!, rig.nodes[1]!];

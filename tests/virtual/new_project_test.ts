@@ -126,20 +126,6 @@ const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
     assert.equal((await job(id)).state, isOn ? "failed" : "retrying");
   },
 
-  async finishStartedFirst(isOn) {
-    const ran: unknown[] = [];
-    const node = setup(isOn, async (ctx, name) => {
-      if (name === "child") return void await ctx.step("note", () => ran.push(name));
-      for (const name of ["a", "b", "c"]) await ctx.call("order", "child", { name });
-      ran.push(name);
-    });
-    await node.client.queues.put("default", { concurrency: 1 });
-    await node.client.submitMany(Array(10).fill({ name: "order", payload: "parent" }));
-    await node.pass("1m");
-    const before = ran.indexOf("parent");
-    assert.ok(isOn ? before < 10 : before > 25, `${before} children ran before the first end`);
-  },
-
   async flowDeadlinesFromFire(isOn) {
     const { ask, pass, runs, world } = virtualNode("2027-01-10T12:00:00Z", isOn ? CONFIG : {});
     const jobs = [{ job: { name: "work", expires: "1h" } }];
