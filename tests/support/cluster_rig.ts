@@ -321,16 +321,19 @@ function createWorkspace(
   );
 }
 
-/** A node before 0.7.0 refuses `node.excludeWhenSlow`, so it gets a copy of the configuration without that field. */
+/** An older node gets a copy of the configuration without `node.excludeWhenSlow` and `jobs.finishStartedFirst` if it would refuse them. */
 function configFlags(
   workspace: Workspace,
   { name, source }: { readonly name: string; readonly source: string },
 ): string[] {
   const read = (path: string) => JSON.parse(Deno.readTextFileSync(path));
-  if (!isOlder(read(`${source}deno.json`).version, "0.7.0")) return [];
+  const { version } = read(`${source}deno.json`);
   const config = read(workspace.path("cluster.json"));
-  delete config.node?.excludeWhenSlow;
+  const hasNoPlaces = isOlder(version, "0.10.0") && config.jobs?.finishStartedFirst !== undefined;
+  if (!hasNoPlaces && !isOlder(version, "0.7.0")) return [];
+  if (isOlder(version, "0.7.0")) delete config.node?.excludeWhenSlow;
   delete config.jobs?.finishStartedFirst;
+  if (hasNoPlaces && Object.keys(config.jobs).length === 0) delete config.jobs;
   const file = `cluster-${name}.json`;
   Deno.writeTextFileSync(workspace.path(file), JSON.stringify(config));
   return ["--config", file];
