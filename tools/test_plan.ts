@@ -1,7 +1,7 @@
 /**
  * TestPlan: the processes and the order in which test files run.
  *
- * Intuition: unit tests compute, so each of their three processes takes a core. A test with real processes mostly waits
+ * Intuition: unit tests compute, so their processes count for a core or a half. A test with real processes mostly waits
  * for them; each file has a process of its own, and several share a core. Long ones begin first, so that none of them
  * runs alone at the end.
  * @module
@@ -238,11 +238,12 @@ export function planQuick(unit: readonly string[], flags: readonly string[]): Te
   const runs = unit.map((file) => ({
     name: `unit tests (${basename(file, "_test.ts")})`,
     args: [...unitTestArguments([file]), ...flags],
-    cores: 1,
+    // Test nodes wait for real time about as long as they compute.
+    cores: basename(file).startsWith("virtual") ? 0.5 : 1,
   }));
   const real = planFiles(QUICK_FILES, flags).sort((one, other) => other.cores - one.cores);
-  // The last file of unit tests is the longest. It computes while the real processes wait. The first is the shortest.
-  return [...runs.slice(-1), ...real, ...runs.slice(0, -1).reverse()];
+  // The last two files of unit tests are the longest. They compute while the real processes wait. The first is the shortest.
+  return [...runs.slice(-2), ...real, ...runs.slice(0, -2).reverse()];
 }
 
 /** The runs of those `files` that belong to this suite, without the quick ones. */

@@ -2,8 +2,8 @@
  * TestSuites: unit tests that share a module graph.
  *
  * Intuition: the runner gives each file an isolate of its own, which loads, compiles and optimises all that the file
- * imports; that costs more than most tests do. So three files import all unit tests, and are run in their place: the
- * scheduler's core, the test nodes on virtual time, and the rest.
+ * imports; that costs more than most tests do. So four files import all unit tests, and are run in their place: the
+ * scheduler's core, the rest, and two halves of the test nodes on virtual time, which would outlast all others on one core.
  * @module
  */
 import { rmSync } from "node:fs";
@@ -21,10 +21,11 @@ export const SHORT_RUN_FLAGS =
 
 /** The files to run in place of `files`: suites by path, with their texts. */
 export function suitesOf(files: readonly string[]): ReadonlyMap<string, string> {
-  const suites = Map.groupBy(
-    files,
-    (file) => file.startsWith("tests/virtual/") ? "virtual" : CORE.test(file) ? "core" : "rest",
-  );
+  let virtual = 0;
+  const suites = Map.groupBy(files, (file) => {
+    if (file.startsWith("tests/virtual/")) return `virtual${virtual++ % 2 + 1}`;
+    return CORE.test(file) ? "core" : "rest";
+  });
   return new Map([...suites].map(([name, files]) => [
     `${SUITES}/${name}_test.ts`,
     files.map((file) => `import "../../${file}";\n`).join(""),
