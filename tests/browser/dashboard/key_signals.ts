@@ -24,7 +24,7 @@ export async function showsFateOfSignals({ page, complaints, url }: Visit): Prom
     );
   }
   await client.queues.put("carts", { paused: false });
-  const first = await jobs[0]!.ended();
+  const first = await client.job(jobs[0]!.id).ended();
 
   await page.goto(`${url}/#/jobs/${encodeURIComponent(first.id)}`);
   const next = page.getByRole("link", { name: "Open its successor" });
