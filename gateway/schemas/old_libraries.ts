@@ -12,8 +12,8 @@ const UPGRADE = "Upgrade the library to 0.10.0 or later";
 
 type Fields = Readonly<Record<string, unknown>> | null | undefined;
 
-/** `library` is a `User-Agent`, or a worker's `sdk`. */
-function isOldLibrary(library: string | null | undefined): library is string {
+/** Tells whether it is Python's or Go's library before 0.10.0. `library` is a `User-Agent`, or a worker's `sdk`. */
+export function isOldLibrary(library: string | null | undefined): library is string {
   return typeof library === "string" && OLD_LIBRARY.test(library);
 }
 
