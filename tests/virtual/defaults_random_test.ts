@@ -136,6 +136,8 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
   const inherit = spell("perKey.inherit", true);
   const node = createTestNode({
     ...(isNamed && { defaults: spelled }),
+    // Many of these handlers hang, and none waits for anything real.
+    patienceMs: 5,
     handlers: [
       handler("child", (_ctx, fails) => fails && Promise.reject(new RangeError("for good"))),
       handler("main", async (ctx) => {
