@@ -53,7 +53,7 @@ export class TimeKeeper {
   /** Ticks since only endless handlers are under way. Heartbeats on streams end waits, but are no progress. */
   #inVain = 0;
   /** Why the last wait that was given up would never have ended. */
-  #hopeless: Error | undefined;
+  #hopeless: string | undefined;
 
   constructor(world: TestWorld, { patienceMs }: { readonly patienceMs: number }) {
     this.#world = world;
@@ -82,7 +82,7 @@ export class TimeKeeper {
   async pause(ms: number): Promise<void> {
     const hopeless = this.#hopeless;
     this.#hopeless = undefined;
-    if (hopeless) throw hopeless;
+    if (hopeless) throw new Error(hopeless);
     await this.pass(ms);
   }
 
@@ -226,11 +226,11 @@ export class TimeKeeper {
 
   /** Ends waits that can never end by themselves (node.TK3). */
   #giveUp(why: string): void {
-    this.#hopeless = new Error(`this wait would never end: ${why}`);
+    this.#hopeless = `this wait would never end: ${why}`;
     for (const wait of this.#waits) {
       if (wait.untilMs !== null) continue;
       this.#waits.delete(wait);
-      wait.reject(this.#hopeless);
+      wait.reject(new Error(this.#hopeless));
     }
   }
 }
