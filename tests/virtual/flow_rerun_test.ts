@@ -380,6 +380,11 @@ Deno.test("the retry of a failed job speaks of skipped jobs only if there are so
     const narrow = await told("retry-all --tag night --concurrency-key k --dry-run");
     assert.ok(commandOf(narrow).includes(`--tag night --concurrency-key k`), narrow);
     assert.match(commandOf(await told(`retry-all --ids f/${failed} --dry-run`)), /--flow f /);
+    assert.doesNotMatch(narrow, /other filters/);
+    assert.match(
+      await told("retry-all --search night --dry-run"),
+      /with the other filters that you/,
+    );
     await told(`retry other/${failed}`);
     const text = await told("retry-all --flow f --from-start --yes");
     assert.match(text, failed === "b" ? /later jobs stay skipped/ : /keeps the job's failure/);

@@ -20,6 +20,7 @@ import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import { shellWord } from "../../../runtime/shell_word.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
@@ -35,6 +36,12 @@ const FOLLOWS =
   "a job before it in its flow is retried too: once the flow is resumed from that one, " +
   "it retries this one if needed, with its stored steps";
 const ONLY_WITH_JOB = "Only a callback that is retried with the job reports the new outcome";
+
+/** Filters that a suggested command doesn't repeat. */
+const NOT_REPEATED = [
+  ...["search", "where", "worker", "failure", "level", "idPrefix", "tookAtLeastMs"],
+  ...["fromMs", "toMs", "finishedFromMs", "finishedToMs"],
+] as const;
 
 /** How a flow goes on from one of its jobs. */
 export interface Resumption {
@@ -151,9 +158,7 @@ export class Outlooks {
     if (status === "v" || status === "r") return undefined; // The flow is about to retry it.
     const later = isForOne
       ? `After a retry without it, run: orrery retry ${id}`
-      : `After a retry without it, let the jobs complete, and run: orrery retry-all ${
-        selectionOf(job, this.terms)
-      } --state completed`;
+      : `After a retry without it, let the jobs complete, and ${retryOfSuch(job, this.terms)}`;
     const words = standing!.hasSkipped ? FLOW_WARNINGS.notResumed : FLOW_WARNINGS.staysFailed;
     return { warnings: [`${subject} ${words}. ${later} --resume-flow`], isResumable: true };
   }
@@ -243,14 +248,18 @@ export class Outlooks {
   }
 }
 
-/** The options that select such jobs again, as far as the request's own still hold once the jobs have completed. */
-function selectionOf({ spec: { queue, name } }: JobState, { filter = {}, ids }: Terms): string {
+/** The command that selects such jobs again, as far as the request's filters still hold once the jobs have completed. */
+function retryOfSuch({ spec: { queue, name } }: JobState, { filter = {}, ids }: Terms): string {
   const flowIds = new Set(ids?.map(flowOfId));
   const flow = filter.flowId ?? (flowIds.size === 1 ? [...flowIds][0] : undefined);
   const { scheduleId: schedule, tag, concurrencyKey } = filter;
-  return Object.entries({ flow, schedule, tag, "concurrency-key": concurrencyKey, queue, name })
-    .flatMap(([option, value]) => value === undefined ? [] : `--${option} ${value}`)
-    .join(" ");
+  const options = Object.entries(
+    { flow, schedule, tag, "concurrency-key": concurrencyKey, queue, name },
+  ).flatMap(([option, value]) => value === undefined ? [] : `--${option} ${shellWord(value)}`);
+  const isWider = NOT_REPEATED.some((field) => filter[field] !== undefined) ||
+    (ids !== undefined && flow === undefined);
+  const run = isWider ? "run this with the other filters that you have used" : "run";
+  return `${run}: orrery retry-all ${options.join(" ")} --state completed`;
 }
 
 function hasFailed({ state }: JobState): boolean {
