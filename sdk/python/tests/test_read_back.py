@@ -32,6 +32,8 @@ def test_a_jobs_options_make_the_same_request_again() -> None:
             "sla": {"startWithin": 63_000, "startBy": at, "breached": []},
         }
     )
+    job.options.clear()
+    assert Job(**vars(job)) == job
     assert job.options["sla"] == {"start_within": timedelta(seconds=63)}
     request = job_request("far", job.options)
     assert request.pop("runAt").startswith("2027-01-01T00:00:00")

@@ -1,11 +1,10 @@
 """A job as the API shows it."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from functools import cached_property
-from typing import Any, Literal
+from typing import Any, Generic, Literal, TypeVar
 
 JobState = Literal[
     "scheduled", "pending", "running", "retrying", "completed", "failed", "cancelled"
@@ -17,6 +16,19 @@ _OPTIONS = (
 )
 _DEADLINES = ("startWithin", "finishWithin", "succeedWithin", "cancelAfter")
 _DURATIONS = ("timeout", "expires", "base", "max", "completed", "failed", *_DEADLINES)
+
+_Value = TypeVar("_Value")
+
+
+class _Derived(Generic[_Value]):
+    """A property that lets a subclass have an attribute of its own with the same name."""
+
+    def __init__(self, read: Callable[[Any], _Value]) -> None:
+        self._read = read
+        self.__doc__ = read.__doc__
+
+    def __get__(self, job: Any, owner: Any = None) -> _Value:
+        return self if job is None else self._read(job)  # type: ignore[return-value]
 
 
 @dataclass(frozen=True)
@@ -54,8 +66,7 @@ class Job:
     def finished(self) -> bool:
         return self.state in ("completed", "failed", "cancelled")
 
-    # Unlike a `property`, a `cached_property` lets a subclass have its own attribute of that name.
-    @cached_property
+    @_Derived
     def values_hidden(self) -> bool:
         """The key has the scope `observe`, so `payload`, `result` and the like raise."""
         return bool(self.raw.get("valuesHidden"))
@@ -65,7 +76,7 @@ class Job:
         """What its handler has last given to `ctx.status`, as parsed JSON, or `None`."""
         return self.raw.get("status")
 
-    @cached_property
+    @_Derived
     def signals(self) -> Mapping[str, Any] | None:
         """Of signals sent by its key: `unread`, `interrupted`, `successor` and `predecessor`."""
         signals: Mapping[str, Any] | None = self.raw.get("signals")
@@ -95,7 +106,7 @@ class Job:
         blocker: str | None = (self.raw.get("waiting") or {}).get("blockedBy")
         return blocker
 
-    @cached_property
+    @_Derived
     def options(self) -> dict[str, Any]:
         """The options that it has, as `submit` takes them, without its id and its unique key.
 
