@@ -24,9 +24,14 @@ export function auditedCommandOf(job: JobSpec): string | undefined {
     return job.payload.startsWith('{"ids"') ? "revoke" : "revoke_by_stamped_headers";
   }
   if (kind !== "commands") return undefined;
-  const method = readMethod(job.payload);
+  const { method } = readCommand(job.payload);
   if (typeof method !== "string" || !METHOD.test(method)) return UNKNOWN;
   return ROUTINE.has(method) ? undefined : method;
+}
+
+/** Only workers can read it, and those before 0.10.0 don't compare it with its header. */
+export function isOpaqueCommand(job: JobSpec): boolean {
+  return controlKindOf(job) === "commands" && !readCommand(job.payload).isPlain;
 }
 
 /** The name of the job's command, if that may do more than ask or revoke. */
@@ -36,13 +41,13 @@ export function changingCommandOf(job: JobSpec): string | undefined {
 }
 
 /** A node reads only plain JSON. For other bodies, the library names the method in a header, which workers check. */
-function readMethod(payload: string): unknown {
+function readCommand(payload: string): { readonly method: unknown; readonly isPlain: boolean } {
   try {
     const { body, headers, ...message } = JSON.parse(JSON.parse(payload).message);
     const isPlain = message["content-type"] === "application/json" &&
       message["content-encoding"] === "utf-8" && !headers.compression;
-    return isPlain ? JSON.parse(atob(body)).method : headers.orrery_command;
+    return { method: isPlain ? JSON.parse(atob(body)).method : headers.orrery_command, isPlain };
   } catch {
-    return undefined;
+    return { method: undefined, isPlain: false };
   }
 }

@@ -26,7 +26,7 @@ import type { ScheduleService } from "../schedules/service.ts";
 import type { RetryOptions } from "../jobs/requests.ts";
 import type { JobService, Submission } from "../jobs/service.ts";
 import { layer } from "../jobs/submit/lists.ts";
-import { changingCommandOf } from "./celery_commands.ts";
+import { changingCommandOf, isOpaqueCommand } from "./celery_commands.ts";
 import type { KeyLimits } from "./permissions.ts";
 import { Refused } from "../refused.ts";
 import type { CallerServices } from "./caller.ts";
@@ -136,6 +136,14 @@ function limitedJobs(
 
 /** (access.KL1) */
 function assertOnlyAsksOrRevokes(spec: JobSpec): void {
+  if (isOpaqueCommand(spec)) {
+    throw new Refused(
+      "not-permitted",
+      "this key is restricted to certain handlers, and a node can't check a command of Celery's " +
+        "remote control that is pickled or compressed. Send it as plain JSON, or with a key " +
+        "without handlers",
+    );
+  }
   const command = changingCommandOf(spec);
   if (command === undefined) return;
   throw new Refused(

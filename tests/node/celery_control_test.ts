@@ -138,6 +138,9 @@ Deno.test("keys' limits and the audit log leave out Celery's remote control, and
       assert.match(JSON.stringify(body), new RegExp(`${method}.*a key without handlers`));
     }
     assert.equal((await sent("ping", { body: "?" })).status, 403);
+    // A worker of 0.9.0 would run the body, whatever the header says.
+    const headers = { compression: "application/x-gzip", orrery_command: "ping" };
+    assert.match(JSON.stringify(await sent("shutdown", { headers })), /403.*pickled or compressed/);
   });
 
   await test.step("a job with only a part of that form is held to the limits", async () => {
