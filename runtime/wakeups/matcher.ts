@@ -23,7 +23,8 @@
  *   wakeups.L10. A queue has as many turns in a row as its weight, and the other rules count these as one. It saves none
  *     up while it is empty or blocked.
  *   wakeups.L11. While a queue with a weight waits in the same pools, queues get their turns: a short one has extra turns
- *     only for its first `SHORT_QUEUE_MAX` actors, its other turns are as long as others', and an actor that comes back costs no turn.
+ *     only for its first `SHORT_QUEUE_MAX` actors since it was empty for a round, its other turns are as long as others',
+ *     and an actor that comes back costs no turn.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -32,10 +33,12 @@ import { invariant } from "../fault.ts";
 import { ChurnMap, ChurnSet } from "../memory/churn_map.ts";
 import { filtered, pushed } from "../memory/short_lists.ts";
 import { baseLane, laneWithoutKey } from "../snapshot.ts";
+import { EmptiedQueues } from "./emptied_queues.ts";
 import type { OrderedEntry } from "./ready_lane.ts";
 import {
   hasBetterFront,
   hasWaitedLonger,
+  hasWeights,
   KeyNode,
   LaneNode,
   PoolNode,
@@ -100,6 +103,7 @@ export class Matcher {
   readonly #blockedQueues = new ChurnSet<QueueNode>();
   /** Those that are set aside until the end of this match, because a consumer is expected (wakeups.L8). */
   readonly #deferred: (KeyNode | QueueNode)[] = [];
+  readonly #emptied = new EmptiedQueues();
   #turns = 0;
 
   constructor(private readonly poolOf: (lane: string) => string) {}
@@ -262,12 +266,26 @@ export class Matcher {
       queue.owed = Math.max(0, queue.owed - taken);
       queue.repaid += taken;
     } else queue.taken += taken;
-    for (const { queues } of pools) {
-      const same = queues.get(queue.name);
-      if (same !== undefined) same.served += taken;
-    }
     this.#endTurn(key, { pools, weight, ofQueue: !isOwed && taken >= turn });
+    if (pools.some(hasWeights)) this.#countServed(queue, { pools, weight, taken });
     return taken;
+  }
+
+  /** (wakeups.L11) */
+  #countServed(
+    queue: QueueNode,
+    { pools, weight, taken }: Pick<Choice, "pools"> & Readonly<Record<"weight" | "taken", number>>,
+  ): void {
+    const served = queue.served += taken;
+    for (const same of this.#queues.get(queue.name) ?? NONE) {
+      same.served = served;
+      same.settle();
+    }
+    if (this.#queues.has(queue.name)) return;
+    const turn = this.#turns;
+    queue.turnsLeft = turnsLeftOf(queue, { pools, weight }) - 1;
+    if (queue.turnsLeft === 0) endRow(queue, { turn, pools });
+    this.#emptied.note({ queue, turn, pools });
   }
 
   /** How many more actors the queue has in its present turn (wakeups.L7). */
@@ -345,9 +363,12 @@ export class Matcher {
     if (pool === undefined) this.#pools.set(poolName, pool = new PoolNode(poolName));
     let queue = pool.queues.get(queueName);
     if (queue === undefined) {
-      queue = new QueueNode(queueName, pool, like?.queue.turn ?? ++this.#turns);
-      queue.turnsLeft = like?.queue.turnsLeft ?? 0;
-      queue.goesByWeight = (like?.queue ?? this.#queues.get(queueName)?.[0])?.goesByWeight ?? false;
+      const former = like?.queue ?? this.#emptied.take(queueName);
+      const same = former ?? this.#queues.get(queueName)?.[0];
+      queue = new QueueNode(queueName, pool, former?.turn ?? ++this.#turns);
+      queue.turnsLeft = former?.turnsLeft ?? 0;
+      queue.goesByWeight = same?.goesByWeight ?? false;
+      queue.served = same?.served ?? 0;
       pool.queues.set(queueName, queue);
       this.#queues.set(queueName, this.#queues.get(queueName)?.concat(queue) ?? [queue]);
     }
@@ -420,8 +441,7 @@ function endRow(
 ): void {
   queue.turn = turn;
   queue.repaid = 0;
-  queue.goesByWeight = false;
-  for (const { weighted } of pools) queue.goesByWeight ||= weighted > 0;
+  queue.goesByWeight = pools.some(hasWeights);
 }
 
 /** The queue must be ready in one of the pools. */

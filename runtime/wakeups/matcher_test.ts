@@ -247,6 +247,38 @@ Deno.test("a queue that stays short and busy goes by its weight (wakeups.L11)", 
   assert.deepEqual(["p", "s", "a"].map((queue) => order.split(queue).length - 1), [40, 10, 10]);
 });
 
+Deno.test("so does one that is empty after each start, as with one ordered key (wakeups.L11)", () => {
+  for (const s of [1, 2, 4]) {
+    const { add, take } = setup({ p: 4, s });
+    for (const queue of "pabcdefgh") add(`${queue} x k`, { count: 400 });
+    add("s x k");
+    const order = queuesOf(Array.from({ length: 400 }, () => {
+      const [path] = take("x");
+      if (path === "s x k") add(path);
+      return path!;
+    })).slice(-10 * (12 + s));
+    const starts = ["p", "s", "a"].map((queue) => order.split(queue).length - 1);
+    assert.deepEqual(starts, [40, 10 * s, 10]);
+  }
+});
+
+Deno.test("starts without weights, or before a round's rest, cost no extra turns (wakeups.L11)", () => {
+  const weights: Record<string, number> = {};
+  const { add, take } = setup(weights);
+  const startsOfShort = (count: number) =>
+    Array.from({ length: count }, () => take("x")[0]!).filter((path) => path === "s x k").length;
+  for (const queue of "pabcdefgh") add(`${queue} x k`, { count: 400 });
+  add("s x k", { count: 25 });
+  for (let starts = 0; starts < 100; starts++) if (startsOfShort(1)) add("s x k");
+  weights["p"] = 4;
+  startsOfShort(20);
+  assert.ok(startsOfShort(26) >= 8);
+  add("s x k", { count: 40 });
+  startsOfShort(900);
+  add("s x k", { count: 20 });
+  assert.ok(startsOfShort(26) >= 8);
+});
+
 Deno.test("a burst ends no later with a weight, and hardly later beside one (wakeups.L5)", () => {
   const startsUntilDone = (weights: Record<string, number>) => {
     const { add, take } = setup(weights);

@@ -19,6 +19,10 @@ export function hasBetterFront(one: LaneNode, other: LaneNode): boolean {
   return goesBefore(one.front, other.front);
 }
 
+export function hasWeights(pool: PoolNode): boolean {
+  return pool.weighted > 0;
+}
+
 export class PoolNode {
   readonly queues = new Map<string, QueueNode>();
   readonly short = new IndexedHeap<QueueNode>(hasWaitedLonger);
@@ -46,7 +50,7 @@ export class QueueNode {
   turnsLeft = 0;
   /** Its last row ended among queues with weights (wakeups.L11). */
   goesByWeight = false;
-  /** Actors that it has had since it was last empty. */
+  /** Actors that it has had beside weights since it was last empty for a round. */
   served = 0;
   /** How often it has given a turn back. */
   returned = 0;
