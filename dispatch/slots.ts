@@ -129,6 +129,11 @@ export class Slots {
     return this.#reserved + this.#running;
   }
 
+  /** No slot is taken, also none of a remote worker's that this node supervises. */
+  get isIdle(): boolean {
+    return this.#queues.taken.size === 0;
+  }
+
   /** Sets a queue's limits; attempts already running are not affected. */
   limit(line: string, limits: QueueSlotLimits): void {
     this.#queues.limits.set(line, limits);

@@ -40,14 +40,7 @@ import { type JobSettings, jobSettingsOf } from "./job_settings.ts";
 import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
-import {
-  applyQueues,
-  makeSlots,
-  queueCacheOf,
-  quotasOf,
-  warnOfLimitedWeights,
-  warnOfOverrides,
-} from "./queues.ts";
+import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from "./queues.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
@@ -126,7 +119,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
   warnOfOverrides(queues, host.log);
   if (!config.jobs.finishStartedFirst) events.subscribe(warnOfLostPlaces(host.log));
-  warnOfLimitedWeights(config, { nodes, clock, log: host.log });
   host.keep(queues.stored);
   host.keep(keys.stored);
 

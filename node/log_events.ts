@@ -103,7 +103,9 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.place-lost":
       "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
     "queue.weight-limited":
-      "With several nodes, a queue with limits [may get less than its weight](queues.md#how-queues-take-turns).",
+      "With several nodes, a queue with limits or order [may get less than its weight](queues.md#how-queues-take-turns).",
+    "queue.holds-slots":
+      "A queue's jobs [hold the slots](queues.md#how-queues-take-turns) that a queue with a higher weight waits for. Logged once for each queue.",
     "schedule.late":
       "A scheduled job runs, although it is [later than its `expires`](schedules.md).",
     "flow.late":

@@ -15,8 +15,6 @@ import { JOB_KIND, keyOfLane, laneOf, queueOfLane } from "../actors/job/codec.ts
 import { hasAnyLimit, type RunLimits } from "../actors/limiter/limits.ts";
 import type { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { overriddenSettings, overrideWarning } from "../actors/queue/overrides.ts";
-import { limitedWeightWarning } from "../actors/queue/weight.ts";
-import type { Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { isQueuePattern } from "../actors/queue/pauses.ts";
 import type { TimedTarget } from "../actors/timed_pause/state.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
@@ -43,8 +41,6 @@ import { RELAY_CAPACITY } from "./executor/submissions.ts";
 
 /** Queues whose namespaces are cached; beyond it they are found anew. */
 const GROUPS_KEPT_MAX = 10_000;
-/** How long after its start a node has heard of the others, ms. */
-const MEMBERS_KNOWN_MS = 5_000;
 
 /** The parts that apply the settings. */
 export interface QueueSettingsTargets {
@@ -178,26 +174,6 @@ export function warnOfOverrides(queues: QueueSettingsCache, log: Log): void {
     const warning = overrideWarning(settings, configured);
     if (warning !== undefined) log("warn", warning, { event: "queue.overridden", queue: name });
   });
-}
-
-/** Warns of the configuration's queues that can't be sure of their weights, once the node knows whether it has company. */
-export function warnOfLimitedWeights(
-  config: Pick<Config, "queues" | "inherit">,
-  { nodes, clock, log }: {
-    readonly nodes: Pick<Nodes, "isAlone" | "isOnlyNode">;
-    readonly clock: Pick<Clock, "after">;
-    readonly log: Log;
-  },
-): void {
-  for (const queue of nodes.isAlone ? [] : configuredQueues(config)) {
-    const warning = limitedWeightWarning(queue);
-    if (warning === undefined) continue;
-    clock.after(MEMBERS_KNOWN_MS, () => {
-      if (!nodes.isOnlyNode) {
-        log("warn", warning, { event: "queue.weight-limited", queue: queue.name });
-      }
-    });
-  }
 }
 
 /** The queues of the configuration. Those for which it sets anything have `followsConfiguration`. */

@@ -13,6 +13,7 @@ import { BacklogService } from "../services/backlogs/backlog_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
+import { warnOfWeights } from "../services/jobs/weight_warnings_driver.ts";
 import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { withProblems } from "../services/schedules/shown_problems.ts";
@@ -42,7 +43,9 @@ export function servicesOf(options: ServicesOptions): ServicesOfNode {
   const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
   const keys = withGatedScopes(ungated.keys, options);
   const plain = withGatedMethods({ ...ungated, schedules, keys }, options);
-  endPausesOfGoneWorkers({ ...options, registry: options.workers.registry, jobs: plain.jobs });
+  const watched = { ...options, registry: options.workers.registry, jobs: plain.jobs };
+  endPausesOfGoneWorkers(watched);
+  warnOfWeights({ ...watched, nodes: options.host.nodes });
   return {
     services: { ...plain, ...wrapServices(plain, options) },
     inboxJobs: refuseNewFeatures(plain, options).jobs,

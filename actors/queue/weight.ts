@@ -3,6 +3,7 @@
  * @module
  */
 import { hasAnyLimit, type QueueLimits } from "../limiter/limits.ts";
+import type { QueueState } from "./state.ts";
 
 /** A queue takes its turns in a row, so another may wait for this many of its starts. */
 export const WEIGHT_MAX = 100;
@@ -14,12 +15,19 @@ export const WEIGHT_RULE = `must be a whole number from 1 to ${WEIGHT_MAX}. ` +
 
 /** For a cluster of several nodes; undefined: the queue gets its weight there. */
 export function limitedWeightWarning(
-  queue: QueueLimits & { readonly name: string; readonly weight?: number | undefined },
+  queue: QueueLimits & Pick<QueueState, "name" | "weight" | "perKey">,
+  { sharesSlots }: { readonly sharesSlots: boolean },
 ): string | undefined {
-  if ((queue.weight ?? 1) === 1 || !hasAnyLimit(queue)) return undefined;
-  return `the queue "${queue.name}" has a weight and limits, and the cluster has several nodes. ` +
-    "While it is near a limit, or few of its keys are busy, it gets fewer starts than its weight " +
-    "says. To be sure of its share, give the other queues a concurrency below your number of slots";
+  const causes = [
+    hasAnyLimit(queue) && "limits",
+    queue.perKey.ordered && "perKey.ordered",
+    sharesSlots && "a namespace with slots",
+  ].filter(Boolean);
+  if ((queue.weight ?? 1) === 1 || causes.length === 0) return undefined;
+  return `the queue "${queue.name}" has a weight and ${causes.join(" and ")}, and the cluster ` +
+    "has several nodes. It can get fewer starts than its weight says, because it loses turns " +
+    "while the nodes agree on which of its jobs may start. To be sure of its share, give the " +
+    "other queues a concurrency below your number of slots";
 }
 
 /** The message for an unknown field of a queue, if it asks for a queue that always goes first. */

@@ -193,7 +193,9 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
         ...settings.perKey.ordered && !now.perKey.ordered
           ? await lateOrderWarnings(name, jobs)
           : [],
-        ...hasLimits ? await weightWarnings(settings, node) : [],
+        ...hasLimits
+          ? await weightWarnings(settings, answer.namespaceSlots !== undefined, node)
+          : [],
       ];
       return { ...answer, ...(texts.length > 0 && { warnings: texts }) };
     },
@@ -339,9 +341,10 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
 
 async function weightWarnings(
   settings: QueueSettings,
+  sharesSlots: boolean,
   node: QueueParts["node"],
 ): Promise<string[]> {
-  const warning = limitedWeightWarning(settings);
+  const warning = limitedWeightWarning(settings, { sharesSlots });
   if (warning === undefined) return [];
   const alive = (await node.nodes()).filter(({ state }) => state === "alive");
   return alive.length > 1 ? [warning] : [];

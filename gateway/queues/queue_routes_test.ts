@@ -128,4 +128,7 @@ Deno.test("a weight beside a limit gets a warning if there are several nodes", a
   assert.equal(await warningsOf({ concurrency: null }), undefined);
   assert.match(String(await warningsOf({ perKey: { concurrency: 5 } })), /fewer starts/);
   assert.equal(await warningsOf({ weight: 1 }), undefined);
+  assert.equal(await warningsOf({ weight: 4, perKey: null }), undefined);
+  const ordered = { perKey: { ordered: true } };
+  assert.match(String(await warningsOf(ordered)), /a weight and perKey.ordered/);
 });

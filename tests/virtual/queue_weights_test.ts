@@ -24,8 +24,16 @@ async function start(config: Record<string, unknown> = {}) {
     await ctx.sleep("1h");
     await ctx.call("work", "child");
   };
+  const slow = () => new Promise<void>((resolve) => world.clock.after(30_000, resolve));
+  const crowded: string[] = [];
   const world = makeWorld({
-    handlers: [{ name: "work", run: work }, { name: "later", run: later }, {
+    log: (_level, message, fields) => {
+      if (fields?.["event"] === "queue.holds-slots") crowded.push(message);
+    },
+    handlers: [{ name: "work", run: work }, { name: "slow", run: slow }, {
+      name: "later",
+      run: later,
+    }, {
       name: "flaky",
       run: () => Promise.reject(new Error("down")),
     }],
@@ -40,6 +48,17 @@ async function start(config: Record<string, unknown> = {}) {
     client,
     starts,
     time,
+    crowded,
+    async wait(seconds: number) {
+      const untilMs = world.clock.monotonicMs() + seconds * 1_000;
+      while (world.clock.monotonicMs() < untilMs) await world.clock.tick();
+    },
+    work: (body: unknown) =>
+      send("http://localhost/work", {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(body),
+      }).then((answer) => answer.json()),
     /** Lets time pass until so many more jobs have started, and counts them by their payloads. */
     async next(count: number) {
       const from = starts.length;
@@ -191,3 +210,40 @@ for (
     assert.ok(Math.abs(a - 80) <= 4, `${a} of 100`);
   });
 }
+
+for (
+  const [when, { light = "slow", queues = {}, paused = false, warnings = 0 }] of Object.entries({
+    "slow jobs take the slots": { warnings: 1 },
+    "all jobs are as long": { light: "work" },
+    "the light queue has a concurrency": { queues: { b: { concurrency: 7 } } },
+    "the heavy queue is paused": { paused: true },
+    "the weights are the same": { queues: { b: { weight: 6 } } },
+  } as Record<string, { light?: string; queues?: object; paused?: true; warnings?: number }>)
+) {
+  Deno.test(`a light queue is named ${warnings} times for holding slots if ${when}`, async () => {
+    const config = { node: { slots: 8 }, queues: { a: { weight: 6 }, ...queues } };
+    const { client, fill, wait, crowded } = await start(config);
+    if (paused) await client.queues.put("a", { paused });
+    await client.submitMany(Array(100).fill({ name: light, queue: "b" }));
+    await fill("a", 200);
+    await wait(40);
+    assert.equal(crowded.length, warnings);
+    for (const line of crowded) {
+      assert.match(line, /"b" .* holds 8 slots.*"a" .*starts, not slots.*queue b --concurrency/);
+    }
+  });
+}
+
+Deno.test("a light queue is named for holding slots only of workers that the heavy one needs", async () => {
+  for (const queues of [["a", "b"], ["b"]]) {
+    const { client, work, wait, crowded } = await start({ queues: { a: { weight: 6 } } });
+    const worker = { id: "w", handlers: [{ name: "far" }], leaseMs: 600_000, concurrency: 4 };
+    await work({ worker: { ...worker, id: "busy", queues: ["a"] } });
+    await work({ worker: { ...worker, queues } });
+    await client.submitMany(Array(4).fill({ name: "far", queue: "b" }));
+    await work({ worker: { ...worker, queues }, poll: { number: 1, free: 4, waitMs: 1_000 } });
+    await client.submit("far", null, { queue: "a" });
+    await wait(10);
+    assert.equal(crowded.length, queues.length - 1);
+  }
+});
