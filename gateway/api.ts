@@ -188,6 +188,7 @@ function defaultsOf(
   return {
     retention,
     inheritsRetry: settings.inherit.retry,
+    inheritsPriority: settings.jobs.finishStartedFirst,
     retryOf,
     queueOf,
     optionsOf,

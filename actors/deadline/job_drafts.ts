@@ -6,6 +6,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { draftOfState, newJob } from "../job/codec.ts";
 import { hasSla } from "../job/deadlines/sla.ts";
+import { returnsToPlace } from "../job/kept_place.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { Place } from "../job/state.ts";
 import { draftOfDeadline } from "./behaviour.ts";
@@ -28,9 +29,10 @@ export function draftsOfJob(
     readonly signals?: FirstSignals | undefined;
   },
 ): readonly Omit<Draft, "shard">[] {
-  const deadline = draftOfDeadline(spec, { id, nowMs });
   const fresh = withFirstSignals(newJob(spec, nowMs), signals);
   const state = place === undefined ? fresh : { ...fresh, place };
+  const times = place && returnsToPlace(state) ? { ...spec, keepsPlace: true } as const : spec;
+  const deadline = draftOfDeadline(times, { id, nowMs });
   const job = draftOfState(waiting === null ? state : { ...state, waiting }, id);
   return deadline === undefined ? [job] : [deadline, job];
 }

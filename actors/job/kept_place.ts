@@ -9,14 +9,13 @@
  */
 import type { JobSpec } from "./spec.ts";
 import type { JobState, Place } from "./state.ts";
-import { isInStepBackoff } from "./waits/step_backoff.ts";
 
 /** The label of a job whose wake time is its place, and so says nothing of how long it has been due. */
 export const LABEL_KEPT_PLACE = "place=kept";
 
 /** The starts in its place that a workflow or flow has, together with all its children. */
 export const KEPT_STARTS_MAX = 50;
-/** The longest sleep, or wait for a signal, through which a workflow keeps its place, ms. */
+/** The longest wait of any kind through which a workflow keeps its place, ms. */
 const KEPT_WAIT_MS_MAX = 60_000;
 
 /** Tells whether the job keeps its place for the time that it waits for, also if it is run early. A retry or a postponement has none. */
@@ -25,10 +24,24 @@ export function keepsPlace({ spec, runAtMs, createdAtMs, startedAtMs }: JobState
   return runAtMs === spec.runAtMs || runAtMs < spec.runAtMs && startedAtMs === null;
 }
 
-/** Tells whether a suspended job still has the place of its work if it is woken at `atMs` (place.KP2). */
+/** Tells whether a job that waits for a time or a signal still has the place of its work if it is due at `atMs`. */
 export function resumesInPlace(job: JobState, atMs: number): boolean {
-  if (!job.place?.starts || !job.waits?.suspended || isInStepBackoff(job)) return false;
-  return atMs - (job.attempts.at(-1)?.finishedAtMs ?? -Infinity) <= KEPT_WAIT_MS_MAX;
+  return job.place !== undefined && job.place.starts > 0 && isShortWait(job, atMs);
+}
+
+/** Tells whether the job's wait is short enough to keep a place, if it ends at `atMs` (place.KP2). */
+export function isShortWait({ attempts, createdAtMs }: JobState, atMs: number): boolean {
+  return atMs - (attempts.at(-1)?.finishedAtMs ?? createdAtMs) <= KEPT_WAIT_MS_MAX;
+}
+
+/** Tells whether the job waits for a time or a signal. */
+export function isPaused({ state }: JobState): boolean {
+  return state === "scheduled" || state === "retrying";
+}
+
+/** Tells whether the job will be due in an earlier place at its time, and so needs a deadline that tells it. */
+export function returnsToPlace(job: JobState): boolean {
+  return isPaused(job) && resumesInPlace(job, job.runAtMs) && job.place!.atMs < job.runAtMs;
 }
 
 /** `spec` for a retry that gives the job a new time. */

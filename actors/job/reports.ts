@@ -9,7 +9,7 @@ import { waitsForOthers } from "./blockers.ts";
 import { withLaterExpiry } from "./collect/late_items.ts";
 import { cancelLate, isPastCancelTime, withReminder } from "./deadlines/cancel_after.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
-import { keepsPlace, resumesInPlace } from "./kept_place.ts";
+import { isPaused, keepsPlace, resumesInPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "./step.ts";
@@ -96,7 +96,7 @@ export function deadline(
 
 function passed(job: JobState, nowMs: number): JobStep {
   if (isExpired(job, nowMs)) return expire(job, nowMs);
-  const isDue = job.state === "scheduled" && job.runAtMs < nowMs && !waitsForOthers(job);
+  const isDue = isPaused(job) && job.runAtMs < nowMs && !waitsForOthers(job);
   if (isDue && (keepsPlace(job) || resumesInPlace(job, job.runAtMs))) {
     return transitionTo(job, { state: "pending" }, { nowMs });
   }

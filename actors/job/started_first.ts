@@ -7,18 +7,26 @@
  * came together, that which has got furthest goes first. design/started-first.md has the reasons.
  *
  * Invariants: place.KP1. The jobs of a workflow or flow start in its place at most `KEPT_STARTS_MAX` times together.
- * place.KP2. After a delay, a retry, a postponement or a wait longer than `KEPT_WAIT_MS_MAX`, the work has the place of
+ * place.KP2. After a wait of any kind that is longer than `KEPT_WAIT_MS_MAX`, the work has the place of
  * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No child
  * gets an earlier place than an unfinished child that its parent has created before, and no job of a flow than an open one of it.
+ * place.KP5. A child, an undo or a flow's later job has the priority of the job before it, unless it or its handler names one.
  * Not here: how a place becomes a wake time (kept_place.ts).
  * @module
  */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfDeadline } from "../deadline/behaviour.ts";
 import { isBlockedBy } from "./blockers.ts";
 import { decodeJob, encodeJob, JOB_KIND } from "./codec.ts";
-import { keepsPlace, KEPT_STARTS_MAX, resumesInPlace } from "./kept_place.ts";
+import {
+  isPaused,
+  keepsPlace,
+  KEPT_STARTS_MAX,
+  resumesInPlace,
+  returnsToPlace,
+} from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { SPEC_DEFAULTS } from "./spec.ts";
 import type { JobState, Place } from "./state.ts";
@@ -107,10 +115,6 @@ function itemsToCome({ waits }: JobState): number {
   return open.reduce((sum, { fanOut }) => sum + (fanOut ? itemsLeftOf(fanOut) : 0), 0);
 }
 
-function isPaused({ state }: JobState): boolean {
-  return state === "scheduled" || state === "retrying";
-}
-
 /** Lends the children and undos that this commit creates an equal share of the job's starts (place.KP1). */
 export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const { state: job, carries } = step;
@@ -126,23 +130,38 @@ export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
     return withState(step, { ...job, place: { ...place, atMs: context.nowMs + 1 } });
   }
   const lent = { atMs: place.atMs, starts };
-  const inserts = carries.inserts.map((draft) =>
-    children.includes(draft)
-      ? { ...draft, ...encodeJob({ ...decodeJob(draft as Snapshot), place: lent }) }
-      : draft
-  );
+  let room = ATOMIC_INSERTS_MAX - carries.inserts.length;
+  const inserts = carries.inserts.flatMap((draft) => {
+    if (!children.includes(draft)) return [draft];
+    const child = { ...decodeJob(draft as Snapshot), place: lent };
+    const placed = { ...draft, ...encodeJob(child) };
+    const wake = draftOfWake(child, { id: draft.id, nowMs: context.nowMs });
+    return wake !== undefined && room-- > 0 ? [wake, placed] : [placed];
+  });
   const left = { atMs: place.atMs + 1, starts: place.starts - starts * children.length }; // (place.KP4)
   return withState({ ...step, carries: { ...carries, inserts } }, { ...job, place: left });
 }
 
-/** Adds the deadline that brings a job back to its place after a short sleep. */
+/** Adds the deadline that brings a job back to its place after a short wait. */
 export function wakeInPlace(step: JobStep, { before, context }: JobChange): JobStep {
   const job = step.state;
-  if (before.running === null || !resumesInPlace(job, job.runAtMs)) return step;
+  if (job.place === undefined || isPaused(before) && before.runAtMs === job.runAtMs) return step;
   // Without it, the job is still woken when its own time gets near the front of its lane.
   if ((step.carries?.inserts?.length ?? 0) >= ATOMIC_INSERTS_MAX) return step;
+  const wake = draftOfWake(job, context);
+  return wake === undefined ? step : withInserts(step, [wake]);
+}
+
+function draftOfWake(
+  job: JobState,
+  { id, nowMs }: Pick<ReducerContext, "id" | "nowMs">,
+): Omit<Draft, "shard"> | undefined {
+  if (!returnsToPlace(job)) return undefined;
+  // A retry without a backoff needs it too.
+  const runAtMs = Math.max(job.runAtMs, nowMs + 1);
   const { payload } = job.spec;
-  const time = { sla: SPEC_DEFAULTS.sla, payload, runAtMs: job.runAtMs, keepsPlace: true } as const;
-  const deadline = draftOfDeadline(time, context);
-  return deadline === undefined ? step : withInserts(step, [deadline]);
+  return draftOfDeadline({ sla: SPEC_DEFAULTS.sla, payload, runAtMs, keepsPlace: true }, {
+    id,
+    nowMs,
+  });
 }

@@ -22,6 +22,7 @@ import type { Naming } from "../../services/jobs/service.ts";
 import { fingerprintsOf, namingOf } from "../../services/jobs/submit/fingerprint.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
+import { withPassedPriorities } from "./flow_priorities.ts";
 import { type FlowJobRequest, type FlowRequest, flowRequestSchema } from "./flow_request.ts";
 import {
   comparedPart,
@@ -74,7 +75,7 @@ export class FlowParser {
     const made = this.#jobs(checked.value, { ...this.defaults, caller });
     if (made instanceof Problem) return made;
     const prints = idempotencyKey === null ? undefined : fingerprintsOf(comparedFlow(value));
-    const plan: FlowPlan = {
+    const asked: FlowPlan = {
       nodes: shape.map((node, at) => ({
         ...node,
         ...made.jobs[at]!,
@@ -90,6 +91,7 @@ export class FlowParser {
         retention: { completedMs: UPFRONT_KEPT_MS, failedMs: UPFRONT_KEPT_MS },
       }),
     };
+    const plan = withPassedPriorities(asked, checked.value, this.defaults);
     const naming = namingOf(id, idempotencyKey, prints);
     return mayBeDeleted(plan.retention, { ageS })
       ? { plan, naming: { ...naming, mayBeDeleted: true } }

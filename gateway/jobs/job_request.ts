@@ -219,6 +219,8 @@ export interface JobDefaults {
   readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** The default of `retry.inherit`. */
   readonly inheritsRetry: boolean;
+  /** `jobs.finishStartedFirst`: the later jobs of a workflow or flow follow its priority. */
+  readonly inheritsPriority?: boolean;
   /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
   readonly queueOf?: QueueOf | undefined;
   /** The other options that the handler declares; absent: none declares any. */
@@ -355,6 +357,16 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     ...(request.traceContext !== undefined && { traceContext: request.traceContext }),
   };
   return { ok: true, template };
+}
+
+/** Tells whether a job in this queue takes the priority of the work that it belongs to (place.KP5). */
+export function followsPriority(
+  { name, priority }: Pick<JobTemplateRequest, "name" | "priority">,
+  queue: string,
+  { inheritsPriority, optionsOf }: JobDefaults,
+): boolean {
+  return inheritsPriority === true &&
+    (priority ?? optionsOf?.(name, queue)?.priority) === undefined;
 }
 
 /** The problem of a request that has passed its schema, and of which no job can be made. */

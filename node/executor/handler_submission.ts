@@ -36,6 +36,7 @@ import { JSON_DEPTH_MAX, SHARED_KEY_CHARS_MAX } from "../../gateway/limits.ts";
 import {
   dedupShape,
   EITHER_TIME_RULE,
+  followsPriority,
   type JobDefaults,
   jobShape,
   jobTemplate,
@@ -145,6 +146,7 @@ export function readSubmission(
       delayMs,
       ...identityOf({ ...request, collects, signal }, { call, origin, queue }),
       ...(trace && { trace }),
+      ...(followsPriority(request, queue, defaults) && { followsPriority: true }),
     };
   };
 }

@@ -29,7 +29,7 @@ const RELAYS_MAX = 16;
 export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 
 export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "events" | "log"> {
-  readonly config: Pick<Config, "retention" | "limits" | "inherit">;
+  readonly config: Pick<Config, "retention" | "limits" | "inherit" | "jobs">;
   readonly quotas: Quotas;
   readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
@@ -57,6 +57,7 @@ export function submissionsOf(
     valueBytesMax,
     retryOf: (name: string) => retries.get(name),
     inheritsRetry: config.inherit.retry,
+    inheritsPriority: config.jobs.finishStartedFirst,
     queueOf,
     optionsOf,
   };

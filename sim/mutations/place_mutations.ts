@@ -33,7 +33,7 @@ export const PLACE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "place-never-lapses",
-    breaks: "a workflow keeps its place through retries and long waits",
+    breaks: "a workflow keeps its place through long waits",
     places: true,
     behaviour: withPlaces(({ place, createdAtMs }) =>
       place && { ...place, atMs: Math.min(place.atMs, createdAtMs) }

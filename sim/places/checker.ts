@@ -4,8 +4,8 @@
  *
  * Invariants: sim.PL1. While a job of a small workflow or flow waits, no job of work that came after it starts in its
  * line. sim.PL2. A job is overtaken only by work that was under way or due before it, by at most 50 starts of each, and
- * never by a retry or by a run after `continueAsNew`. sim.PL3. Priorities, limits and ordered keys hold. sim.PL4. A
- * backlog's age is the wait of its oldest due job.
+ * never by a plain job's retry or by a run after `continueAsNew`. sim.PL3. Priorities, limits and ordered keys hold.
+ * sim.PL4. A backlog's age is the wait of its oldest due job.
  * @module
  */
 import type { Failure } from "../run.ts";
@@ -37,7 +37,8 @@ export function judge(plan: PlacesPlan, all: readonly Wait[]): Failure | null {
     return { work, waits: own, cameMs: own[0]!.dueMs };
   });
   const storyOf = new Map(stories.flatMap((story) => story.waits.map((wait) => [wait, story])));
-  return stories.map((story) => leadsTooFar(story, waits)).find(Boolean) ??
+  return stories.map(losesPriority).find(Boolean) ??
+    stories.map((story) => leadsTooFar(story, waits)).find(Boolean) ??
     stories.map((story) => passedOver(story, storyOf)).find(Boolean) ?? breaksOrder(plan, waits);
 }
 
@@ -47,11 +48,21 @@ function passes(one: Wait, other: Wait): boolean {
     one.startMs + SLACK_MS < other.startMs;
 }
 
+/** Only the first job of each work names a priority (sim.PL3). */
+function losesPriority({ work, waits }: Story): Failure | null {
+  const wait = waits.find(({ priority }) => priority !== work.priority);
+  if (wait === undefined) return null;
+  const message = `${textOf(wait)} lacks the priority ${work.priority} of its work`;
+  return { checker: "started-first", job: wait.job, message };
+}
+
 /** (sim.PL1) */
 function passedOver(story: Story, storyOf: ReadonlyMap<Wait, Story>): Failure | null {
   if (!isSmall(story.work)) return null;
   for (const wait of story.waits) {
-    const lapses = story.waits.filter((one) => one.dueMs <= wait.startMs && takesNewPlace(one));
+    const lapses = story.waits.filter((one) =>
+      one.dueMs <= wait.startMs && takesNewPlace(one, story.work)
+    );
     const placeMs = Math.max(story.cameMs, ...lapses.map(({ dueMs }) => dueMs));
     for (const [other, { cameMs }] of storyOf) {
       if (other.priority !== wait.priority || cameMs <= placeMs + SLACK_MS) continue;
@@ -64,8 +75,13 @@ function passedOver(story: Story, storyOf: ReadonlyMap<Wait, Story>): Failure | 
   return null;
 }
 
-function takesNewPlace({ isRetry, pausedMs }: Wait): boolean {
-  return isRetry || pausedMs > WAIT_MS_MAX;
+function takesNewPlace(wait: Wait, work: Work): boolean {
+  return wait.pausedMs > WAIT_MS_MAX || isPlainRetry(wait, work);
+}
+
+/** A job that is no part of other work has no place before its first call or wait. */
+function isPlainRetry({ job, isRetry, hasWaited }: Wait, { id }: Work): boolean {
+  return isRetry && job === id && !hasWaited;
 }
 
 /** (sim.PL2) */
@@ -81,8 +97,8 @@ function leadsTooFar({ work, waits: own, cameMs }: Story, waits: readonly Wait[]
     if (overtaken === undefined) continue;
     const why = overtaken.readyMs + SLACK_MS < sinceMs
       ? `its work has only been under way since ${sinceMs}`
-      : wait.isRetry
-      ? "it is a retry"
+      : isPlainRetry(wait, work)
+      ? "it is a plain job's retry"
       : ++starts > (work.shape === "continuing" ? FIRST_RUN_STARTS : STARTS_MAX)
       ? `its work has overtaken others ${starts} times`
       : undefined;

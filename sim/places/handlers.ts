@@ -4,7 +4,6 @@
  */
 import { type AnyJob, defineJob, type HandlerContext } from "../../handler/define.ts";
 import type { Action, Child, Program, Work } from "./plan.ts";
-import type { Pause } from "./waits.ts";
 
 export const HANDLER = "program";
 
@@ -14,19 +13,20 @@ const RETRY = { attempts: 3, backoff: "fixed", base: "700ms" } as const;
 /** Through a shorter backoff, the job would keep its slot. */
 const STEP_RETRY = { ...RETRY, base: "7s" } as const;
 
-interface Payload extends Pick<Work, "priority" | "key"> {
+interface Payload extends Pick<Work, "key"> {
   readonly job: Child;
 }
 
 export interface Surroundings {
   pass(ms: number): Promise<void>;
   signalLater(jobId: string, ms: number): void;
-  pauses(jobId: string, pause: Pause): void;
+  pauses(jobId: string): void;
 }
 
 /** The options of a job, in a submission or a call. */
-export function optionsOf({ job: { queue }, priority, key }: Payload) {
-  return { queue, priority, retry: RETRY, ...(key !== undefined && { concurrencyKey: key }) };
+export function optionsOf({ job: { queue, program }, key }: Payload) {
+  const retry = program.find((one) => one.kind === "fail")?.retry ?? RETRY;
+  return { queue, retry, ...(key !== undefined && { concurrencyKey: key }) };
 }
 
 export function handlerIn({ pass, signalLater, pauses }: Surroundings): AnyJob {
@@ -34,7 +34,7 @@ export function handlerIn({ pass, signalLater, pauses }: Surroundings): AnyJob {
   const failOnce = (jobId: string, name: string): void => {
     if (failed.has(`${jobId} ${name}`)) return;
     failed.add(`${jobId} ${name}`);
-    pauses(jobId, "backoff");
+    pauses(jobId);
     throw new Error("as planned");
   };
 
@@ -44,16 +44,20 @@ export function handlerIn({ pass, signalLater, pauses }: Surroundings): AnyJob {
       case "work":
         return await ctx.step(name, () => pass(action.ms));
       case "sleep":
-        await ctx.step(name, () => pauses(ctx.jobId, "wait"));
+        await ctx.step(name, () => pauses(ctx.jobId));
         return await ctx.sleep(action.ms, { name: `${name}-sleep` });
       case "signal":
         await ctx.step(name, () => {
-          pauses(ctx.jobId, "wait");
+          pauses(ctx.jobId);
           signalLater(ctx.jobId, action.ms);
         });
         return await ctx.waitFor("go", { name: `${name}-go` });
       case "fail-once":
         return failOnce(ctx.jobId, name);
+      case "fail":
+        if (ctx.attempt === action.retry.attempts) return;
+        pauses(ctx.jobId);
+        throw new Error("as planned");
       case "fail-step-once":
         return await ctx.step(name, () => failOnce(ctx.jobId, name), { retry: STEP_RETRY });
       case "undoable": {

@@ -16,6 +16,11 @@ export type Action =
   | { readonly kind: "work" | "sleep" | "signal"; readonly ms: number }
   /** The first attempt fails, or the first try of a step. */
   | { readonly kind: "fail-once" | "fail-step-once" }
+  /** All attempts but the last fail. */
+  | {
+    readonly kind: "fail";
+    readonly retry: { readonly attempts: number; readonly backoff: "fixed"; readonly base: number };
+  }
   /** A step with an undo, and a failure for good. */
   | { readonly kind: "undoable" | "give-up" }
   /** They run together. */
@@ -50,7 +55,7 @@ export const ORDERED_QUEUE = "ordered";
 
 /** These must keep their place to their end. */
 const SMALL = ["plain", "steps", "nested", "fan-out", "saga", "flow", "upfront"] as const;
-const LARGE = ["wide", "fan-outs", "loop", "continuing"] as const;
+const LARGE = ["wide", "fan-outs", "loop", "continuing", "failing"] as const;
 export type Shape = typeof SMALL[number] | typeof LARGE[number];
 
 export function isSmall({ shape }: Work): boolean {
@@ -109,7 +114,12 @@ function jobsOf(shape: Shape, random: Random, queues: readonly string[]): readon
     ms: random.pick([10, 500, 3_000, 65_000]),
   });
   const mishap = (): Action => ({ kind: random.pick(["fail-once", "fail-step-once"] as const) });
-  const leaf = () => random.chance(0.15) ? job(random.pick([wait, mishap])(), work()) : job(work());
+  const failing = (attempts: number, base: number): Action => (
+    { kind: "fail", retry: { attempts, backoff: "fixed", base } }
+  );
+  const backoff = () => failing(2, random.pick([0, 50, 90_000]));
+  const leaf = () =>
+    random.chance(0.2) ? job(random.pick([wait, mishap, backoff])(), work()) : job(work());
   const step = () =>
     random.pick([
       wait,
@@ -138,6 +148,8 @@ function jobsOf(shape: Shape, random: Random, queues: readonly string[]): readon
       return [job(each(job(brief), random.int(40, 70)))];
     case "fan-outs":
       return [job(each(job(each(job(brief), random.int(6, 9))), random.int(6, 8)))];
+    case "failing":
+      return [job(call(job(failing(70, 10))), call(job(failing(40, 10))))];
     case "loop":
       return [job({ kind: "loop", body: [turn()] })];
     case "continuing":

@@ -77,7 +77,7 @@ class Run {
         this.#meanwhile(
           this.#pass(ms).then(() => this.#ask(`/job/${encodeURIComponent(id)}/signal/go`, {})),
         ),
-      pauses: (id, pause) => this.waits.pauses(id, pause),
+      pauses: (id) => this.waits.pauses(id),
     });
     this.#world = withBehaviour(mutation?.behaviour, () =>
       makeWorld({
@@ -134,9 +134,9 @@ class Run {
   }
 
   async #submit({ id, shape, jobs, priority, key }: Work): Promise<void> {
-    const requests = jobs.map((job) => {
-      const payload = { job, priority, key };
-      return { name: HANDLER, payload, ...optionsOf(payload) };
+    const requests = jobs.map((job, at) => {
+      const payload = { job, key };
+      return { name: HANDLER, payload, ...optionsOf(payload), ...(at === 0 && { priority }) };
     });
     if (jobs.length === 1) return void await this.#ask("/job", { id, ...requests[0] });
     const upfront = shape === "upfront";

@@ -11,9 +11,11 @@ export interface Wait {
   /** Its queue with its key. */
   readonly lane: string;
   readonly priority: number;
-  /** It follows a failed attempt, or a failed try of a step. */
+  /** It follows a failed attempt. */
   readonly isRetry: boolean;
-  /** For how long it has slept or waited for a signal before. */
+  /** Its job has been suspended before. */
+  readonly hasWaited: boolean;
+  /** For how long it has waited for a time or a signal before. */
   readonly pausedMs: number;
   readonly dueMs: number;
   /** Later than `dueMs` if its ordered key has held it. */
@@ -23,14 +25,15 @@ export interface Wait {
   endMs: number;
 }
 
-export type Pause = "wait" | "backoff";
-
 interface Job {
   state: string;
   sinceMs: number;
   wait: Wait | undefined;
-  /** What its handler has last begun, apart from waiting for children. */
-  pause?: Pause | undefined;
+  /** Its handler has begun to wait for something other than children. */
+  pauses?: boolean;
+  hasWaited?: boolean;
+  /** Its last attempt has failed. */
+  hasFailed?: boolean;
 }
 
 export class Waits {
@@ -47,8 +50,8 @@ export class Waits {
   }
 
   /** The job's handler is about to pause. */
-  pauses(id: string, pause: Pause): void {
-    this.#jobs.get(id)!.pause = pause;
+  pauses(id: string): void {
+    this.#jobs.get(id)!.pauses = true;
   }
 
   written(id: string, index: Indexing, nowMs: number): void {
@@ -57,6 +60,8 @@ export class Waits {
     this.#jobs.set(id, job);
     if (job.state === "running" && state !== "running") {
       job.wait!.endMs = job.sinceMs = nowMs;
+      job.hasFailed = state === "retrying";
+      job.hasWaited ||= !job.hasFailed;
       job.wait = undefined;
     }
     const isTimed = state === "scheduled" || state === "retrying";
@@ -72,8 +77,9 @@ export class Waits {
         queue: valueOf(index, "queue="),
         lane: index.lane,
         priority: index.rank,
-        isRetry: state === "retrying" || job.pause === "backoff",
-        pausedMs: job.pause === "wait" ? dueMs - job.sinceMs : 0,
+        isRetry: job.hasFailed === true,
+        hasWaited: job.hasWaited === true,
+        pausedMs: job.pauses ? dueMs - job.sinceMs : 0,
         dueMs,
         readyMs: Infinity,
         startMs: Infinity,
@@ -85,7 +91,7 @@ export class Waits {
         wait.readyMs = Math.min(wait.readyMs, dueMs);
       }
     }
-    if (job.state !== "running" && state === "running") job.pause = undefined;
+    if (job.state !== "running" && state === "running") job.pauses = false;
     job.state = state;
   }
 }

@@ -10,6 +10,7 @@ function setup(main: Run, { queue = "slow", finishStartedFirst = true } = {}) {
   const ran: unknown[] = [];
   const handlers: JobDefinition[] = [
     { name: "leaf", queue: "slow", run: (_ctx, payload) => void ran.push(payload) },
+    { name: "humble", queue: "slow", priority: 1, run: () => {} },
     { name: "main", queue, run: async (ctx, payload) => void ran.push(await main(ctx, payload)) },
   ];
   const queues = { slow: { rate: { limit: 1, per: "second" } } };
@@ -198,4 +199,135 @@ Deno.test("without the setting, children go to the back", async () => {
   await submit("leaf", "later", 2);
   await pass("1m");
   assert.deepEqual(ran, ["earlier", "later", "later", "child", "end"]);
+});
+
+for (const finishStartedFirst of [true, false]) {
+  const [how, passed] = finishStartedFirst ? ["with", 7] : ["without", 0];
+
+  Deno.test(`${how} the setting, children and undos without a priority get ${passed} (place.KP5)`, async () => {
+    const { client, submit, pass } = setup(async (ctx) => {
+      await ctx.step("book", () => "undo", { undo: "leaf" });
+      await ctx.call("leaf", "call", { name: "a" });
+      await ctx.call("leaf", "own", { name: "b", priority: 0 });
+      await ctx.call("humble", "declared");
+      await ctx.callEach("leaf", ["item"]);
+      throw Object.assign(new Error("as planned"), { retryable: false });
+    }, { finishStartedFirst });
+    await submit("main", "main", 1, { priority: 7 });
+    await pass("1m");
+    const expected = { main: 7, call: passed, own: 0, declared: 1, item: passed, undo: passed };
+    assert.deepEqual(await prioritiesIn(client), expected);
+  });
+
+  for (const upfront of [false, true]) {
+    Deno.test(`${how} the setting, the later jobs of ${upfront ? "an upfront" : "a"} flow get ${passed} (place.KP5)`, async () => {
+      const { client, pass } = setup(() => {}, { finishStartedFirst });
+      const node = (key: string, dependsOn: string[], options = {}) => ({
+        key,
+        dependsOn,
+        job: { name: "leaf", payload: key, ...options },
+        ...(upfront && { jobId: key }),
+      });
+      const jobs = [
+        node("last", ["joined"]),
+        node("joined", ["plain", "urgent"]),
+        node("plain", []),
+        node("urgent", [], { priority: 7 }),
+        node("own", ["urgent"], { priority: 0 }),
+        node("after", ["own"]),
+        node("declared", ["urgent"], { name: "humble" }),
+      ];
+      await client.flows.submit({ jobs, upfront, ...(!upfront && { callback: { name: "leaf" } }) });
+      await pass("1m");
+      assert.deepEqual(await prioritiesIn(client), {
+        ...{ last: passed, joined: passed, plain: 0, urgent: 7, own: 0, after: 0, declared: 1 },
+        ...(!upfront && { callback: passed }),
+      });
+    });
+  }
+}
+
+/** By the jobs' payloads. */
+async function prioritiesIn(client: ReturnType<typeof setup>["client"]) {
+  const priorities: Record<string, number> = {};
+  for (const { id } of (await client.jobs()).jobs) {
+    const { payload, priority } = await client.job(id).get();
+    priorities[typeof payload === "string" ? payload : "callback"] = priority;
+  }
+  return priorities;
+}
+
+Deno.test("a job from ctx.submit is new work, without its submitter's priority", async () => {
+  const { client, submit, pass } = setup((ctx) => ctx.submit("leaf", "new"));
+  await submit("main", "main", 1, { priority: 7 });
+  await pass("5s");
+  assert.deepEqual(await prioritiesIn(client), { main: 7, new: 0 });
+});
+
+/** Each makes the workflow or its child wait once for so long. */
+const WAITS: Record<string, (ms: number) => Run> = {
+  "a child's retry": (base) => (ctx, isChild) => {
+    if (!isChild) return ctx.call("main", true, { retry: { base, jitter: 0 } }).then(() => "end");
+    if (ctx.attempt === 1) throw new Error("as planned");
+  },
+  "a step's backoff": (base) => {
+    let tries = 0;
+    const flaky = () => assert.ok(tries++ > 0);
+    return async (ctx) => {
+      await ctx.call("leaf", "child");
+      await ctx.step("flaky", flaky, { retry: { base, jitter: 0 } });
+      return "end";
+    };
+  },
+  "a child's postponement": (ms) => {
+    let runs = 0;
+    return (ctx, isChild) => {
+      if (!isChild) return ctx.call("main", true).then(() => "end");
+      if (runs++ === 0) ctx.postpone(ms);
+    };
+  },
+  "a child's delay": (delay) => (ctx) => ctx.call("leaf", "child", { delay }).then(() => "end"),
+};
+
+for (const [name, waiting] of Object.entries(WAITS)) {
+  for (const [ms, keeps] of [[0, true], [10_000, true], [61_000, false]] as const) {
+    Deno.test(`${name} of ${ms} ms ${keeps ? "keeps" : "loses"} the place (place.KP2)`, async () => {
+      const { submit, pass, ran } = setup(waiting(ms));
+      await submit("main", false);
+      await submit("leaf", "later", keeps ? 3_000 : 100);
+      await pass(keeps ? "30s" : "90s");
+      assert.equal(ran.includes("end"), keeps);
+    });
+  }
+}
+
+for (const upfront of [false, true]) {
+  Deno.test(`a short delay in ${upfront ? "an upfront" : "a"} flow keeps the place (place.KP2)`, async () => {
+    const { client, submit, pass, ran } = setup(() => {});
+    const jobs = [
+      { key: "a", job: { name: "leaf" } },
+      { key: "b", job: { name: "leaf", payload: "end", delay: "5s" }, dependsOn: ["a"] },
+    ];
+    await submit("leaf", "earlier", 2);
+    await client.flows.submit({
+      jobs: jobs.map((one) => upfront ? { ...one, jobId: one.key } : one),
+      upfront,
+    });
+    await pass(100);
+    await submit("leaf", "later", 3_000);
+    await pass("15s");
+    assert.ok(ran.includes("end"));
+  });
+}
+
+Deno.test("a child that keeps failing doesn't hold its queue (place.KP1)", async () => {
+  const retry = { attempts: 100, backoff: "fixed", base: 1 } as const;
+  const { submit, pass, ran } = setup((ctx, isChild) => {
+    if (isChild) throw new Error("as planned");
+    return ctx.call("main", true, { retry });
+  });
+  await submit("main", false);
+  await submit("leaf", "later", 60);
+  await pass("90s");
+  assert.equal(ran.length, 60);
 });

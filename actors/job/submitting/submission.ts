@@ -25,6 +25,8 @@ export interface Submission extends FlowJobPlan {
   readonly step?: "new" | "stored";
   /** The span that it is submitted in; absent: it is that of the submitting job. */
   readonly trace?: JobTrace;
+  /** As a child or an undo, it gets its parent's priority (place.KP5). */
+  readonly followsPriority?: true;
 }
 
 /** How a job of another shard is made. */

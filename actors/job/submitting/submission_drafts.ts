@@ -33,8 +33,17 @@ export function draftsOfSubmissions(
   });
 }
 
+/** For a job that its parent awaits: a called child, or an undo. */
+export function specOfChild(
+  child: Submission,
+  origin: { readonly parent: Parent; readonly nowMs: number },
+): JobSpec {
+  const spec = specOfSubmission(child, origin);
+  return child.followsPriority ? { ...spec, priority: origin.parent.spec.priority } : spec; // (place.KP5)
+}
+
 /** (continuation.SB2) */
-export function specOfSubmission(
+function specOfSubmission(
   { job, runAtMs, delayMs, trace }: Submission,
   { parent: { id, spec: parent }, nowMs }: { readonly parent: Parent; readonly nowMs: number },
 ): JobSpec {

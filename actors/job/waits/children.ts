@@ -16,7 +16,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { batchOf, itemId, itemIndexOf, outcomesStream } from "../submitting/child_ids.ts";
-import { specOfSubmission } from "../submitting/submission_drafts.ts";
+import { specOfChild } from "../submitting/submission_drafts.ts";
 import {
   type FanOutResult,
   isSkipped,
@@ -65,7 +65,7 @@ export function beginChildren(
   const { child } = wait;
   invariant(child !== undefined, "the node reads a call before it reaches the job");
   const { nowMs, job } = change;
-  const spec = specOfSubmission(child, { parent: { id: parentId, spec: job.spec }, nowMs });
+  const spec = specOfChild(child, { parent: { id: parentId, spec: job.spec }, nowMs });
   if (wait.kind === "call") {
     change.inserts.push(...draftsOfJob(spec, { id: child.id, nowMs }));
     return {

@@ -17,7 +17,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemIndexOf, undoId } from "../submitting/child_ids.ts";
-import { specOfSubmission } from "../submitting/submission_drafts.ts";
+import { specOfChild } from "../submitting/submission_drafts.ts";
 import { isToRerun, type RerunTry, type StepTry, waitId } from "../attempt/waits.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import { callsToReplace } from "./failed_calls.ts";
@@ -95,7 +95,7 @@ export function beginUndo(
   if (undo?.line !== line || run !== job.run) return unchanged(job);
   const change = new WaitsChange(job, nowMs);
   const jobId = undoId(child.id, line);
-  const spec = specOfSubmission(child, { parent: { id, spec: job.spec }, nowMs });
+  const spec = specOfChild(child, { parent: { id, spec: job.spec }, nowMs });
   change.inserts.push(...draftsOfJob(spec, { id: jobId, nowMs }));
   if (history !== undefined) change.set({ undone: history });
   update(change, undo, { state: "running", jobId }, `is being undone by the job ${jobId}`);
