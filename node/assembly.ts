@@ -45,6 +45,7 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 import { warnOfLostPlaces } from "./lost_places.ts";
+import { PlaceWarnings } from "./place_warnings.ts";
 import { warnOfOtherDefaults } from "./other_defaults.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
 
@@ -118,7 +119,9 @@ export function assemble(options: AssemblyOptions): Assembly {
   const queues = queueCacheOf(config);
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
   warnOfOverrides(queues, host.log);
-  if (!config.jobs.finishStartedFirst) events.subscribe(warnOfLostPlaces(host.log));
+  events.subscribe(
+    config.jobs.finishStartedFirst ? new PlaceWarnings(host.log) : warnOfLostPlaces(host.log),
+  );
   host.keep(queues.stored);
   host.keep(keys.stored);
 

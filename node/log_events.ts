@@ -100,6 +100,14 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "block it. Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
+    "job.place-lapsed": "A job has waited behind other work, because its workflow or flow has " +
+      "[lost its place](queues.md#a-workflows-place). Logged once for each handler.",
+    "job.place-among-keys":
+      "A job in [a workflow's place](queues.md#a-workflows-place) has waited for the turns of " +
+      "many keys. Logged once for each handler.",
+    "job.overtaken":
+      "A plain job or a schedule's run has waited for a second or more, while newer jobs went " +
+      "first in [their workflows' places](queues.md#a-workflows-place). Logged once for each handler.",
     "job.place-lost":
       "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
     "queue.weight-limited":

@@ -13,6 +13,7 @@ import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./afte
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import { logPlaceWarning, noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
@@ -45,6 +46,7 @@ const STAGES: readonly Stage[] = [
   noteLongerDeadline,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
+  noteLapse,
   // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.
   logSignalWarning,
   warnOfResumedStream,
@@ -79,6 +81,8 @@ const STAGES: readonly Stage[] = [
   // This follows all stages that make a job's draft anew.
   lendPlace,
   wakeInPlace,
+  // This logs what `noteLapse` and `lendPlace` have found.
+  logPlaceWarning,
 ];
 
 /** Everything that `message` does to the job `stored`. */

@@ -27,6 +27,7 @@ import {
   resumesInPlace,
   returnsToPlace,
 } from "./kept_place.ts";
+import { noteUnplacedChildren } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { SPEC_DEFAULTS } from "./spec.ts";
 import type { JobState, Place } from "./state.ts";
@@ -116,7 +117,8 @@ function itemsToCome({ waits }: JobState): number {
 }
 
 /** Lends the children and undos that this commit creates an equal share of the job's starts (place.KP1). */
-export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
+export function lendPlace(step: JobStep, change: JobChange): JobStep {
+  const { context } = change;
   const { state: job, carries } = step;
   const { place, waits } = job;
   if (place === undefined || waits === undefined || carries?.inserts === undefined) return step;
@@ -127,7 +129,8 @@ export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const starts = Math.floor(place.starts / (children.length + itemsToCome(job) + 1));
   // These children go to the back, and so does all that follows them (place.KP4).
   if (starts === 0) {
-    return withState(step, { ...job, place: { ...place, atMs: context.nowMs + 1 } });
+    const behind = withState(step, { ...job, place: { ...place, atMs: context.nowMs + 1 } });
+    return noteUnplacedChildren(behind, change);
   }
   const lent = { atMs: place.atMs, starts };
   let room = ATOMIC_INSERTS_MAX - carries.inserts.length;

@@ -141,6 +141,8 @@ export interface JobState {
   readonly upfront?: UpfrontState;
   /** Absent: it waits by its own due time. */
   readonly place?: Place;
+  /** The line for its log that says that its work has lost its place (lapsed_place.ts); empty: it is logged. */
+  readonly placeWarning?: string;
   /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
   readonly afterParentsMs?: number | undefined;
   /** The jobs that wait so for this one's next end. */

@@ -9,7 +9,7 @@ import type { ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { HandlerWarning, JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
-import type { JobState } from "./state.ts";
+import { type JobState, LOG_STREAM } from "./state.ts";
 
 /** What a reducer of the job returns. */
 export type JobStep = Step<JobState, JobReply, JobEffect>;
@@ -69,6 +69,13 @@ export function withInserts(step: JobStep, inserts: readonly Omit<Draft, "shard"
     ...step,
     carries: { ...carries, inserts: [...carries?.inserts ?? [], ...inserts] },
   };
+}
+
+/** `step`, with a line for the job's log, unless it writes to another journal: a commit has lines for only one. */
+export function withLogLine(step: JobStep, line: string | undefined): JobStep {
+  const { stream = LOG_STREAM, texts = [] } = step.carries?.lines ?? {};
+  if (!line || stream !== LOG_STREAM) return step;
+  return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, line] } } };
 }
 
 /** `step`, with a warning for the node's log. */

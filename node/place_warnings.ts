@@ -1,0 +1,132 @@
+/**
+ * PlaceWarnings: says in the node's log, once for each handler, where `jobs.finishStartedFirst` doesn't help, or harms.
+ *
+ * Intuition: the order only matters to a job that has waited while other work started. So each start after a wait is
+ * compared with the latest starts of its queue on this node.
+ * @module
+ */
+import type { JobEvent, JobSubscriber } from "../actors/job/events.ts";
+import { lapseOf, queuedMsOf, textOfLapse } from "../actors/job/lapsed_place.ts";
+import type { JobState } from "../actors/job/state.ts";
+import { isChildId } from "../actors/job/submitting/child_ids.ts";
+import type { Log } from "../runtime/telemetry/log.ts";
+import { handlerWarnings } from "./handler_warnings.ts";
+
+/** The starts that are remembered of each queue. */
+const STARTS_KEPT = 16;
+/** Of queues, and of overtaken jobs that run. */
+const REMEMBERED_MAX = 1_000;
+/** A wait matters if so many jobs of other work, or keys, had their turn meanwhile, or if it was this long, ms. */
+const MANY = 10;
+const LONG_MS = 1_000;
+
+interface Start {
+  readonly atMs: number;
+  readonly dueMs: number;
+  readonly isInPlace: boolean;
+  readonly key: string | null;
+  readonly priority: number;
+  /** The workflow or flow that it is a part of, or else the job itself. */
+  readonly work: string;
+}
+
+/** For a node with the setting. */
+export class PlaceWarnings implements JobSubscriber {
+  readonly #startsByQueue = new Map<string, Start[]>();
+  /** How long each has waited. Only its attempt's end shows that such a job is no workflow, which would profit in turn. */
+  readonly #overtaken = new Map<string, number>();
+  readonly #warn: ReturnType<typeof handlerWarnings>;
+
+  constructor(log: Log) {
+    this.#warn = handlerWarnings(log);
+  }
+
+  changed(events: readonly JobEvent[]): void {
+    for (const event of events) {
+      const { before, after } = event;
+      if (before.running === null && after.running !== null) this.#started(event);
+      else if (before.running !== null && after.running === null) this.#stopped(event);
+    }
+  }
+
+  #started(event: JobEvent): void {
+    const { id, before: job, atMs } = event;
+    const own = startOf(event);
+    const latest = this.#latestIn(job.spec.queue);
+    const queuedMs = queuedMsOf(job, atMs);
+    const others = queuedMs === 0
+      ? []
+      : latest.filter((one) => one.atMs > own.dueMs && one.work !== own.work);
+    if (latest.push(own) > STARTS_KEPT) latest.shift();
+    if (others.length < (queuedMs < LONG_MS ? MANY : 1)) return;
+    const lapse = lapseOf(job, id);
+    if (lapse !== undefined) {
+      this.#log(event, "job.place-lapsed", textOfLapse(lapse, job, queuedMs));
+    } else if (own.isInPlace) {
+      const keys = new Set(others.map(({ key }) => key));
+      if (keys.size >= MANY) this.#log(event, "job.place-among-keys", textOfKeys(job));
+    } else if (queuedMs >= LONG_MS && others.some((one) => hasOvertaken(one, own))) {
+      if (this.#overtaken.size >= REMEMBERED_MAX) this.#overtaken.clear();
+      this.#overtaken.set(id, queuedMs);
+    }
+  }
+
+  #stopped(event: JobEvent): void {
+    const { id, after: job } = event;
+    const queuedMs = this.#overtaken.get(id);
+    if (queuedMs === undefined) return;
+    this.#overtaken.delete(id);
+    const isPlain = job.place === undefined && job.state === "completed";
+    if (isPlain || job.spec.scheduleId !== undefined) {
+      this.#log(event, "job.overtaken", textOfOvertaken(job, queuedMs));
+    }
+  }
+
+  #latestIn(queue: string): Start[] {
+    let starts = this.#startsByQueue.get(queue);
+    if (starts !== undefined) return starts;
+    if (this.#startsByQueue.size >= REMEMBERED_MAX) this.#startsByQueue.clear();
+    this.#startsByQueue.set(queue, starts = []);
+    return starts;
+  }
+
+  #log({ id, after }: JobEvent, event: string, text: string): void {
+    this.#warn({ kind: "warn", handler: after.spec.name, event, text }, id);
+  }
+}
+
+function startOf(
+  { id, atMs, before: { spec, place, waits, runAtMs, createdAtMs } }: JobEvent,
+): Start {
+  const caller = isChildId(id) ? spec.submittedBy : spec.flowId;
+  return {
+    atMs,
+    dueMs: Math.max(runAtMs, createdAtMs),
+    isInPlace: place !== undefined && place.starts > 0 && place.atMs < runAtMs,
+    key: spec.concurrencyKey,
+    priority: spec.priority,
+    work: waits === undefined && caller || id,
+  };
+}
+
+function hasOvertaken(one: Start, other: Start): boolean {
+  return one.isInPlace && one.dueMs > other.dueMs && one.key === other.key &&
+    one.priority === other.priority;
+}
+
+function textOfKeys({ spec }: JobState): string {
+  return `despite jobs.finishStartedFirst, this job has waited for the turns of ${MANY} or more ` +
+    `concurrency keys in the queue ${spec.queue}. Places order only the work of one key, so the ` +
+    "workflows of different keys still advance together. If they should finish one by one, " +
+    "submit them without a concurrencyKey, or with the same one";
+}
+
+function textOfOvertaken({ spec }: JobState, queuedMs: number): string {
+  const [what, risk] = spec.scheduleId === undefined
+    ? ["this job", ""]
+    : [`this run of the schedule ${spec.scheduleId}`, " A schedule can miss its times that way."];
+  return `${what} has waited for ${queuedMs} ms in the queue ${spec.queue}, where ` +
+    `jobs.finishStartedFirst let newer jobs of earlier workflows or flows go first.${risk} ` +
+    "If it mustn't wait, give it a priority or a queue of its own. If the order matters, use an " +
+    "ordered key";
+}

@@ -1,0 +1,173 @@
+/** What the logs say where `jobs.finishStartedFirst` doesn't help, or harms. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { commandNode } from "../support/command_node.ts";
+
+type Run = (ctx: HandlerContext, payload: never) => unknown;
+
+/** The default queue starts ten jobs a second, unless it is idle. */
+function setup(main: Run, { isIdle = false, finishStartedFirst = true } = {}) {
+  const warnings: string[] = [];
+  const config = {
+    jobs: { finishStartedFirst },
+    inherit: { concurrencyKey: true },
+    queues: isIdle ? {} : { default: { rate: { limit: 10, per: "second", burst: 1 } } },
+  };
+  const node = commandNode({ main, upload: calls(3), leaf() {}, plain() {} }, config, {
+    log(level, message, { event, handler } = {}) {
+      if (level === "warn") warnings.push(`${event} ${handler}: ${message}`);
+    },
+  });
+  const submit = (name: string, count: number, optionsOf = (_at: number) => ({})) =>
+    node.client.submitMany(
+      Array.from({ length: count }, (_, at) => ({ name, id: `${name}${at}`, ...optionsOf(at) })),
+    );
+  const lines = async (id: string) =>
+    (await node.log(id)).filter((line) => line.includes("finishStartedFirst"));
+  return { ...node, warnings, submit, lines };
+}
+
+function assertLines(lines: readonly string[], ...expected: readonly RegExp[]): void {
+  assert.equal(lines.length, expected.length, lines.join("\n"));
+  expected.forEach((pattern, at) => assert.match(lines[at]!, pattern));
+}
+
+const calls = (count: number): Run => async (ctx) => {
+  for (let at = 0; at < count; at++) await ctx.call("leaf", null, { name: `c${at}` });
+};
+const sleeping: Run = (ctx) => ctx.sleep("61s");
+const continuing: Run = (ctx, round: number | null) =>
+  round === 3 ? undefined : ctx.continueAsNew((round ?? 0) + 1);
+
+const TOO_MANY = /children go to the back.*too few starts.*fewer and larger jobs/;
+const LAPSES: readonly [string, Run, number, RegExp, RegExp][] = [
+  [
+    "a large fan-out",
+    (ctx) => ctx.callEach("leaf", Array(50).fill(null)),
+    2,
+    TOO_MANY,
+    /^job.place-lapsed leaf: .*its caller had no starts/,
+  ],
+  [
+    "a long sleep",
+    sleeping,
+    1,
+    /waited for over a minute/,
+    /^job.place-lapsed main: .*over a minute/,
+  ],
+  [
+    "continueAsNew",
+    continuing,
+    20,
+    /continued as new/,
+    /^job.place-lapsed main: .*continued as new/,
+  ],
+];
+
+for (const [name, main, count, inJob, inNode] of LAPSES) {
+  Deno.test(`after ${name}, the job's log and the node's say once that the place is lost (place.KP6)`, async () => {
+    const { submit, pass, lines, warnings } = setup(main);
+    await submit("main", count);
+    await pass("60s");
+    await submit("plain", 40);
+    await pass("1m");
+    assertLines(await lines("main0"), inJob);
+    assertLines(warnings, inNode);
+  });
+}
+
+Deno.test("a workflow that only sleeps says once that it has used its starts (place.KP6)", async () => {
+  const { submit, pass, lines, warnings } = setup(async (ctx) => {
+    for (let key = 0; key < 53; key++) await ctx.sleep("6s", { key });
+  });
+  await submit("main", 1);
+  await pass("295s");
+  await submit("plain", 200);
+  await pass("1m");
+  assertLines(await lines("main0"), /has used its starts/);
+  assertLines(
+    warnings.filter((one) => one.startsWith("job.place-lapsed")),
+    /main: .*used its starts/,
+  );
+});
+
+Deno.test("workflows that one job calls are told how to get places of their own", async () => {
+  const { client, submit, pass, lines, warnings } = setup((ctx) =>
+    ctx.callEach("upload", Array(20).fill(null))
+  );
+  await submit("main", 1);
+  await pass("1m");
+  const [upload] = (await client.jobs({ name: "upload" })).jobs;
+  const advice = /^job.place-lapsed .*one job calls share its starts.*submit them instead/;
+  assertLines(await lines(upload!.id), /one job calls share its starts/);
+  assertLines(warnings, advice, advice);
+});
+
+for (const upfront of [false, true]) {
+  Deno.test(`the jobs of a large ${upfront ? "upfront " : ""}flow say that it has no place`, async () => {
+    const { client, submit, pass, lines, warnings } = setup(() => {});
+    await submit("plain", 20);
+    const jobs = Array.from({ length: 51 }, (_, at) => (
+      { key: `k${at}`, job: { name: "leaf" }, ...(upfront && { jobId: `k${at}` }) }
+    ));
+    await client.flows.submit({ jobs, upfront });
+    await pass("1m");
+    const [leaf] = (await client.jobs({ name: "leaf" })).jobs;
+    assertLines(await lines(leaf!.id), /more than 50 jobs/);
+    assertLines(warnings, /^job.place-lapsed leaf: .*more than 50 jobs/);
+  });
+}
+
+for (const keys of [2, 24]) {
+  Deno.test(`the turns of ${keys} keys ${keys > 2 ? "are" : "aren't"} reported`, async () => {
+    const { submit, pass, warnings } = setup(calls(3));
+    await submit("main", 24, (at) => ({ concurrencyKey: `user${at % keys}` }));
+    await pass("1m");
+    const line = /^job.place-among-keys .*without a concurrencyKey/;
+    assertLines(warnings, ...keys > 2 ? [line, line] : []);
+  });
+}
+
+Deno.test("a plain job that workflows overtake is reported once, unless it has a priority", async () => {
+  for (const priority of [0, 1]) {
+    const { submit, pass, warnings } = setup(calls(3));
+    await submit("main", 10);
+    await pass("100ms");
+    await submit("plain", 5, () => ({ priority }));
+    await pass("1m");
+    assertLines(warnings, ...priority ? [] : [/^job.overtaken plain: .*a priority or a queue/]);
+  }
+});
+
+Deno.test("a schedule's run that workflows overtake is reported, also if it is a workflow", async () => {
+  const { client, submit, pass, warnings } = setup(calls(3));
+  await submit("main", 12);
+  await client.schedules.put("tick", { every: "4s", job: { name: "upload" } });
+  await pass("30s");
+  assertLines(warnings, /^job.overtaken upload: this run of the schedule tick.*miss its times/);
+});
+
+Deno.test("a backlog of small workflows gets no warning", async () => {
+  const { submit, pass, lines, warnings } = setup(calls(3));
+  await submit("main", 30);
+  await pass("1m");
+  assertLines([...warnings, ...await lines("main0"), ...await lines("main29")]);
+});
+
+Deno.test("a fan-out that waits only for itself isn't in the node's log", async () => {
+  const { submit, pass, warnings } = setup(LAPSES[0]![1]);
+  await submit("main", 1);
+  await pass("1m");
+  assertLines(warnings);
+});
+
+for (const options of [{ isIdle: true }, { finishStartedFirst: false }]) {
+  Deno.test(`with ${JSON.stringify(options)}, long sleeps and loops get no warning`, async () => {
+    for (const main of [sleeping, continuing]) {
+      const { submit, pass, lines, warnings } = setup(main, options);
+      await submit("main", 20);
+      await pass("2m");
+      assertLines([...warnings, ...await lines("main19")]);
+    }
+  });
+}
