@@ -99,22 +99,31 @@ func TestAnInterruptedWorkersChunksAreTakenBack(t *testing.T) {
 	equal(t, status, `"writing"`)
 }
 
-// The job's timeout stores the try as failed, and its result then counts as that of the next one.
-func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
-	s := newScene(t)
+// startLateAnswer starts a job whose step emits its count, and then that count negated. The first
+// lateTries tries do the latter and return only when the job's timeout has stored a try as failed.
+func (s *scene) startLateAnswer(lateTries int) {
 	s.options.Timeout = 2 * time.Second
+	hasFailed := func(e orrery.TimelineEntry) bool { return e.Error != nil }
 	s.start(func(ctx context.Context) (string, error) {
 		return orrery.StepWith(ctx, "answer", func(ctx context.Context) (string, error) {
 			count := s.note("answer")
 			_ = orrery.Emit(ctx, count)
-			<-ctx.Done()
-			for !slices.ContainsFunc(must(s.job.Timeline(t.Context())).Entries, func(e orrery.TimelineEntry) bool { return e.Error != nil }) {
-				time.Sleep(25 * time.Millisecond)
+			if count <= lateTries {
+				<-ctx.Done()
+				for !slices.ContainsFunc(must(s.job.Timeline(s.t.Context())).Entries, hasFailed) {
+					time.Sleep(25 * time.Millisecond)
+				}
 			}
 			_ = orrery.Emit(ctx, -count)
 			return fmt.Sprint(count), nil
 		}, &orrery.StepOptions[string]{Retry: quickly(3)})
 	})
+}
+
+// The job's timeout stores the try as failed, and its result then counts as that of the next one.
+func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
+	s := newScene(t)
+	s.startLateAnswer(3)
 	chunks := s.streamed(nil)
 	stored := must(s.job.Result(t.Context()))
 	equal(t, chunks, "answer="+stored+", answer=-"+stored)
@@ -124,23 +133,9 @@ func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
 func TestAResultInTheGracePeriodIsDroppedWithItsChunks(t *testing.T) {
 	s := newScene(t)
 	s.options.DropLateResults = true
-	s.options.Timeout = 2 * time.Second
-	s.start(func(ctx context.Context) (string, error) {
-		return orrery.StepWith(ctx, "answer", func(ctx context.Context) (string, error) {
-			count := s.note("answer")
-			if err := orrery.Emit(ctx, count); count > 1 {
-				return fmt.Sprint(count), err
-			}
-			<-ctx.Done()
-			for !slices.ContainsFunc(must(s.job.Timeline(t.Context())).Entries, func(e orrery.TimelineEntry) bool { return e.Error != nil }) {
-				time.Sleep(25 * time.Millisecond)
-			}
-			_ = orrery.Emit(ctx, -count)
-			return fmt.Sprint(count), nil
-		}, &orrery.StepOptions[string]{Retry: quickly(3)})
-	})
+	s.startLateAnswer(1)
 	chunks := s.streamed(nil)
 	stored := must(s.job.Result(t.Context()))
 	equal(t, stored != "1", true)
-	equal(t, chunks, "answer="+stored)
+	equal(t, chunks, "answer="+stored+", answer=-"+stored)
 }
