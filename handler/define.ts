@@ -174,7 +174,7 @@ export interface SubmitOptions extends Omit<JobOptions, "expires"> {
   readonly delay?: DurationLike;
   /** If it has not begun by then it is cancelled: a duration after its due time, a Date, or a time. */
   readonly expires?: DurationLike | Date;
-  /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. */
+  /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. True is refused with `signal`. */
   readonly inheritKey?: boolean;
   /** The basis of its id, instead of its position among the attempt's submissions: any text, once in an attempt. */
   readonly key?: string;

@@ -19,6 +19,9 @@ import { encodeJson, encodeValue, lostIfRepeated, type ValueLimit } from "./json
 import { handlerName } from "./names.ts";
 import { sentSignalOf } from "./sent_signal.ts";
 
+const INHERIT_KEY_RULE = "inheritKey: can't be true with signal, because the job that gets the " +
+  "signal serves all senders. To give that job a key, name its concurrencyKey";
+
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
   submit: (call: SubmitCall) => Promise<string>,
@@ -30,7 +33,9 @@ export function createSubmit(
     attempt.warnOfUnits("ctx.submit", options);
     const sent = known(withDeclaredRule(handler, options));
     const submitted = submit(
-      callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),
+      options?.inheritKey === true && sentSignalOf(options)
+        ? { kind: "unfit", problem: INHERIT_KEY_RULE }
+        : callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),
     );
     submitted.catch(() => {}); // (handler.SU1)
     return submitted;

@@ -63,6 +63,7 @@ import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
 import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
+import { withHeldUpWarning } from "./held_up_signals.ts";
 import { missedItemWarningsOf, withListWarning } from "./list_warnings.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
@@ -307,9 +308,8 @@ class Jobs implements JobService {
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });
     if (refusal) return refusal;
     await this.#reserveChange(id, { ...changes, ...asked });
-    return withListWarning(
-      await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) }),
-    );
+    const outcome = await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) });
+    return withListWarning(withHeldUpWarning(outcome, this.#deps.clock.wallMs()));
   }
 
   async amend(

@@ -91,6 +91,30 @@ Deno.test("so it does of a job that was cancelled, or has completed without read
   assert.match((await send("jam", "deaf")).warnings.join(), /has completed with.*with fromStart/);
 });
 
+Deno.test("a repetition says so if the job that got its signal is gone", async () => {
+  const { send, ask, pass, count } = shop();
+  const { id } = await send("tea", "deaf");
+  await ask(`DELETE /job/${id}`);
+  await pass("1s");
+  await ask("POST /jobs/purge", { ids: [id] });
+  assert.match((await send("tea", "deaf")).warnings.join(), /no longer exists, so it isn't known/);
+  assert.equal(await count(), 0);
+});
+
+Deno.test("a repetition isn't delivered after any number of successors", async () => {
+  const { send, pass, count } = shop();
+  const bodies = [...Array(25).keys()].map(String);
+  for (const body of [...bodies, "bad", "jam"]) await send(body);
+  await pass("5m");
+  assert.equal(await count(), bodies.length + 1);
+  for (const body of ["0", "jam"]) {
+    const { code, warnings } = await send(body);
+    assert.equal(code, 200);
+    assert.match(warnings.join(), /not sent again.*may still be unread.*follow signals.successor/);
+  }
+  assert.equal(await count(), bodies.length + 1);
+});
+
 Deno.test("the command line doesn't follow the job of a signal", async () => {
   const { orrery, count } = shop();
   assert.match(await orrery("submit cart --unique k --signal add --follow"), /no answer to one/);

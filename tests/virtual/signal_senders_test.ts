@@ -59,6 +59,15 @@ Deno.test("a job that is created for a signal inherits no key, and blocks none",
   assert.deepEqual(await log(sender), []);
 });
 
+Deno.test("a signal that asks to inherit its sender's key is refused", async () => {
+  const { send, job, count } = shop(ORDERED);
+  const sender = await send({ inheritKey: true }, { concurrencyKey: "ann" });
+  assert.match(JSON.stringify((await job(sender)).error), /inheritKey: can't be true with signal/);
+  assert.equal(await count({ name: "cart" }), 0);
+  await send({ inheritKey: false }, { concurrencyKey: "bob" });
+  assert.equal(await count({ name: "cart" }), 1);
+});
+
 Deno.test("whoever first signals a job with an ordered key is told that it blocks that key", async () => {
   const { send, add, delay, log } = shop(ORDERED);
   const BLOCKS = /has the ordered key "\w+" in the queue default/;
@@ -153,6 +162,16 @@ Deno.test("each signal for a delayed job is told when that job is due", async ()
   assert.match(`${await log(await send({}))}`, DUE);
   await pass("1h");
   assert.equal((await add(3)).warnings, undefined);
+});
+
+Deno.test("whoever delays a job with unread signals of its key is told of them", async () => {
+  const { add, delay, ask } = shop();
+  const { id } = await delay("1h");
+  const update = async (changes: Json) => (await ask(`PATCH /job/${id}`, changes)).warnings;
+  assert.equal(await update({ delay: "2h" }), undefined);
+  await add(1);
+  assert.match(`${await update({ delay: "3h" })}`, /unread signals.*due, at 2027-01-10T15:00/);
+  assert.equal(await update({ delay: 0 }), undefined);
 });
 
 Deno.test("a signal for a held job is told so", async () => {

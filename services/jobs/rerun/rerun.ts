@@ -10,15 +10,15 @@ import { waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { AwaitedParents, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
-import { type JobState, LOG_STREAM } from "../../../actors/job/state.ts";
+import type { JobState } from "../../../actors/job/state.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing, type JobWaits, NO_WAITS } from "../../../actors/job/waits/state.ts";
 import { whyUndoInDoubt } from "../../../actors/job/waits/undo.ts";
-import { reportIfBug } from "../../../runtime/caught_bug.ts";
-import { type ActorId, actorId } from "../../../runtime/ids.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { checkPeriod } from "../bulk/step_period.ts";
+import { logInJob } from "../job_log.ts";
 import { readEach } from "../read_each.ts";
 import type { CommandOutcome, RequestedBy, RerunWish, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
@@ -271,13 +271,13 @@ async function withNeeded(
 }
 
 /** A commit has lines for one journal only, so this line follows it. The timeline shows the rerun even if it is lost. */
-async function logRerun(
-  { system, clock }: RerunDeps,
+function logRerun(
+  deps: RerunDeps,
   id: string,
   { step, turn, onlyFailed }: RerunWish,
 ): Promise<void> {
-  const line = `${new Date(clock.wallMs()).toISOString()} the job is rerun from the step ` +
+  const line = "the job is rerun from the step " +
     JSON.stringify(step) + (turn > 1 ? ` #${turn}` : "") +
     (onlyFailed ? ", for its failed items" : "");
-  await system.append({ id: actorId(id), stream: LOG_STREAM, lines: [line] }).catch(reportIfBug);
+  return logInJob(deps, id, line);
 }

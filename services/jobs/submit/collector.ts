@@ -42,7 +42,6 @@ import {
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { VALUE_BYTES_MAX } from "../../../actors/job/value_limit.ts";
 import { joinKeys } from "../../../actors/order/join_driver.ts";
@@ -51,12 +50,12 @@ import { keyIdOf } from "../../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
-import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
+import { logInJob } from "../job_log.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
@@ -273,8 +272,8 @@ class ListsOfKey implements Rounds {
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
     const { taken, isNextKnown, isNews, differences } = asked.reply.list!;
     const { ofItems, news } = differences ?? differencesFrom(record, items.slice(0, taken));
-    if (news.length > 0) await logInList(deps, jobId, warningOfList(news));
-    if (isNews && joining) await logInList(deps, jobId, joining.warning);
+    if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
+    if (isNews && joining) await logInJob(deps, jobId, joining.warning);
     this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
@@ -324,7 +323,7 @@ class ListsOfKey implements Rounds {
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     if (isOrdered) await joinKeyOf(deps, jobId);
     const { ofItems, news } = differences;
-    if (news.length > 0) await logInList(deps, jobId, warningOfList(news));
+    if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
     const record = recordOfState({ ...job, spec: withoutItems(spec) }, place, { nowMs, queues });
     this.#answer(
@@ -404,16 +403,6 @@ function joinedOutcome(record: JobRecord, differences: readonly string[] = []): 
 function differencesFrom({ job: { spec } }: JobRecord, items: readonly Request[]): Differences {
   const list = spec.collect && { ...spec, collect: { ...spec.collect, open: NO_ITEMS } };
   return { ofItems: items.map((item) => list ? differencesOf(item.spec, list) : []), news: [] };
-}
-
-/** For whoever gets no answer, and for the list's other items. These are stored by now, so a failure only loses the line. */
-async function logInList(
-  { system, clock }: SubmissionDeps,
-  id: ActorId,
-  text: string,
-): Promise<void> {
-  const lines = [`${new Date(clock.wallMs()).toISOString()} ${text}`];
-  await system.append({ id, stream: LOG_STREAM, lines }).catch(reportIfBug);
 }
 
 const LIST_IS_GONE = "this item is a repetition of one with the same idempotency key, so it was " +

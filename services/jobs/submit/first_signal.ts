@@ -10,15 +10,13 @@
  */
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { parseTally } from "../../../actors/job/stored/indexing.ts";
 import { covers, OWN_PREFIX } from "../../../actors/queue/namespaces.ts";
 import { uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
-import { Fault } from "../../../runtime/fault.ts";
-import { actorId } from "../../../runtime/ids.ts";
+import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import { UnreadableRecord } from "../../../runtime/unreadable.ts";
+import { logInJob } from "../job_log.ts";
 import type { JobRecord } from "../requests.ts";
 import { keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -39,7 +37,7 @@ export async function firstSignalWarning(
   },
   asked: JobSpec,
 ): Promise<{ warning?: string }> {
-  const twin = await twinOf(deps, asked).catch(unlessUnavailable);
+  const twin = await twinOf(deps, asked).catch(reportIfBug); // The signal is durable.
   const texts = [
     other,
     keepsOrder(deps, spec) && whyBlocking(spec),
@@ -47,14 +45,8 @@ export async function firstSignalWarning(
   ];
   const warning = texts.filter(Boolean).join(". Also, ");
   if (warning === "") return {};
-  const lines = [`${new Date(deps.clock.wallMs()).toISOString()} ${warning}`];
-  await deps.system.append({ id: actorId(id), stream: LOG_STREAM, lines }).catch(unlessUnavailable);
+  await logInJob(deps, id, warning);
   return { warning };
-}
-
-/** The signal is durable, so its answer doesn't fail for want of a warning. */
-export function unlessUnavailable(error: unknown): undefined {
-  if (!(error instanceof Fault || error instanceof UnreadableRecord)) throw error;
 }
 
 function whyBlocking({ name, concurrencyKey, queue }: JobSpec): string {

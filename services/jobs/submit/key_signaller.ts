@@ -11,7 +11,6 @@
  * Not here: the job's side (actors/job/waits/key_signals.ts).
  * @module
  */
-import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import {
   decodeReceipt,
@@ -20,11 +19,10 @@ import {
   RECEIPT_KEPT_MIN_MS,
   receiptId,
 } from "../../../actors/job/collect/receipts_driver.ts";
-import { isHeld } from "../../../actors/job/failure/hold.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { type JobState, type KeySignals, LOG_STREAM } from "../../../actors/job/state.ts";
+import type { JobState, KeySignals } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { RELAYED_KEPT_MIN_MS } from "../../../actors/job/submitting/relay.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
@@ -35,7 +33,6 @@ import {
   whyOvertaken,
 } from "../../../actors/job/waits/overtaken_signals.ts";
 import { MAILBOX_CHARS_MAX } from "../../../actors/job/waits/signals.ts";
-import { NEVER_MS } from "../../../actors/job/waits/state.ts";
 import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import type { KeySignal, SignalRule } from "../../../actors/unique/spec.ts";
@@ -49,11 +46,12 @@ import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { Refused } from "../../refused.ts";
-import type { JobRecord } from "../requests.ts";
+import { whyNotReadSoon } from "../held_up_signals.ts";
+import { logInJob } from "../job_log.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
-import { firstSignalWarning, unlessUnavailable } from "./first_signal.ts";
+import { firstSignalWarning } from "./first_signal.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { repetitionWarning } from "./repeated_signal.ts";
@@ -317,11 +315,8 @@ class SignalsOfKey implements Rounds {
   }
 }
 
-async function logOvertaken(id: ActorId, { deps, spec, signal }: Request): Promise<void> {
-  const lines = [
-    `${new Date(deps.clock.wallMs()).toISOString()} ${whyOvertaken(signal.name, spec)}`,
-  ];
-  await deps.system.append({ id, stream: LOG_STREAM, lines }).catch(unlessUnavailable);
+function logOvertaken(id: ActorId, { deps, spec, signal }: Request): Promise<void> {
+  return logInJob(deps, id, whyOvertaken(signal.name, spec));
 }
 
 function whoseIs({ namespaces }: JobSpec): { readonly namespaces?: readonly string[] } {
@@ -345,20 +340,6 @@ function whyNoSignals(
   if (!option) return undefined;
   return `the job that has this key was submitted with ${option}, so it can't get signals by its ` +
     "key. Submit it without that, or send the signal to its id";
-}
-
-/** The warning for a signal whose job is delayed or held; undefined: it is neither. */
-function whyNotReadSoon({ id, job }: JobRecord, nowMs: number): string | undefined {
-  const stays = `the signal stays in the mailbox of the job ${id} for now, because that job`;
-  if (isHeld(job)) {
-    return `${stays} is held: its handler's code doesn't fit its history. Its log says what to do`;
-  }
-  const isDelayed = job.state === "scheduled" && job.runAtMs > nowMs && job.runAtMs !== NEVER_MS &&
-    !isBlockedBy(job, "waits");
-  if (!isDelayed) return undefined;
-  return `${stays} isn't due until ${
-    new Date(job.runAtMs).toISOString()
-  }. To start it earlier, update its runAt`;
 }
 
 function contentOf({ deps, signal: { name, body } }: Request) {

@@ -8,16 +8,17 @@
 import type { OnBehalfOf } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { leftByKey, unreadByKey } from "../../../actors/job/waits/key_signal_state.ts";
+import { isPassingOn, leftByKey, unreadByKey } from "../../../actors/job/waits/key_signal_state.ts";
 import type { KeySignal } from "../../../actors/unique/spec.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 
-/** So many successors are searched for the signal. Each costs a read. */
+/** So many successors are searched for what has become of the signal. Each costs a read. */
 const SUCCESSORS_MAX = 20;
 
 const REPEATED = "the signal was not sent again, because an earlier request had the same " +
   "idempotency key";
+const OWN_KEY = "If this is another signal, give it its own key";
 
 /** The job that got the signal first; `job` is undefined if it is deleted, or no longer the sender's. */
 interface Recipient {
@@ -31,13 +32,22 @@ export async function repetitionWarning(
   signal: KeySignal,
   { id, job, whose }: Recipient,
 ): Promise<string> {
-  for (let left = SUCCESSORS_MAX; left > 0 && job?.keySignals?.successor !== undefined; left--) {
+  for (let left = SUCCESSORS_MAX; job?.keySignals?.successor !== undefined; left--) {
+    if (isPassingOn(job)) break;
+    if (left === 0) {
+      return `${REPEATED}. It may still be unread, because many jobs of its key have passed on ` +
+        `signals since. To find out, follow signals.successor from the job ${id}. ${OWN_KEY}`;
+    }
     id = job.keySignals.successor;
     job = ownJob(await system.read(id), whose);
   }
-  const fate = job && whyUnhandled(job, signal);
-  if (fate === undefined) return `${REPEATED}. If this is another signal, give it its own key`;
-  const how = job!.state === "completed" ? " with fromStart" : "";
+  if (job === undefined) {
+    return `${REPEATED}. The job ${id} no longer exists, so it isn't known whether the signal was ` +
+      "read. If it wasn't, or if this is another signal, give it its own key";
+  }
+  const fate = whyUnhandled(job, signal);
+  if (fate === undefined) return `${REPEATED}. ${OWN_KEY}`;
+  const how = job.state === "completed" ? " with fromStart" : "";
   return `${REPEATED}. But the job ${id} ${fate}, and no other job gets it. Either retry that job${how}, ` +
     "or send the signal with a new key";
 }
