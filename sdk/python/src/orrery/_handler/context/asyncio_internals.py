@@ -1,6 +1,7 @@
 """What no public call of asyncio tells. Where its internals differ, the answers are false."""
 
 import asyncio
+import contextlib
 from collections.abc import Collection
 from typing import Any
 
@@ -13,14 +14,34 @@ def is_in_task_group(task: "asyncio.Task[Any] | None") -> bool:
 
 
 def forgotten_tasks(main: "asyncio.Task[Any] | None") -> list[object]:
-    """The running task and those that await it. Empty if `main` or anything else awaits them."""
-    tasks: list[object] = [asyncio.current_task()]
-    for task in tasks:
-        if task is main or not isinstance(task, asyncio.Task) or not hasattr(task, "_callbacks"):
+    """The running task, and the tasks and futures that await it. Empty if `main` may await it."""
+    futures: list[object] = [asyncio.current_task()]
+    for future in futures:
+        if future is main or not hasattr(future, "_callbacks"):
             return []
-        waiters = [getattr(one, "__self__", None) for one in _callbacks_of(task)]
-        tasks.extend(one for one in waiters if one not in tasks)
-    return tasks
+        waiters = [one for callback in _callbacks_of(future) for one in _woken_by(callback)]
+        futures.extend(one for one in waiters if one not in futures)
+    return futures
+
+
+def _woken_by(callback: object) -> list[object]:
+    """The tasks and futures to which a callback passes a result; None for an unknown one."""
+    owner = getattr(callback, "__self__", None)
+    if isinstance(owner, asyncio.Task):
+        return [owner]
+    if hasattr(owner, "_parent_task"):  # A TaskGroup.
+        return [getattr(owner, "_parent_task", None)]
+    held = [getattr(owner, "_done", None), *getattr(callback, "args", ())]
+    for cell in getattr(callback, "__closure__", None) or ():
+        with contextlib.suppress(ValueError):  # The cell is empty.
+            held.append(cell.cell_contents)
+    woken: list[object] = []
+    for one in held:
+        if isinstance(one, asyncio.Queue):  # `as_completed` keeps results for a later reader.
+            woken += getattr(one, "_getters", None) or [None]
+        elif isinstance(one, asyncio.Future) and not isinstance(one, asyncio.Task):
+            woken.append(one)
+    return woken
 
 
 def has_timeout(loop: asyncio.AbstractEventLoop, tasks: Collection["asyncio.Task[Any]"]) -> bool:
