@@ -172,7 +172,7 @@ export interface Execution {
    */
   readonly supervisor?: InstanceId;
   run(order: AttemptOrder): void;
-  abort(token: string, reason: "cancelled" | "drain"): void;
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void;
   /** The attempt has ended, perhaps before `run`. */
   ended(key: AttemptKey): void;
   /** Its job has handled its end; no reply: there is no such job. */
@@ -650,9 +650,9 @@ export class Attempts implements AttemptReports {
     return revision === FIRST_REVISION ? undefined : revision;
   }
 
-  #abort({ key, state, execution }: Attempt, reason: "cancelled" | "drain"): void {
+  #abort({ key, state, execution }: Attempt, reason: "cancelled" | "deadline" | "drain"): void {
     if (state === "running") return execution.abort(key.token, reason);
-    if (reason === "cancelled") return this.ended(key, { kind: "cancelled" });
+    if (reason !== "drain") return this.ended(key, { kind: "cancelled" });
     const error = { name: "AttemptInterrupted", message: "the node stops; it had not begun" };
     this.ended(key, { kind: "interrupted", error, begun: false });
   }

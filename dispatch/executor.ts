@@ -83,7 +83,7 @@ export interface Executor {
   /** Accepts an order; its outcome goes to the receiver of the executor's reports (executor.E1). */
   run(order: AttemptOrder): void;
   /** Asks an attempt to stop: its signal fires, and it ends after its grace period. Unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "drain"): void;
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void;
   /** The handlers that are loaded now. */
   handlers(): readonly HandlerInfo[];
   /** Tells whether a handler of that name is loaded. Cost: O(1). */

@@ -149,7 +149,7 @@ class NodeExecutor implements Executor {
     this.#await(order);
   }
 
-  abort(token: string, reason: "cancelled" | "drain"): void {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     const order = this.#withdraw(token);
     if (order) return this.#endSoon(order, stoppedBefore(reason, null));
     queueMicrotask(() => { // (executor.X2)

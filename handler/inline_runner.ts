@@ -24,7 +24,14 @@ import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
 import { Neighbours } from "./replay/patience.ts";
 import { type LateCall, LateCalls } from "./waits/late_calls.ts";
-import { endOf, GRACE_MS, interrupted, stopped, type StopReason } from "./attempt/outcomes.ts";
+import {
+  abortOf,
+  endOf,
+  GRACE_MS,
+  interrupted,
+  stopped,
+  type StopReason,
+} from "./attempt/outcomes.ts";
 import {
   type AttemptKey,
   type AttemptOrder,
@@ -152,7 +159,7 @@ export class InlineRunner {
   }
 
   /** Tells whether the token was an inline attempt's; if so, asks it to stop. */
-  abort(token: string, reason: "cancelled" | "drain"): boolean {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): boolean {
     const attempt = this.#attempts.get(token);
     if (attempt) this.#stop(attempt, reason);
     return attempt !== undefined;
@@ -292,8 +299,9 @@ export class InlineRunner {
     );
     attempt.controller ??= new AbortController();
     const { controller, context } = attempt;
-    const error = new DOMException(`the attempt was aborted: ${reason}`, "AbortError");
-    context.runInAsyncScope(() => controller.abort(Object.assign(error, { reason })));
+    const { message, ...fields } = abortOf(reason);
+    const error = new DOMException(message, "AbortError");
+    context.runInAsyncScope(() => controller.abort(Object.assign(error, fields)));
   }
 
   /** Reports the one outcome (executor.E1). */

@@ -28,6 +28,7 @@ import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
+import { deadlineWarnings } from "../services/jobs/deadline_warnings.ts";
 import { unreadSignalWarnings } from "../services/jobs/unread_signal_warnings.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
 import { commonRevision } from "../services/versions/revisions.ts";
@@ -132,6 +133,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   if (metrics) events.subscribe(metrics.jobs);
   events.subscribe(feeding(feed));
   events.subscribe(cooldownWarnings(host.log));
+  events.subscribe(deadlineWarnings(host.log));
   events.subscribe(unreadSignalWarnings(host.log));
   const beginTrace = traces?.beginTrace;
   const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace, queues });

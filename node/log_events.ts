@@ -66,6 +66,8 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "declaration.unapplied":
       "A [handler's schedule](../schedules.md#schedules-in-code) or queue can't be stored. " +
       "`error.message` says why.",
+    "declaration.deadline-missing":
+      "A handler declares `sla.cancelAfter`, but has waiting jobs that were accepted without it.",
     "declaration.deadline-ignored":
       "Some nodes are too old for a handler's [`sla.cancelAfter`](api.md#cancelling-a-late-job).",
     "declaration.key-not-required":
@@ -88,6 +90,12 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.signals-unread":
       "A job has ended with [signals for its key](unique-jobs.md#signal-the-job-of-a-key) that " +
       "no other job gets.",
+    "job.deadline-exceeded":
+      "A job was [cancelled by its `sla.cancelAfter`](api.md#cancelling-a-late-job). Logged at " +
+      "most once a minute for each handler.",
+    "job.deadline-kept":
+      "A job was cancelled or retried with a shorter `sla.cancelAfter` than its handler " +
+      "[declares now](handlers.md). Logged once for each handler.",
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +

@@ -47,6 +47,7 @@ import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
+import { DEADLINE_ERROR_NAME } from "./deadlines/cancel_after.ts";
 import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
@@ -74,6 +75,7 @@ import {
   transitionTo,
   unchanged,
   withInserts,
+  withLogLine,
   withNodeWarning,
 } from "./step.ts";
 import {
@@ -210,7 +212,7 @@ export function adopted(
   const { boot, worker, startedAtMs } = running;
   if (boot === context.boot || context.isAlive(boot)) {
     const confirm: JobEffect = { kind: "confirm", boot, key, ...(worker && { worker }) };
-    return { ...unchanged(job), effects: [confirm, ...abortOf(running, key)] };
+    return { ...unchanged(job), effects: [confirm, ...abortOf(job, running, key)] };
   }
   if (worker !== undefined) {
     // The worker has the fence already.
@@ -240,7 +242,7 @@ export function supervise(
 ): JobStep {
   if (job.running?.token !== token) return refused(job, "the attempt is over");
   const running = { ...job.running, node: by.node, boot: by.boot };
-  const effects = abortOf(running, { jobId: context.id, attempt: running.number, token });
+  const effects = abortOf(job, running, { jobId: context.id, attempt: running.number, token });
   if (job.running.boot === by.boot) return { ...unchanged(job), effects };
   if (by.boot !== context.boot || context.isAlive(job.running.boot)) {
     return refused(job, "another node supervises the attempt");
@@ -273,10 +275,11 @@ function givenUp(
 }
 
 /** A committed abort may have been lost together with the start. */
-function abortOf(running: RunningAttempt, key: AttemptKey): JobEffect[] {
+function abortOf(job: JobState, running: RunningAttempt, key: AttemptKey): JobEffect[] {
   const { boot, cancelling, worker } = running;
   if (!cancelling) return [];
-  return [{ kind: "abort", boot, key, reason: "cancelled", ...(worker && { worker }) }];
+  const reason = job.error?.name === DEADLINE_ERROR_NAME ? "deadline" : "cancelled";
+  return [{ kind: "abort", boot, key, reason, ...(worker && { worker }) }];
 }
 
 /** No step of an attempt that has ended is shown as running. */
@@ -599,12 +602,6 @@ function returned(ending: Ending, { error, noWorker, isSurplus }: End<"interrupt
   const returns = (job.returns ?? 0) + 1;
   const step = sentBack(ending, { waiting, ...afterReturns(returns, nowMs) });
   return withLogLine(step, returnsLine(returns, error.message, nowMs));
-}
-
-function withLogLine(step: JobStep, line: string | undefined): JobStep {
-  if (!line) return step;
-  const texts = [...step.carries?.lines?.texts ?? [], line];
-  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }
 
 /**

@@ -424,7 +424,7 @@ export interface HistoryPage {
 export type SignalRefusal = "mailbox-full" | "key-reused" | "being-cancelled";
 
 /** Why a job stops an attempt: a user cancelled the job, or the attempt's node was taken for dead. */
-export type AbortReason = "cancelled" | "lost";
+export type AbortReason = "cancelled" | "deadline" | "lost";
 
 /** A job's effects. Those with `worker` concern an attempt of a remote worker, and `boot` is its supervisor. */
 export type JobEffect =

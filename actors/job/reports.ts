@@ -7,7 +7,9 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
 import { withLaterExpiry } from "./collect/late_items.ts";
-import { cancelLate, isPastCancelTime, withReminder } from "./deadlines/cancel_after.ts";
+import { cancelLate, isPastCancelTime } from "./deadlines/cancel_after.ts";
+import { cancelAtMs } from "./deadlines/cancel_time.ts";
+import { withReminder } from "./deadlines/reminder.ts";
 import { expire, isExpired } from "./deadlines/expiry.ts";
 import { isPaused, keepsPlace, resumesInPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
@@ -91,7 +93,8 @@ export function deadline(
   // The clock may have been set back since the deadline passed.
   const nowMs = Math.max(context.nowMs, atMs + 1);
   const step = withLaterExpiry(passed(job, nowMs), nowMs, context);
-  return isPastCancelTime(job, nowMs) ? withReminder(step, context) : step;
+  // It was told before its own clock has passed that time, so it is told again (job.CA1, job.CA3).
+  return isPastCancelTime(job, nowMs) ? withReminder(step, cancelAtMs(job)!, context) : step;
 }
 
 function passed(job: JobState, nowMs: number): JobStep {

@@ -173,6 +173,7 @@ export function orderOf(
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (hasList(spec)) order.isList = true;
+  if (spec.sla.cancelAfterMs !== undefined) order.hasDeadline = true;
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
   if (spec.metadata !== undefined) order.metadata = spec.metadata;
   if (spec.tags.length > 0) order.tags = spec.tags;

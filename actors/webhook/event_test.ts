@@ -73,3 +73,14 @@ Deno.test("ids of news differ between lives of a job's id, and none can be a use
   for (const id of [hook, keptEventId(hook, 40), first]) assert.ok(isWebhookId(id), id);
   for (const id of ["webhook", "a@webhooks", "order-7/news"]) assert.ok(!isWebhookId(id), id);
 });
+
+Deno.test("a filter for failed jobs lets through those that a deadline has cancelled", () => {
+  const news = webhookEventSample();
+  const matches = (name: string, state: "failed" | "completed") => {
+    const job = { ...news.job, state: "cancelled", error: { name, message: "" } } as const;
+    return matchesFilter({ ...ALL, states: [state] }, { ...news, job });
+  };
+  assert.equal(matches("JobDeadlineExceeded", "failed"), true);
+  assert.equal(matches("JobDeadlineExceeded", "completed"), false);
+  assert.equal(matches("Error", "failed"), false);
+});

@@ -3,6 +3,7 @@
  * @module
  */
 import { fits } from "../alert/rule.ts";
+import { DEADLINE_ERROR_NAME } from "../job/deadlines/cancel_after.ts";
 import type { JobStateName } from "../job/state.ts";
 import type { WebhookEvent } from "./event.ts";
 
@@ -24,9 +25,18 @@ export function matchesFilter(
   { states, queues, names, tags, progress }: WebhookFilter,
   { job, progressOnly }: Pick<WebhookEvent, "job" | "progressOnly">,
 ): boolean {
-  if (progressOnly ? !progress : states.length > 0 && !states.includes(job.state)) return false;
+  if (progressOnly ? !progress : states.length > 0 && !isOfStates(job, states)) return false;
   return isLikeAny([job.queue], queues) && isLikeAny([job.name], names) &&
     isLikeAny(job.tags, tags);
+}
+
+/** A deadline switches off no webhook: one for failures also hears of a job that its `sla.cancelAfter` has cancelled. */
+function isOfStates(
+  { state, error }: WebhookEvent["job"],
+  states: readonly JobStateName[],
+): boolean {
+  const isLate = state === "cancelled" && error?.name === DEADLINE_ERROR_NAME;
+  return states.includes(state) || isLate && states.includes("failed");
 }
 
 function isLikeAny(texts: readonly string[], patterns: readonly string[]): boolean {

@@ -12,7 +12,7 @@ import { card, table } from "../table.ts";
 const TENANTS_IN_A_LINE = 3;
 
 export function groupTable(answer: Answer): string {
-  const { failures, unlisted } = answer as FailureGroups;
+  const { failures, unlisted, pastDeadline } = answer as FailureGroups;
   const rows = failures.map((group) => {
     const { id, count, name, location, lastAt, error, silence, held } = group;
     const notes = [held && "held", silence && "silenced", ...causesOf(group)].filter(Boolean);
@@ -20,9 +20,12 @@ export function groupTable(answer: Answer): string {
     return [id, String(count), location ?? name, lastAt, text];
   });
   const more = unlisted !== 0 && `${unlisted} more in other groups, or still being grouped`;
-  return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more].filter(Boolean).join(
-    "\n",
-  );
+  const late = pastDeadline !== undefined &&
+    `${pastDeadline} cancelled by sla.cancelAfter: see orrery list --state cancelled --search JobDeadlineExceeded`;
+  return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more, late].filter(Boolean)
+    .join(
+      "\n",
+    );
 }
 
 export function groupCard(answer: Answer): string {

@@ -93,7 +93,7 @@ export function failuresPage(page) {
   const load = async () => {
     try {
       const [dismissed, { queue }] = [view === "dismissed", page.query];
-      const [{ failures, unlisted }, retrying] = await Promise.all([
+      const [{ failures, unlisted, pastDeadline }, retrying] = await Promise.all([
         get("/failures", { dismissed, queue }, page.signal),
         dismissed ? NO_GROUPS : retryingGroups(page),
       ]);
@@ -113,6 +113,7 @@ export function failuresPage(page) {
             "/jobs?state=failed",
             `${count(unlisted)} more in other groups, or still being grouped`,
           ),
+        pastDeadline !== undefined && pastDeadlineLink(pastDeadline, queue),
         retrying.unlisted > 0 &&
           link("/jobs?state=retrying", `${count(retrying.unlisted)} more retrying in other groups`),
       );
@@ -142,6 +143,16 @@ export function failuresPage(page) {
     : page.head("Failures");
   show(page.view, head, bar, list, ticks.bar, summary);
   page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
+}
+
+/**
+ * @param {number} jobs
+ * @param {string | undefined} queue
+ */
+function pastDeadlineLink(jobs, queue) {
+  const filter = { state: "cancelled", search: "JobDeadlineExceeded", ...(queue && { queue }) };
+  const text = `${many(jobs, "job")} cancelled by a deadline`;
+  return link(`/jobs?${new URLSearchParams(filter)}`, text);
 }
 
 /** @param {Page} page */

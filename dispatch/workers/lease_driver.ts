@@ -161,7 +161,9 @@ export class Lease implements Execution {
   isHandedOut: boolean;
   /** The worker has shown that it has the attempt. */
   isReceived = false;
-  stop: { readonly reason: "cancelled" | "timeout"; sinceMs: number } | undefined;
+  stop:
+    | { readonly reason: "cancelled" | "timeout"; readonly deadline?: true; sinceMs: number }
+    | undefined;
   readonly #host: LeaseHost;
   #isReady = false;
   /** When the lease began or was last renewed (monotonic, ms). */
@@ -242,10 +244,17 @@ export class Lease implements Execution {
   }
 
   /** `drain`: the job has refused a write of this node (worker.L1). */
-  abort(_token: string, reason: "cancelled" | "drain"): void {
+  abort(_token: string, reason: "cancelled" | "deadline" | "drain"): void {
     if (reason === "drain") this.end(TAKEN_OVER);
     else if (this.state === "started") this.end({ kind: "cancelled" });
-    else this.stop ??= { reason, sinceMs: this.#host.clock.monotonicMs() };
+    else {
+      const sinceMs = this.#host.clock.monotonicMs();
+      this.stop ??= {
+        reason: "cancelled",
+        sinceMs,
+        ...(reason === "deadline" && { deadline: true }),
+      };
+    }
   }
 
   /** It may also have ended while its steps were read. */

@@ -251,7 +251,10 @@ export class Leases {
       if (lease?.state === "held" && covers(sender.key.namespaces, lease.terms.queue)) {
         lease.renew(nowMs - ageMs);
         answer.known.push(token);
-        if (lease.stop !== undefined) answer.stop.push({ token, reason: lease.stop.reason });
+        if (lease.stop !== undefined) {
+          const { reason, deadline } = lease.stop;
+          answer.stop.push({ token, reason, ...(deadline && { deadline }) });
+        }
       } else if (this.#storedEnds.get(token)) {
         answer.ended.push(token);
         answer.stop.push({ token, reason: "stale" });

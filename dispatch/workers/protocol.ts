@@ -71,6 +71,7 @@ export interface HandedAttempt {
   readonly timeoutMs: number | undefined;
   /** That timeout isn't the job's own, and this node lets each result of a step begin it anew. */
   readonly mayRestartTimeout?: true | undefined;
+  readonly hasDeadline?: true | undefined;
   readonly checkpoint: string | undefined;
   readonly checkpointFinal: true | undefined;
   readonly checkpointNote: string | undefined;
@@ -121,6 +122,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     fence: order.fence,
     scheduledForMs: order.scheduledForMs,
     timeoutMs: order.timeoutMs ?? handler?.timeoutMs,
+    hasDeadline: order.hasDeadline,
     checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,
@@ -185,6 +187,8 @@ export interface SlowRequest {
 export interface StopOrder {
   readonly token: string;
   readonly reason: "cancelled" | "timeout" | "stale";
+  /** The job's `sla.cancelAfter` has cancelled it. */
+  readonly deadline?: true;
 }
 
 /** The token that workers get: it leads to the attempt's job, and to the node that started it. */

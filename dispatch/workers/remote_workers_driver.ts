@@ -55,6 +55,8 @@ import { WorkerPools } from "./worker_pools.ts";
 import { Trials } from "./trials_driver.ts";
 import type { NodeSettings } from "../../actors/node_settings.ts";
 
+type Cancellation = AttemptKey & { readonly reason?: "deadline" };
+
 /** Jobs that are listed for one worker, and by one node for all: its answer must fit into a message. */
 export const JOBS_LISTED_MAX = { worker: 100, node: 5_000 } as const;
 
@@ -110,7 +112,7 @@ export class RemoteWorkers implements Runner {
   readonly #probations: Probations;
   readonly #heartbeats: Heartbeats;
   readonly #offers: Channel<Offer, boolean>;
-  readonly #cancels: Channel<AttemptKey, void>;
+  readonly #cancels: Channel<Cancellation, void>;
   readonly #confirms: Channel<AttemptKey, void>;
 
   constructor(options: RemoteWorkersOptions) {
@@ -191,7 +193,7 @@ export class RemoteWorkers implements Runner {
     this.loads = nodes.channel("workers/load", ({ namespaces }) => this.#loads(namespaces));
     this.#cancels = nodes.channel(
       "workers/cancel",
-      ({ token }: AttemptKey) => attempts.abort(token),
+      ({ token, reason }: Cancellation) => attempts.abort(token, reason),
     );
     this.#confirms = nodes.channel(
       "workers/confirm",
@@ -208,8 +210,8 @@ export class RemoteWorkers implements Runner {
     return this.#heartbeats.relay(sender, heartbeat);
   }
 
-  abort({ boot, key }: AbortEffect): void {
-    this.#cancels.deliver(boot, key);
+  abort({ boot, key, reason }: AbortEffect): void {
+    this.#cancels.deliver(boot, reason === "deadline" ? { ...key, reason } : key);
   }
 
   confirm({ boot, key }: ConfirmEffect): void {

@@ -44,7 +44,7 @@ export type PoolEvent =
   | {
     readonly kind: "abort";
     readonly token: string;
-    readonly reason: "cancelled" | "drain";
+    readonly reason: "cancelled" | "deadline" | "drain";
   }
   | {
     readonly kind: "answer";

@@ -109,7 +109,7 @@ export class Pool {
   }
 
   /** Stops an attempt; unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "drain"): void {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     this.#step({ kind: "abort", token, reason });
   }
 

@@ -238,7 +238,7 @@ export class PoolScheduler {
   }
 
   /** An attempt without a host was never called; the others are stopped by their host. */
-  #abort(token: string, reason: "cancelled" | "drain"): void {
+  #abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     const ticket = this.#tickets.get(token);
     const attempt = ticket === undefined ? undefined : this.#attempts.get(ticket);
     if (!attempt) return;

@@ -50,7 +50,7 @@ export class Pools {
   }
 
   /** Stops an attempt; unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "drain"): void {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     for (const pool of this.#pools.values()) pool.abort(token, reason);
   }
 

@@ -127,7 +127,11 @@ export type HostCommand =
   /** Jobs of the profile are due in a few seconds: it needs its sandboxes, with `several` the spare ones too. */
   | { readonly kind: "expect"; readonly profile: string; readonly several: boolean }
   | { readonly kind: "run"; readonly order: WireOrder }
-  | { readonly kind: "abort"; readonly ticket: number; readonly reason: "cancelled" | "drain" }
+  | {
+    readonly kind: "abort";
+    readonly ticket: number;
+    readonly reason: "cancelled" | "deadline" | "drain";
+  }
   /** The result of a durable report; `problem`: it was not stored. `id`: of the submitted job. */
   | {
     readonly kind: "answer";

@@ -17,7 +17,7 @@ import { cut } from "../../handler/attempt/error_report.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
 import { encodeResult } from "../../handler/attempt/json.ts";
 import { PrintedLines } from "../../handler/attempt/log.ts";
-import type { StopReason } from "../../handler/attempt/outcomes.ts";
+import { abortOf, type StopReason } from "../../handler/attempt/outcomes.ts";
 import type { AttemptFacts } from "../../handler/attempt/parts.ts";
 import { AbortController, Error, List, Map, Promise } from "../../handler/attempt/primordials.ts";
 import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigint_json.ts";
@@ -60,8 +60,9 @@ class AttemptStopped extends Error {
   /** `timeout`, `cancelled` or `drain`. */
   readonly reason: StopReason;
 
-  constructor(reason: StopReason) {
-    super(`the attempt was aborted: ${reason}`);
+  constructor(why: StopReason) {
+    const { message, reason } = abortOf(why);
+    super(message);
     this.reason = reason;
   }
 }

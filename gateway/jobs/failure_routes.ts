@@ -78,6 +78,11 @@ const groupSchema = z.strictObject({
 export const failuresResponseSchema = z.strictObject({
   failures: z.array(groupSchema),
   unlisted: z.int().meta({ description: "Jobs in other groups, or not grouped yet." }),
+  pastDeadline: z.int().optional().meta({
+    description:
+      "Jobs that their `sla.cancelAfter` has cancelled, if there are any. They are in no " +
+      "group: select them with the state `cancelled` and the search `JobDeadlineExceeded`.",
+  }),
 }).meta({ id: "FailureGroups" });
 
 /** The query of `GET /failures`. */
@@ -112,8 +117,8 @@ export function failureRoutes(settings: AlertSettingsService, clock: Clock): Rou
       responses: { 200: { description: "The groups", schema: failuresResponseSchema } },
       handle: async ({ query }, { jobs }) => {
         const { queue, dismissed = false, retrying, limit = GROUPS_DEFAULT } = query;
-        const { groups, unlisted } = await jobs.failures({ queue, dismissed, retrying, limit });
-        return { failures: groups.map((group) => groupView(group, settings)), unlisted };
+        const { groups, ...counts } = await jobs.failures({ queue, dismissed, retrying, limit });
+        return { failures: groups.map((group) => groupView(group, settings)), ...counts };
       },
     }),
     route({

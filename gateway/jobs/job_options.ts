@@ -98,7 +98,7 @@ export const jobOptionsShape = {
       .optional(),
     cancelAfter: duration({
       minMs: 1,
-      about: "Cancel the job if it has not ended this long after it can first run",
+      about: "Cancel the job if it has not ended this long after it is due",
     }).optional(),
   }).optional().meta({
     description:

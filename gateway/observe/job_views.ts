@@ -111,7 +111,7 @@ export const JOB_VIEWS: RouteViews = {
   },
   listFailures: {
     query: "queue dismissed retrying limit",
-    answer: { failures: FAILURE_GROUP, unlisted: true },
+    answer: { failures: FAILURE_GROUP, unlisted: true, pastDeadline: true },
   },
   getFailure: { answer: FAILURE_GROUP },
 };

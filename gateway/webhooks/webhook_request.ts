@@ -47,7 +47,10 @@ const settings = {
     .meta({ description: "An https URL, or an http URL on this machine." }),
   description: z.string().max(500).nullable().default(null),
   states: z.array(jobStateName).max(JOB_STATES.length).default([])
-    .meta({ description: "Send an event when a job enters one of these states. Empty means all." }),
+    .meta({
+      description:
+        "Send an event when a job enters one of these states. Empty means all. `failed` also sends the cancellations by `sla.cancelAfter`.",
+    }),
   queues: patterns,
   names: patterns,
   tags: patterns,

@@ -65,6 +65,7 @@ export const workAnswerSchema = z.object({
     fence: z.int(),
     scheduledForMs: z.number(),
     timeoutMs: z.int().optional(),
+    hasDeadline: z.literal(true).optional(),
     mayRestartTimeout: z.literal(true).optional(),
     checkpoint: jsonText.optional(),
     checkpointFinal: z.literal(true).optional(),
@@ -114,7 +115,13 @@ export const workAnswerSchema = z.object({
       ...endShape,
     })).optional(),
   })),
-  stop: z.array(z.object({ token: z.string(), reason: z.enum(["cancelled", "timeout", "stale"]) })),
+  stop: z.array(
+    z.object({
+      token: z.string(),
+      reason: z.enum(["cancelled", "timeout", "stale"]),
+      deadline: z.literal(true).optional(),
+    }),
+  ),
   heartbeatMs: z.int(),
   pollWaitMs: z.int().optional()
     .meta({ description: "The wait that polls should ask for. Nodes before 0.7.0 name none." }),

@@ -11,6 +11,7 @@ export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOu
     case "timeout":
       return timedOut(timeoutMs);
     case "cancelled":
+    case "deadline":
       return { kind: "cancelled" };
     case "drain":
       return interrupted("the node is draining");
@@ -97,4 +98,13 @@ export function hostDied(
 /** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
 export const GRACE_MS = 5_000;
 /** Why an attempt is to stop. */
-export type StopReason = "timeout" | "cancelled" | "drain";
+export type StopReason = "timeout" | "cancelled" | "deadline" | "drain";
+
+/** What the `reason` of an attempt's aborted signal says. A deadline is a cancellation, and only the message tells them apart. */
+export function abortOf(
+  why: StopReason,
+): { message: string; reason: Exclude<StopReason, "deadline"> } {
+  const reason = why === "deadline" ? "cancelled" : why;
+  const cause = why === "deadline" ? ", because the job's sla.cancelAfter has run out" : "";
+  return { message: `the attempt was aborted: ${reason}${cause}`, reason };
+}

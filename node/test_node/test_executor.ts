@@ -173,7 +173,7 @@ export class TestExecutor implements Executor {
     this.#waiting.set(token, { order, timer });
   }
 
-  abort(token: string, reason: "cancelled" | "drain"): void {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) return queueMicrotask(() => this.#inline.abort(token, reason));
     waiting.timer.cancel();

@@ -94,6 +94,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
 	a.isStrict, a.received = a.worker.isStrict(handler), receivedAtStart(a.assignment)
 	a.noteStatus(a.InitialStatus, nil, true)
+	a.warnOfUncalledListener()
 	returned := make(chan struct{})
 	defer close(returned)
 	unwatch := context.AfterFunc(ctx, func() {
@@ -106,6 +107,9 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		}
 		select {
 		case <-time.After(grace):
+			if errors.Is(cause, ErrCancelled) {
+				a.warn("orrery: a job was cancelled, but its handler still runs after its grace period, and may still take effect")
+			}
 			a.worker.queueEnd(a, a.stoppedEnd(cause))
 		case <-returned:
 		}
@@ -234,7 +238,7 @@ func (a *attempt) stoppedEnd(cause error) reportBody {
 	switch cause {
 	case ErrSuspended:
 		return *a.suspension.Load()
-	case ErrCancelled:
+	case ErrCancelled, errPastDeadline:
 		return reportBody{Kind: "cancelled"}
 	case ErrTimeout:
 		if end, ok := a.mismatchEnd(); ok {

@@ -29,7 +29,8 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 	}
 	isCompleted := end.Kind == "completed" && v.isStored() && w.listeners.completed != nil
 	isInterrupted := end.Kind == "interrupted" && end.Begun == nil
-	if err == nil && !isCompleted && !isInterrupted {
+	isPastDeadline := end.Kind == "cancelled" && context.Cause(a.ctx) == errPastDeadline
+	if err == nil && !isCompleted && !isInterrupted && !isPastDeadline {
 		return
 	}
 	w.telling++
@@ -37,7 +38,10 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 		defer w.endTelling(a)
 		if isInterrupted {
 			message := "orrery: a job was interrupted, because the worker stops; it will run again, unless its delivery is at-most-once. Its stored steps won't run again"
-			w.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name)
+			a.warn(message)
+		}
+		if isPastDeadline {
+			a.warn("orrery: a job was cancelled, because its SLA.CancelAfter has run out")
 		}
 		if err != nil {
 			w.tellFailure(a, err, a.stateAfter(end, v))
@@ -45,6 +49,18 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 			w.listeners.completed(a.contextAfterEnd(), json.RawMessage(end.Result))
 		}
 	}()
+}
+
+// warn writes to the worker's log.
+func (a *attempt) warn(message string) {
+	a.worker.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name)
+}
+
+// warnOfUncalledListener does so once. No worker hears of it when a deadline cancels a job that waits.
+func (a *attempt) warnOfUncalledListener() {
+	if a.HasDeadline && a.worker.listeners.failed != nil && !a.worker.hasToldOfDeadlines.Swap(true) {
+		a.warn("orrery: OnFailed isn't called for a job that its SLA.CancelAfter cancels: to hear of those, use a webhook or an alert rule")
+	}
 }
 
 // isStored tells whether the end that has this verdict is known to be stored.

@@ -22,6 +22,9 @@ var (
 	ErrSuspended    = errors.New("orrery: the job is suspended until its wait ends")
 )
 
+// errPastDeadline is the cause after [SLA.CancelAfter] has cancelled the job.
+var errPastDeadline = fmt.Errorf("%w, because its SLA.CancelAfter has run out", ErrCancelled)
+
 // ErrorReport is an error as it is stored with a job.
 type ErrorReport struct {
 	Name    string         `json:"name"`

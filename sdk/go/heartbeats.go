@@ -82,6 +82,8 @@ func (w *Worker) sendHeartbeat(ctx context.Context, beat *heartbeat, begun []*re
 		a := w.held[order.Token]
 		switch {
 		case a == nil:
+		case order.Deadline:
+			a.stop(errPastDeadline)
 		case order.Reason == "cancelled":
 			a.stop(ErrCancelled)
 		case order.Reason == "timeout":

@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"time"
 )
@@ -73,6 +74,13 @@ type SLA struct {
 	SucceedWithin time.Duration
 	// CancelAfter cancels the job if it has not ended by then, whatever it is doing.
 	CancelAfter time.Duration
+}
+
+// unitlessDeadline is a CancelAfter that was surely written without a unit. It can't be sent.
+type unitlessDeadline time.Duration
+
+func (d unitlessDeadline) MarshalJSON() ([]byte, error) {
+	return nil, fmt.Errorf("SLA.CancelAfter is %v, which is less than a millisecond: give it a unit, as in %d * time.Second", time.Duration(d), int64(d))
 }
 
 // Retention says how long a job is kept after its end. Zero means the default.
@@ -152,6 +160,9 @@ func (o SubmitOptions) fields() object {
 		set(sla, "finishWithin", millis(o.SLA.FinishWithin))
 		set(sla, "succeedWithin", millis(o.SLA.SucceedWithin))
 		set(sla, "cancelAfter", millis(o.SLA.CancelAfter))
+		if span := o.SLA.CancelAfter; span > 0 && span < time.Millisecond {
+			sla["cancelAfter"] = unitlessDeadline(span)
+		}
 		fields["sla"] = sla
 	}
 	if o.Retention != nil {

@@ -70,6 +70,7 @@ type assignment struct {
 	Fence           int64             `json:"fence"`
 	ScheduledForMs  int64             `json:"scheduledForMs"`
 	TimeoutMs       int64             `json:"timeoutMs"`
+	HasDeadline     bool              `json:"hasDeadline"`       // the job has an SLA.CancelAfter
 	MayRestart      bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
 	Checkpoint      string            `json:"checkpoint"`
 	CheckpointFinal bool              `json:"checkpointFinal"`
@@ -350,8 +351,9 @@ const (
 )
 
 type stopOrder struct {
-	Token  string `json:"token"`
-	Reason string `json:"reason"`
+	Token    string `json:"token"`
+	Reason   string `json:"reason"`
+	Deadline bool   `json:"deadline"` // the job's SLA.CancelAfter has cancelled it
 }
 
 func pointer[T any](value T) *T { return &value }

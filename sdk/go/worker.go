@@ -82,6 +82,8 @@ type Worker struct {
 	compat     compat
 	log        *slog.Logger
 
+	hasToldOfDeadlines atomic.Bool // that OnFailed isn't called for them
+
 	base          context.Context // the parent of handlers' contexts
 	endLoops      context.CancelFunc
 	loops         sync.WaitGroup

@@ -81,7 +81,11 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		n.beats <- *beat
 		for _, token := range beat.Held {
 			if n.stop != nil {
-				answer.Stop = append(answer.Stop, stopOrder{Token: token, Reason: n.stop(token)})
+				order := stopOrder{Token: token, Reason: n.stop(token)}
+				if order.Reason == "deadline" {
+					order.Reason, order.Deadline = "cancelled", true
+				}
+				answer.Stop = append(answer.Stop, order)
 			}
 		}
 	}

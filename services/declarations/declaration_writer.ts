@@ -36,6 +36,7 @@ import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
+import { watchForMissingDeadlines } from "./missing_deadlines.ts";
 import { watchForMixedCollect } from "./mixed_collect.ts";
 import { watchForIgnoredOptions } from "./ignored_options.ts";
 
@@ -54,7 +55,10 @@ export interface DeclaredSchedule {
 export interface DeclarationWriterDeps {
   readonly clock: Clock;
   readonly log: Log;
-  readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "readAll">;
+  readonly system: Pick<
+    ActorSystem,
+    "create" | "ref" | "read" | "readAll" | "find" | "tallies" | "labelCounts"
+  >;
   readonly declarations: Declarations;
   /** Each schedule of a handler, or why it can't be used now. */
   readonly schedulesOf: (declared: LiveVersion) => readonly (DeclaredSchedule | string)[];
@@ -73,6 +77,7 @@ export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
   readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
   readonly #checkOptions: ReturnType<typeof watchForIgnoredOptions>;
+  readonly #checkDeadlines: () => Promise<void>;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
   /** Since when something has been gone (monotonic, ms), in the last pass and in this one. */
@@ -86,6 +91,7 @@ export class DeclarationWriter {
     this.#deps = deps;
     this.#checkCollect = watchForMixedCollect(deps.log);
     this.#checkOptions = watchForIgnoredOptions(deps.log, deps.refusalOf);
+    this.#checkDeadlines = watchForMissingDeadlines(deps);
   }
 
   get isBusy(): boolean {
@@ -136,6 +142,7 @@ export class DeclarationWriter {
         this.#writeIn(RETRY_AFTER_MS);
       }
     }
+    await this.#checkDeadlines().catch(() => this.#writeIn(UNUSABLE_RETRY_MS));
     if (declarations.forgetExpired(clock.wallMs()) > 0) this.#writeIn(CONFIRM_EVERY_MS);
   }
 

@@ -170,7 +170,7 @@ export const JOB_FIELD_OPTIONS = {
   "cancel-after": {
     type: "string",
     takes: "10m",
-    what: "cancel the job if it has not ended this long after it can first run",
+    what: "cancel the job if it has not ended this long after it is due",
     field: "sla.cancelAfter",
     form: "text",
   },

@@ -158,6 +158,8 @@ export interface JobFilter {
   readonly tag?: string;
   /** One of `laterTagsOf` a list. Only the node itself asks for this (list_warnings.ts). */
   readonly laterTag?: string;
+  /** Its `sla.cancelAfter` has cancelled it. Only the node itself asks for this (find/past_deadline.ts). */
+  readonly pastDeadline?: true;
   readonly scheduleId?: string;
   readonly flowId?: string;
   readonly concurrencyKey?: string;

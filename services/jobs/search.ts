@@ -3,6 +3,7 @@
  * @module
  */
 import { label, queueOfTally } from "../../actors/job/codec.ts";
+import { LABEL_PAST_DEADLINE } from "../../actors/job/stored/indexing.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { FIND_ANY_MAX } from "../../runtime/limits.ts";
 import type { FindQuery } from "../../runtime/store/port.ts";
@@ -17,6 +18,7 @@ export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs"
   if (filter.queue !== undefined) labels.push(label.queue(filter.queue));
   if (filter.tag !== undefined) labels.push(label.tag(filter.tag));
   if (filter.laterTag !== undefined) labels.push(label.laterTag(filter.laterTag));
+  if (filter.pastDeadline) labels.push(LABEL_PAST_DEADLINE);
   if (filter.scheduleId !== undefined) labels.push(label.schedule(filter.scheduleId));
   if (filter.flowId !== undefined) labels.push(label.flow(filter.flowId));
   if (filter.failure !== undefined) labels.push(label.failure(filter.failure));

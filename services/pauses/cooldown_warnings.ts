@@ -5,21 +5,10 @@
 import type { JobSubscriber } from "../../actors/job/events.ts";
 import { COOLDOWNS_WARNED_FROM, cooldownWarning } from "../../actors/job/postponements.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-
-const AGAIN_MS = 60_000;
+import { onceAMinute } from "../jobs/once_a_minute.ts";
 
 export function cooldownWarnings(log: Log): JobSubscriber {
-  /** When each queue was last warned of, the oldest first. */
-  const warnedAtMs = new Map<string, number>();
-  function takeTurn(queue: string, nowMs: number): boolean {
-    for (const [name, atMs] of warnedAtMs) {
-      if (Math.abs(nowMs - atMs) < AGAIN_MS) break;
-      warnedAtMs.delete(name);
-    }
-    if (warnedAtMs.has(queue)) return false;
-    warnedAtMs.set(queue, nowMs);
-    return true;
-  }
+  const takeTurn = onceAMinute();
   return {
     changed(events) {
       for (const { id, atMs, before, after: { spec, cooldowns = 0 } } of events) {

@@ -91,7 +91,7 @@ export class SimExecutor implements Executor {
     else live.timer = clock.after(0, () => this.#end(live, { kind: "unknown-handler" }));
   }
 
-  abort(token: string, reason: "cancelled" | "drain"): void {
+  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
     const live = this.#live.get(token);
     if (!this.#options.life.cross() || !live || live.aborted) return;
     live.aborted = true;
@@ -100,7 +100,7 @@ export class SimExecutor implements Executor {
     const { order, begun } = live;
     const deafMs = begun ? Math.min(this.#scriptOf(order).deafMs, GRACE_MS) : 0;
     const error = { name: "Drained", message: "the node stops" };
-    const outcome: AttemptOutcome = reason === "cancelled"
+    const outcome: AttemptOutcome = reason !== "drain"
       ? { kind: "cancelled" }
       : { kind: "interrupted", error, ...(begun ? {} : { begun: false }) };
     live.timer = this.#options.clock.after(deafMs, () => this.#end(live, outcome));

@@ -354,7 +354,7 @@ export class SimProcess {
     };
     const abort = this.#attempts.abort.bind(this.#attempts);
     this.#attempts.abort = (token, reason = "cancelled") => {
-      if (reason === "cancelled") this.#endUnordered(token, { kind: "cancelled" });
+      if (reason !== "lost") this.#endUnordered(token, { kind: "cancelled" });
       abort(token, reason);
     };
   }

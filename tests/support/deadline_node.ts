@@ -25,7 +25,10 @@ const HANDLERS: readonly JobDefinition<never>[] = [
 ];
 
 export async function deadlineNode(handlers: readonly JobDefinition<never>[] = [], config = {}) {
-  const node = await protocolNode(config, [...HANDLERS, ...handlers]);
+  const logged: Json[] = [];
+  const node = await protocolNode(config, [...HANDLERS, ...handlers], {
+    log: (_level, message, fields) => void logged.push({ message, ...fields }),
+  });
   const { ask, pass } = node;
   const job = (id: string) => ask<Job>(`GET /job/${encodeURIComponent(id)}`);
   const all = async (query: string) => (await ask<{ jobs: Job[] }>(`GET /jobs?${query}`)).jobs;
@@ -35,6 +38,8 @@ export async function deadlineNode(handlers: readonly JobDefinition<never>[] = [
     job,
     all,
     nowMs,
+    /** The lines of the node's log that have this event. */
+    linesOf: (event: string) => logged.filter((line) => line.event === event),
     /** Submits a job with the usual deadline. */
     add: (id: string, name: string, more: Json = {}) =>
       ask<Job>("POST /job", { id, name, sla, ...more }),

@@ -9,11 +9,11 @@
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
-import { draftOfMoment } from "../../deadline/behaviour.ts";
 import { expiresAtMs, expiresAtMsOf } from "../deadlines/expiry.ts";
+import { withReminder } from "../deadlines/reminder.ts";
 import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
-import { type JobPatch, type JobStep, withInserts } from "../step.ts";
+import type { JobPatch, JobStep } from "../step.ts";
 
 /** What these items change in a list that they join at `nowMs`. Its spec has their options already. */
 export function expiryOfLateItems(
@@ -29,10 +29,8 @@ export function expiryOfLateItems(
 
 /** `step`, for a job that has been told that `passedMs` has come (collect.LI1). */
 export function withLaterExpiry(step: JobStep, passedMs: number, context: ReducerContext): JobStep {
-  const { spec, lateItemsExpireAtMs: atMs, finishedAtMs } = step.state;
-  if (atMs === undefined || atMs <= passedMs || finishedAtMs !== null) return step;
+  const { spec, lateItemsExpireAtMs: atMs } = step.state;
+  if (atMs === undefined || atMs <= passedMs) return step;
   if (passedMs < (expiresAtMs(spec) ?? Infinity)) return step;
-  // Only another state object is committed (job.J2).
-  const committed = step.effects.length === 0 ? { ...step, state: { ...step.state } } : step;
-  return withInserts(committed, [draftOfMoment(spec, atMs, context)]);
+  return withReminder(step, atMs, context);
 }

@@ -14,7 +14,7 @@ import { writtenDuration } from "../../../runtime/duration.ts";
 import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
 import { cancel } from "../commands/commands.ts";
 import type { JobState } from "../state.ts";
-import { DONE, type JobChange, type JobStep, unchanged, withInserts, withState } from "../step.ts";
+import { DONE, type JobChange, type JobStep, withInserts, withState } from "../step.ts";
 import { NEVER_MS } from "../waits/state.ts";
 import { BY_DEADLINE, cancelAtMs, firstChanceMs } from "./cancel_time.ts";
 import { expire, isExpired } from "./expiry.ts";
@@ -24,6 +24,9 @@ export const DEADLINE_ERROR_NAME = "JobDeadlineExceeded";
 
 /** Characters of the last error that it repeats. */
 const LAST_ERROR_CHARS_MAX = 500;
+
+const NEVER_STARTED = "; it never started: that time also runs while a job waits for a slot, a " +
+  "worker, the end of a pause or its turn in an ordered key";
 
 /** Tells whether the job has to be cancelled if it is still as it is at `atMs`. */
 export function isPastCancelTime(job: JobState, atMs: number): boolean {
@@ -36,7 +39,7 @@ export function cancelLate(job: JobState, context: ReducerContext): JobStep {
   const atMs = cancelAtMs(job)!;
   if (isExpired(job, atMs)) return expire(job, context.nowMs);
   const last = job.error === null
-    ? ""
+    ? job.attempts.length === 0 && job.startedAtMs === null ? NEVER_STARTED : ""
     : `; its last error was ${job.error.name}: ${job.error.message}`.slice(0, LAST_ERROR_CHARS_MAX);
   const error = {
     name: DEADLINE_ERROR_NAME,
@@ -45,16 +48,12 @@ export function cancelLate(job: JobState, context: ReducerContext): JobStep {
       last.toWellFormed(),
   };
   const step = cancel(job, context);
-  return { ...withState(step, { ...step.state, error, cancelledBy: BY_DEADLINE }), reply: DONE };
-}
-
-/** `step`, for a job that was told of its time before its own clock has passed it: it is told again (job.CA1, job.CA3). */
-export function withReminder(step: JobStep, context: ReducerContext): JobStep {
-  const job = step.state;
-  if (job.finishedAtMs !== null) return step;
-  // Only another state object is committed (job.J2).
-  const committed = step.effects.length === 0 ? unchanged({ ...job }) : step;
-  return withInserts(committed, [draftOfMoment(job.spec, cancelAtMs(job)!, context)]);
+  const { state, effects } = withState(step, { ...step.state, error, cancelledBy: BY_DEADLINE });
+  return {
+    state,
+    effects: effects.map((one) => one.kind === "abort" ? { ...one, reason: "deadline" } : one),
+    reply: DONE,
+  };
 }
 
 /** Lets the time count from the job's new first chance, if it has one, and arranges for that time to be told (job.CA3). */

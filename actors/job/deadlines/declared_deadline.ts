@@ -9,29 +9,37 @@ import { writtenDuration } from "../../../runtime/duration.ts";
 import { hasList } from "../collect/list.ts";
 import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
-import { LOG_STREAM } from "../state.ts";
-import { type JobChange, type JobStep, withState } from "../step.ts";
+import { type JobChange, type JobStep, withLogLine, withNodeWarning, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
+import { isCancelledByDeadline } from "./cancel_time.ts";
 
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
 
-/** Adds to the error of a job that its deadline has just cancelled that its handler allows more by now. */
+/**
+ * Says that a job's handler allows more time by now: in its error when its deadline cancels it, and in its log when it is
+ * retried after that. The node's log gets both.
+ */
 export function noteLongerDeadline(
   step: JobStep,
-  { before }: JobChange,
+  { before, context }: JobChange,
   { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
 ): JobStep {
-  const { error, spec } = step.state;
-  if (error?.name !== DEADLINE_ERROR_NAME || before.error?.name === DEADLINE_ERROR_NAME) {
-    return step;
-  }
-  const declaredMs = cancelAfterOf(spec) ?? 0;
-  if (declaredMs <= (spec.sla.cancelAfterMs ?? Infinity)) return step;
-  const message = `${error.message}. ${spec.name} declares ${writtenDuration(declaredMs)}, but a ` +
+  const { error, spec, finishedAtMs } = step.state;
+  const keptMs = spec.sla.cancelAfterMs;
+  if (keptMs === undefined) return step;
+  const isLate = error?.name === DEADLINE_ERROR_NAME && before.error?.name !== DEADLINE_ERROR_NAME;
+  const runsAgain = finishedAtMs === null && isCancelledByDeadline(before);
+  const declaredMs = (isLate || runsAgain) && cancelAfterOf(spec) || 0;
+  if (declaredMs <= keptMs) return step;
+  const note = `${spec.name} declares ${writtenDuration(declaredMs)}, but a ` +
     "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
     "To get the new time, submit the job or store the schedule again";
-  return withState(step, { ...step.state, error: { ...error, message } });
+  const text = `the job has an sla.cancelAfter of ${writtenDuration(keptMs)}. ${note}`;
+  const warned = withNodeWarning(step, { event: "job.deadline-kept", text });
+  if (!isLate) return withLogLine(warned, `${new Date(context.nowMs).toISOString()} ${text}`);
+  const message = `${error.message}. ${note}`;
+  return withState(warned, { ...step.state, error: { ...error, message } });
 }
 
 /** (job.CA4) */
@@ -47,12 +55,9 @@ export function takeDeclaredDeadline(
   if (cancelAfterMs === undefined) return step;
   const sla = { ...spec.sla, cancelAfterMs };
   const taken = withBody(withState(step, { ...step.state, spec: { ...spec, sla } }));
-  // A commit adds lines to one journal only.
-  const { stream = LOG_STREAM, texts = [] } = taken.carries?.lines ?? {};
-  if (stream !== LOG_STREAM) return taken;
   const line = `${new Date(context.nowMs).toISOString()} the job was accepted without the ` +
     `sla.cancelAfter that ${spec.name} declares, so its ${
       writtenDuration(cancelAfterMs)
     } count from now`;
-  return { ...taken, carries: { ...taken.carries, lines: { stream, texts: [...texts, line] } } };
+  return withLogLine(taken, line);
 }

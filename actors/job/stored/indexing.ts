@@ -16,6 +16,7 @@ import {
 } from "../../../runtime/snapshot.ts";
 import { laterTagsOf } from "../collect/later_tags.ts";
 import { isOpen } from "../collect/list.ts";
+import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import { keptPlaceOf, LABEL_KEPT_PLACE } from "../kept_place.ts";
 import { controlKindOfQueue, isCommandName, isRemoteControl } from "../../queue/own_traffic.ts";
@@ -36,6 +37,9 @@ export const LABEL_WAITS_FOR_HANDLER = "waiting=handler";
 
 /** The label of a job whose stored body lacks items of its list (collect/additions.ts). */
 export const LABEL_TAIL = "list=tail";
+
+/** The label of a job that its `sla.cancelAfter` has cancelled. */
+export const LABEL_PAST_DEADLINE = "cancelled-by=deadline";
 
 /** The prefix of {@link label.handlerLane}. */
 export const HANDLER_LANE_LABELS = "#handler=";
@@ -66,6 +70,8 @@ export const label = {
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
   /** Followed by the time at which a job in a kept place became due, so that the labels of a queue sort by it. */
   keptDue: (queue: string) => `#kept=${queue} ` as const,
+  /** Counts the jobs that have {@link LABEL_PAST_DEADLINE}. */
+  pastDeadline: (queue: string) => `#past-deadline=${queue}` as const,
   failure: (id: string) => `${groupLabelsOf(id)}${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
   failedAt: (id: string) => `#failed=${id}@` as const,
@@ -396,6 +402,7 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
     labels.push(LABEL_KEPT_PLACE, label.keptDue(spec.queue) + String(tick).padStart(13, "0"));
   }
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
+  if (isCancelledByDeadline(job)) labels.push(LABEL_PAST_DEADLINE, label.pastDeadline(spec.queue));
   const failure = failureOf(job);
   if (failure !== null) {
     const second = String(Math.floor(failedAtMs(job) / 1_000)).padStart(10, "0");

@@ -11,8 +11,7 @@ import { decodeJob } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
 import { separatingValuesOf } from "../collect/option_table.ts";
 import type { JobSpec } from "../spec.ts";
-import { LOG_STREAM } from "../state.ts";
-import type { JobChange, JobStep } from "../step.ts";
+import { type JobChange, type JobStep, withLogLine } from "../step.ts";
 import { relayTaskOf } from "./relay.ts";
 import type { Submission } from "./submission.ts";
 
@@ -40,8 +39,7 @@ export function warnOfReplayedOrder(
   const text = `${new Date(nowMs).toISOString()} this job has submitted to ${title} both inside ` +
     "and outside of steps. After a wait or a retry, the calls of stored steps count first, even if " +
     "another call came before them. To keep the order of the calls, make each of them inside a step";
-  const texts = [...step.carries!.lines?.texts ?? [], text];
-  return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
+  return withLogLine(step, text);
 }
 
 /** The ordered key or else the list in which this has an order, and its name for people; empty: it has none. */

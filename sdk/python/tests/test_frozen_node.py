@@ -126,3 +126,28 @@ def test_cancel_after_is_refused() -> None:
 
     with pytest.raises(NotImplementedError, match="cancel_after in sla"), TestNode() as node:
         node.client.submit(limited, None).result()
+
+
+def test_a_handler_with_cancel_after_is_refused_only_with_its_jobs() -> None:
+    @orrery.handler(sla={"cancel_after": "1h"})
+    def limited(_ctx: orrery.Context, _: None) -> None:
+        pass
+
+    @orrery.handler
+    def calls(ctx: orrery.Context, _: None) -> None:
+        ctx.call(limited, None)
+
+    @orrery.handler
+    def submits(ctx: orrery.Context, _: None) -> None:
+        ctx.submit(limited, None)
+
+    named = "cancel_after in sla, which .*limited declares"
+    with TestNode([idle, limited, calls, submits]) as node:
+        node.client.submit(idle, None).result()
+        with pytest.raises(NotImplementedError, match=named):
+            node.client.submit(limited.name, None)
+        with pytest.raises(NotImplementedError, match=named):
+            node.client.request("POST", "/flow", {"jobs": {"a": {"job": {"name": limited.name}}}})
+        for parent in (calls, submits):
+            with pytest.raises(orrery.OrreryError, match=named):
+                node.client.submit(parent, None).result()

@@ -31,7 +31,7 @@ class Node(ThreadingHTTPServer):
         self.due: list[dict[str, Any]] = []
         self.reports: list[dict[str, Any]] = []
         self.requests: list[dict[str, Any]] = []
-        self.stop_orders: list[dict[str, str]] = []
+        self.stop_orders: list[dict[str, Any]] = []
         self.verdict = {"verdict": "ok"}
         self.got_reports = threading.Event()
         self.takes_reports = threading.Event()
@@ -355,3 +355,34 @@ def test_workers_with_one_list_begin_at_all_of_its_addresses() -> None:
     assert {Connection(endpoint, {"id": "w"}).url for _ in range(200)} == set(endpoint.urls)
     with pytest.raises(ValueError, match="at least one node"):
         orrery.Worker([idle], url=[])
+
+
+def test_a_handler_that_works_on_past_its_deadline_is_logged(
+    node: Node, caplog: pytest.LogCaptureFixture
+) -> None:
+    may_end, reasons = threading.Event(), []
+
+    class Listener(orrery.Middleware):
+        def on_failed(self, ctx: orrery.BaseContext, error: BaseException) -> None:
+            pass
+
+    @orrery.handler(name="block", grace="10ms")
+    def block(ctx: orrery.Context, _: None) -> None:
+        node.stop_orders = [{"token": "block-0", "reason": "cancelled", "deadline": True}]
+        may_end.wait(PATIENCE_SECONDS)
+        try:
+            ctx.raise_if_stopped()
+        except orrery.Stopped as stop:
+            reasons.append(str(stop))
+
+    node.add("block", 1)
+    node.due[0]["hasDeadline"] = True
+    with orrery.Worker([block], url=node.url, lease=LEASE, middleware=[Listener()]):
+        assert eventually(lambda: any(report["kind"] == "cancelled" for report in node.reports))
+        may_end.set()
+        assert eventually(lambda: "its handler has run to its end" in caplog.text)
+    assert reasons == ["cancelled, because its cancel_after has run out"]
+    assert "Neither on_failed nor on_failure is called" in caplog.text
+    assert "Job 0 (block) is cancelled, because its cancel_after has run out" in caplog.text
+    assert "still runs after its grace period" in caplog.text
+    assert "still runs after its grace period" in str(node.reports)

@@ -2629,7 +2629,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -3765,7 +3765,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -4133,7 +4133,7 @@ export interface components {
                 readonly finishWithin?: number | string;
                 /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                 readonly succeedWithin?: number | string;
-                /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly cancelAfter?: number | string;
             };
             /**
@@ -4258,6 +4258,8 @@ export interface components {
             readonly failures: readonly components["schemas"]["FailureGroup"][];
             /** @description Jobs in other groups, or not grouped yet. */
             readonly unlisted: number;
+            /** @description Jobs that their `sla.cancelAfter` has cancelled, if there are any. They are in no group: select them with the state `cancelled` and the search `JobDeadlineExceeded`. */
+            readonly pastDeadline?: number;
         };
         readonly FailureGroup: {
             /** @description Use it as `failure` in a job filter. */
@@ -4656,7 +4658,7 @@ export interface components {
             /** @default null */
             readonly description?: string | null;
             /**
-             * @description Send an event when a job enters one of these states. Empty means all.
+             * @description Send an event when a job enters one of these states. Empty means all. `failed` also sends the cancellations by `sla.cancelAfter`.
              * @default []
              */
             readonly states?: readonly components["schemas"]["JobStateName"][];
@@ -4696,7 +4698,7 @@ export interface components {
             /** @default null */
             readonly description?: string | null;
             /**
-             * @description Send an event when a job enters one of these states. Empty means all.
+             * @description Send an event when a job enters one of these states. Empty means all. `failed` also sends the cancellations by `sla.cancelAfter`.
              * @default []
              */
             readonly states?: readonly components["schemas"]["JobStateName"][];
@@ -5026,6 +5028,8 @@ export interface components {
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
                 /** @constant */
+                readonly hasDeadline?: true;
+                /** @constant */
                 readonly mayRestartTimeout?: true;
                 /** @description JSON text. */
                 readonly checkpoint?: string;
@@ -5162,6 +5166,8 @@ export interface components {
                 readonly token: string;
                 /** @enum {string} */
                 readonly reason: "cancelled" | "timeout" | "stale";
+                /** @constant */
+                readonly deadline?: true;
             }[];
             readonly heartbeatMs: number;
             /** @description The wait that polls should ask for. Nodes before 0.7.0 name none. */
@@ -5208,7 +5214,7 @@ export interface components {
                     readonly finishWithin?: number | string;
                     /** @description Alert if the job has not succeeded this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
                     readonly succeedWithin?: number | string;
-                    /** @description Cancel the job if it has not ended this long after it can first run. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
+                    /** @description Cancel the job if it has not ended this long after it is due. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                     readonly cancelAfter?: number | string;
                 };
                 /**
@@ -5725,6 +5731,8 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
+                /** @constant */
+                readonly hasDeadline?: true;
                 /** @constant */
                 readonly mayRestartTimeout?: true;
                 /** @description JSON text. */

@@ -164,10 +164,11 @@ export class Attempts {
   }
 
   /** A time-out needs no order: the runner has its own timer. */
-  obey({ token, reason }: StopOrder): void {
+  obey({ token, reason, deadline }: StopOrder): void {
     const attempt = this.#held.get(token);
     if (attempt === undefined) return;
-    if (reason === "cancelled") this.#runner.abort(token, "cancelled");
+    if (deadline) attempt.call.isPastDeadline = true;
+    if (reason === "cancelled") this.#runner.abort(token, deadline ? "deadline" : "cancelled");
     // An attempt is also stale once its end is stored, and the verdict of that tells more.
     else if (reason === "stale" && !attempt.ended) this.#lose(attempt);
   }

@@ -39,6 +39,7 @@ export class Events {
   /** Listeners, and the middleware of ended attempts, that have not finished. */
   readonly #running = new Set<Promise<unknown>>();
   /** By handler: the replay warnings that were logged. */
+  #hasToldOfDeadlines = false;
   readonly #warnings = new Map<string, Set<string>>();
 
   constructor(settings: Settings) {
@@ -68,6 +69,7 @@ export class Events {
           "unless its delivery is at-most-once. Its stored steps won't run again",
       );
     }
+    this.#tellOfCancellation(call, end);
     const { ctx, payload, context } = begun;
     const isStored = verdict.verdict === "ok" || verdict.state !== undefined;
     if (report === undefined) {
@@ -133,6 +135,24 @@ export class Events {
         .catch(() => {})
         .then(() => (timer.cancel(), resolve()));
     });
+  }
+
+  #tellOfCancellation({ attempt, ending = {}, isPastDeadline }: HandlerCall, end: End): void {
+    const warn = (what: string) => this.#settings.log("warn", `${jobOf(attempt)} ${what}`);
+    if (attempt.hasDeadline && this.#listeners.failed.length > 0 && !this.#hasToldOfDeadlines) {
+      this.#hasToldOfDeadlines = true;
+      warn(
+        'has an sla.cancelAfter. No listener of "failed" is called for a job that it cancels: to ' +
+          "hear of those, use a webhook or an alert rule",
+      );
+    }
+    if (end.kind !== "cancelled") return;
+    if (isPastDeadline) warn("was cancelled, because its sla.cancelAfter has run out");
+    if (!("result" in ending || "thrown" in ending)) {
+      warn(
+        "was cancelled, but its handler still runs after its grace period, and may still take effect",
+      );
+    }
   }
 
   /** Without a `state`, the end isn't known to be stored. */

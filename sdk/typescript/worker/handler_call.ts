@@ -18,6 +18,8 @@ export class HandlerCall {
     | { readonly ctx: HandlerContext; readonly payload: unknown; context: AsyncResource }
     | undefined;
   ending: Ending | undefined;
+  /** It was told to stop because its job's `sla.cancelAfter` has run out. */
+  isPastDeadline = false;
   /** Set if the application traces its handler. */
   endSpan: (() => void) | undefined;
   readonly #settings: Settings;

@@ -66,6 +66,7 @@ export interface Attempt {
   readonly scheduledForMs: number;
   readonly timeoutMs?: number;
   readonly mayRestartTimeout?: true;
+  readonly hasDeadline?: true;
   readonly checkpoint?: string;
   readonly checkpointFinal?: true;
   readonly checkpointNote?: string;
@@ -147,6 +148,7 @@ export interface Verdict extends Omit<WaitAnswer, "refusal"> {
 export interface StopOrder {
   readonly token: string;
   readonly reason: "cancelled" | "timeout" | "stale";
+  readonly deadline?: true;
 }
 
 export interface Answer {

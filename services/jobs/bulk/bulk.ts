@@ -16,6 +16,7 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
+import { mayHavePastDeadline } from "../find/past_deadline.ts";
 import { canKeepOrder, type FlowOrder, type InOrderDeps, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
 import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
@@ -35,6 +36,7 @@ import {
   isDoneByParent,
   isPassedOver,
   isSpared,
+  LEAVES_PAST_DEADLINE,
   needlessOf,
   ownRefusalOf,
   warningsOf,
@@ -113,6 +115,7 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   const endMs = clock.wallMs() + CALL_MS;
   const within = request.onBehalfOf?.namespaces;
   let { cursor } = request;
+  if (cursor === undefined) await call.warnOfPastDeadline();
   for (let pages = 1;; pages++) {
     try {
       const page = await findJobs(system, {
@@ -182,6 +185,16 @@ class BulkCall {
     this.#dryRun = request.dryRun
       ? new DryRun(deps.system, request, deps.clock.wallMs())
       : undefined;
+  }
+
+  /** Whoever selects failed jobs may mean those too. Only failed ones can be dismissed. Rejects with `Fault`. */
+  async warnOfPastDeadline(): Promise<void> {
+    const { filter, command, onBehalfOf } = this.request;
+    if (filter.state !== "failed" || command === "dismiss" || command === "restore") return;
+    const within = onBehalfOf?.namespaces;
+    if (await mayHavePastDeadline(this.deps.system, filter, within ? { within } : {})) {
+      this.#warnings.add(LEAVES_PAST_DEADLINE);
+    }
   }
 
   /** The same as {@link take}, for a page of a filter. */

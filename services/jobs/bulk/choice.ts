@@ -58,8 +58,13 @@ const REVIVES = "this includes cancelled jobs; to leave them out, filter by the 
 const STARTS_EARLY = "this starts cancelled jobs that were not due yet; " +
   "with keepTime (--keep-time), they wait for their time";
 
+export const LEAVES_PAST_DEADLINE =
+  "jobs that their sla.cancelAfter has ended are cancelled, not failed, so this leaves them out; " +
+  "to select them, filter by the state cancelled and search for JobDeadlineExceeded " +
+  "(--state cancelled --search JobDeadlineExceeded)";
+
 /** They name nothing, so a key that may not read gets them too. */
-export const CANCELLED_WARNINGS = [REVIVES, STARTS_EARLY];
+export const CANCELLED_WARNINGS = [REVIVES, STARTS_EARLY, LEAVES_PAST_DEADLINE];
 
 /** What may surprise whoever asked, if the job takes the command. */
 export function warningsOf(job: JobState, request: BulkRequest, nowMs: number): string[] {

@@ -26,6 +26,7 @@ import type { FoundPage } from "../../../runtime/store/port.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobListQuery, Within } from "../requests.ts";
 import { findJobs } from "./find_jobs.ts";
+import { countPastDeadline } from "./past_deadline.ts";
 import { sampleTenants } from "./tenant_sample.ts";
 
 /** Groups of one queue that are counted. */
@@ -80,6 +81,8 @@ export interface FailureGroups {
   readonly groups: readonly FailureGroup[];
   /** Jobs that belong here and are in none of them: beyond the limits, or not indexed yet. */
   readonly unlisted: number;
+  /** Of the open inbox: jobs that their `sla.cancelAfter` has cancelled. Absent: none. */
+  readonly pastDeadline?: number;
 }
 
 /** The inbox of one node. */
@@ -123,7 +126,9 @@ export class Failures {
     }
     const ungrouped = await this.#ungrouped(missing);
     const { groups, unlisted } = await this.#largest(counted, query);
-    return { groups, unlisted: unlisted + ungrouped };
+    const isInbox = id === undefined && !query.dismissed;
+    const pastDeadline = isInbox ? await countPastDeadline(this.system, query) : 0;
+    return { groups, unlisted: unlisted + ungrouped, ...(pastDeadline > 0 && { pastDeadline }) };
   }
 
   async #largest(counted: GroupCount[], { limit }: FailureQuery): Promise<FailureGroups> {

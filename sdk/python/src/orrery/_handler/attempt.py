@@ -51,6 +51,7 @@ logger = logging.getLogger("orrery")
 current_attempt: ContextVar[Attempt | None] = ContextVar("orrery_attempt", default=None)
 
 SHUTDOWN_GRACE_SECONDS_MAX = 2.5
+PAST_DEADLINE = "cancelled, because its cancel_after has run out"
 _UPGRADE_DELAY_MS = 10_000
 
 
@@ -97,6 +98,9 @@ class Attempt:
         self.deadline = math.inf
         """When it times out or, after it was told to stop, when its grace period ends."""
         self.stop_report: dict[str, Any] | None = None
+        self.is_past_deadline = False
+        """It was stopped because its job's `cancel_after` has run out."""
+        self._is_left_running = False
         self.on_stop: Callable[[], object] | None = None
         self.on_give_up: Callable[[], object] | None = None
         """Called when its handler still runs after the grace period."""
@@ -325,6 +329,9 @@ class Attempt:
 
     def returned(self, result: object) -> None:
         self.result, self.has_handler_ended = result, True
+        if self._is_left_running:
+            message = "Job %s (%s) was cancelled, but its handler has run to its end"
+            logger.warning(message, self.data["jobId"], self.handler.name)
         try:
             data = self.handler._write_result(result)
             report = {"kind": "completed", "result": to_text(data, "the result")}
@@ -480,6 +487,8 @@ class Attempt:
         with self.lock:
             if self._ended or self.stop_report is not None:
                 return
+            if report["kind"] == "deadline":
+                self.is_past_deadline, report = True, {"kind": "cancelled"}
             grace = self.handler.grace_seconds
             if self.is_mismatched and report["kind"] in ("timeout", "postponed"):
                 report = self.leaving or report
@@ -521,7 +530,20 @@ class Attempt:
         else:
             if self.on_give_up is not None:
                 self.on_give_up()
+            elif self.stop_report["kind"] == "cancelled" and self.has_begun:
+                self._tell_left_running()
             self._end_now(self.stop_report)
+
+    def _tell_left_running(self) -> None:
+        """Nothing can end a thread."""
+        if not (self.has_handler_ended or self._ended):
+            self._is_left_running = True
+            what = (
+                "was cancelled, but its handler still runs after its grace period, and may still"
+                " take effect. Let it check ctx.stopped, or run the worker with processes"
+            )
+            logger.warning("Job %s (%s) %s", self.data["jobId"], self.handler.name, what)
+            self.explain(f"the job {what}")
 
     def watch_steps(self) -> None:
         """Its host calls this about twice a second, with the lock held."""
@@ -569,7 +591,7 @@ class Attempt:
     def raise_if_stopped(self) -> None:
         self.raise_if_suspended()
         if self.stop_report is not None:
-            raise Stopped(self.stop_report["kind"])
+            raise Stopped(PAST_DEADLINE if self.is_past_deadline else self.stop_report["kind"])
         if self.is_stopped:
             raise Stopped("postponed" if current_step.get() is None else "the step has timed out")
 

@@ -48,6 +48,15 @@ def log_interruption(attempt: Attempt) -> None:
     logger.warning(message, job_id, name, extra={"orrery_job_id": job_id, "orrery_job_name": name})
 
 
+def log_uncalled_listeners(attempt: Attempt) -> None:
+    """No worker hears of it when a deadline cancels a job that waits."""
+    message = (
+        "Job %s (%s) has a cancel_after. Neither on_failed nor on_failure is called for a job that"
+        " it cancels: to hear of those, use a webhook or an alert rule"
+    )
+    logger.warning(message, attempt.data["jobId"], attempt.handler.name)
+
+
 def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
     ctx = context_of(attempt)
     kind, hooks = attempt.end_report["kind"], attempt.hooks

@@ -20,7 +20,7 @@ from .._errors import JobError
 from .._protocol.metadata import current_metadata
 from .._protocol.outbox import pending_verdict
 from .atomic_blocks import AtomicBlocks
-from .attempt import Attempt, current_attempt
+from .attempt import PAST_DEADLINE, Attempt, current_attempt
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
 
@@ -60,7 +60,7 @@ async def run_async(attempt: Attempt) -> None:
     attempt.frames = lambda: _frames_of_coroutine(task.get_coro())
 
     def cancel() -> None:
-        task.cancel()
+        task.cancel(PAST_DEADLINE if attempt.is_past_deadline else None)
         ctx._close()
         ctx._stop_outlasting_steps()
 

@@ -116,7 +116,8 @@ class Heartbeat:
                 elif "turn" in message:
                     self._on_failure(message["turn"], message["silent"])
                 else:
-                    self._on_stop_order(message["token"], message["reason"])
+                    reason = "deadline" if message.get("deadline") else message["reason"]
+                    self._on_stop_order(message["token"], reason)
             self._reap(self._process)
             while not self._closing:
                 logger.warning("The heartbeat process has ended. Starting another")

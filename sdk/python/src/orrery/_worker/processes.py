@@ -231,7 +231,11 @@ class Processes:
                 attempt.end_with(attempt.stop_report)
                 return True
             attempt.has_begun = True
-            attempt.on_stop = lambda: process.send("stop", attempt.token, attempt.stop_report)
+            attempt.on_stop = lambda: process.send(
+                "stop",
+                attempt.token,
+                {"kind": "deadline"} if attempt.is_past_deadline else attempt.stop_report,
+            )
             attempt.on_give_up = give_up
             process.send("run", attempt.data)
         process.attempts += 1

@@ -15,10 +15,10 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from .._errors import JobError, RefusedError, UnreachableError
-from .._handler.attempt import SHUTDOWN_GRACE_SECONDS_MAX, Attempt
+from .._handler.attempt import PAST_DEADLINE, SHUTDOWN_GRACE_SECONDS_MAX, Attempt
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler
-from .._handler.events import log_interruption
+from .._handler.events import log_interruption, log_uncalled_listeners
 from .._handler.guesses.warnings import WorkerWarnings
 from .._handler.hooks import Hooks
 from .._handler.runners import Runners
@@ -87,6 +87,7 @@ class Session:
         self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
         self._is_paused = is_paused
+        self._knows_deadlines = False
         self._queue_warnings = QueueWarnings(worker.get("queues"))
         self._lease_seconds: float = worker["leaseMs"] / 1000
         self._connection = Connection(endpoint, worker)
@@ -404,6 +405,9 @@ class Session:
                     data["hasDefaultTimeout"] = True
                 attempt = Attempt(self, handler, data, self._hooks, self._defaults)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
+                if "hasDeadline" in data and attempt.hooks.on_failed and not self._knows_deadlines:
+                    self._knows_deadlines = True
+                    log_uncalled_listeners(attempt)
                 if not may_start:
                     attempt.end_with({"kind": "interrupted", "begun": False})
                     continue
@@ -604,6 +608,9 @@ class Session:
                 self._forget(token)
             else:
                 attempt.stop({"kind": reason})
+                if attempt.is_past_deadline:
+                    job_id, name = attempt.data["jobId"], attempt.handler.name
+                    logger.warning("Job %s (%s) is %s", job_id, name, PAST_DEADLINE)
 
     def _time_forever(self) -> None:
         with self.lock:

@@ -13,7 +13,7 @@ from .._protocol.ids import new_id
 from .._tasks.flow_plan import FLOW_EDGES_MAX, FLOW_JOBS_MAX
 from .._tasks.job_rules import SHARED_KEYS, Refusal, check
 from ._agenda import Agenda
-from ._frozen import check_job
+from ._frozen import Handlers, check_job, refuse_declared_options
 from ._jobs import FINISHED_KEPT_MAX, Jobs
 from ._lists import refuse_item
 from ._requests import not_modelled, parts_of, read_body
@@ -64,7 +64,7 @@ class Flow:
         self._run = 1
         self._created_ms = agenda.now_ms
         self._on_failure = _policy(json.loads(texts.get("onFailure", '"fail"')))
-        self._callback = _job_of(texts["callback"]) if "callback" in texts else None
+        self._callback = _job_of(texts["callback"], jobs.handlers) if "callback" in texts else None
         if self._callback and self._callback[1] != "null" and self._callback[1][0] != "{":
             raise Refusal(400, "must be an object, or omitted", "callback.payload")
         if not texts.get("jobs", "").startswith("[") or not (listed := [*parts_of(texts["jobs"])]):
@@ -185,7 +185,7 @@ class Flow:
 
     def _read_node(self, text: str) -> _Node:
         texts = _fields_of(text, {"key", "job", "dependsOn"})
-        request, payload = _job_of(texts.get("job", "null"))
+        request, payload = _job_of(texts.get("job", "null"), self._jobs.handlers)
         edges = json.loads(texts.get("dependsOn", "[]"))
         edges = [{"key": edge} if isinstance(edge, str) else edge for edge in edges]
         parents = {edge["key"]: _policy(edge.get("onFailure", self._on_failure)) for edge in edges}
@@ -330,13 +330,14 @@ def _fields_of(text: str, known: set[str] | None = None) -> dict[str, str]:
     return texts
 
 
-def _job_of(text: str) -> tuple[dict[str, Any], str]:
+def _job_of(text: str, handlers: Handlers) -> tuple[dict[str, Any], str]:
     if "name" not in _fields_of(text):
         raise Refusal(400, "is required", "name")
     request, payload = read_body(text)
     for name in request.keys() & {"id", *SHARED_KEYS}:
         raise Refusal(400, "can't be set in a flow", name)
     check_job(request, payload or "null")
+    refuse_declared_options(request, handlers)
     refuse_item(request, "a flow")
     return request, payload or "null"
 

@@ -6,10 +6,13 @@ Add no name to these lists: a new option is tested against a real node (CONTRIBU
 from collections.abc import Mapping
 from typing import Any
 
+from .._handler.definition import Handler
 from .._protocol import options
 from .._protocol.options import camel_case
 from .._tasks.job_rules import Refusal, check, snake_case
 from ._requests import not_modelled
+
+Handlers = Mapping[str, Handler[Any, Any]]
 
 _OF_JOBS = (
     "queue priority run_at delay retry timeout expires tags concurrency_key id sla delivery"
@@ -32,13 +35,20 @@ _KNOWN: list[tuple[str | None, type, str]] = [
 _OF_RETRIES = {"fromStart", "acceptChange", "resumeFlow"}
 
 
-def refuse_new_options(fields: Mapping[str, Any]) -> None:
+def refuse_new_options(fields: Mapping[str, Any], whose: str = "") -> None:
     """`fields`: a submission, or a handler's declaration."""
     for within, kind, known in _KNOWN:
         given = fields if within is None else fields.get(within)
         for name in kind.__annotations__.keys() - known.split():
             if isinstance(given, Mapping) and camel_case(name) in given:
-                raise not_modelled(f"option {name}" + (f" in {within}" if within else ""))
+                raise not_modelled(f"option {name}" + (f" in {within}" if within else "") + whose)
+
+
+def refuse_declared_options(request: Mapping[str, Any], handlers: Handlers) -> None:
+    """A handler with a new option is refused only with its jobs, so that others can be tested."""
+    name = request.get("name")
+    if isinstance(name, str) and name in handlers:
+        refuse_new_options(handlers[name].declaration, f", which {name} declares")
 
 
 def refuse_new_retry_options(fields: Mapping[str, Any]) -> None:
@@ -52,6 +62,14 @@ def check_job(request: Mapping[str, Any], payload: str, idempotency_key: str | N
     """For a job that a client submits."""
     refuse_new_options(request)
     check(request, payload, idempotency_key)
+
+
+def check_called_handler(request: Mapping[str, Any], handlers: Handlers) -> None:
+    """For a job that a handler creates."""
+    try:
+        refuse_declared_options(request, handlers)
+    except NotImplementedError as error:
+        raise Refusal(422, str(error)) from None
 
 
 def check_handlers_job(request: Mapping[str, Any], payload: str) -> None:

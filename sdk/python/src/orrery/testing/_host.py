@@ -23,7 +23,7 @@ from .._protocol.value_limit import why_too_large
 from .._tasks.job_rules import Refusal, moment_ms, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
 from ._default_advice import strict_advice, timeout_advice, with_advice
-from ._frozen import check_handlers_job
+from ._frozen import Handlers, check_called_handler, check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
 from ._lists import refuse_item
@@ -167,7 +167,7 @@ class Host:
                 history.cursors[report["name"], report["turn"]] = report
                 self._log_once(job.stream.cursor_warnings([report]))
             case "undo":
-                _check_child(report)
+                _check_child(report, self._jobs.handlers)
                 history.is_plain = False
                 undo = {key: report[key] for key in ("name", "turn", "request", "payload")}
                 if undo not in history.undos:
@@ -216,9 +216,9 @@ class Host:
             if "maxFailures" in terms:
                 raise Refusal(422, str(not_modelled("max_failures of ctx.call_each")))
             if "request" in terms:
-                _check_child(terms)
+                _check_child(terms, self._jobs.handlers)
             if "undo" in terms:
-                _check_child({"request": terms["undo"], "payload": "null"})
+                _check_child({"request": terms["undo"], "payload": "null"}, self._jobs.handlers)
         return self._jobs.begin_waits(self.job, report)
 
     def _log_once(self, lines: list[str]) -> None:
@@ -318,6 +318,7 @@ class Host:
         new: set[str] = set()
         for call in calls:
             job_id, request = read_call(job, call)
+            check_called_handler(request, self._jobs.handlers)
             if job_id in new:
                 why = "two submitted jobs have the same id or key"
                 raise Refusal(422, why, name="SubmissionRefused")
@@ -335,9 +336,10 @@ class Host:
         job.submitted = list(read)
 
 
-def _check_child(terms: Mapping[str, Any]) -> None:
+def _check_child(terms: Mapping[str, Any], handlers: Handlers) -> None:
     request = json.loads(terms["request"])
     check_handlers_job(request, terms["payload"])
+    check_called_handler(request, handlers)
     refuse_item(request, "a call or an undo")
     for name in request.keys() & {"id", "unique", "debounce", "throttle"}:
         raise Refusal(422, "is not available for a child job", name)

@@ -19,7 +19,7 @@ from .._job import JobState
 from .._protocol.options import with_defaults
 from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
 from ._agenda import Agenda
-from ._frozen import refuse_new_options
+from ._frozen import refuse_declared_options
 from ._history import History, OpenWait
 from ._postponements import Passages, Postponements
 from ._requests import not_modelled
@@ -55,7 +55,6 @@ class Jobs:
             self.agenda.move_by(real_ms() - self.agenda.now_ms)
 
     def learn(self, handler: Handler[Any, Any]) -> None:
-        refuse_new_options(handler.declaration)
         self.prepare(handler)
         is_new = handler.name not in self.handlers
         self.handlers[handler.name] = handler
@@ -66,6 +65,7 @@ class Jobs:
         """Jobs without a handler leave their agenda when they are due."""
         for job in self.unfinished:
             if job.name == name and job.started_ms is None:
+                refuse_declared_options(job.request, self.handlers)
                 job.schedule(job.due_ms)
 
     def create(

@@ -8,6 +8,7 @@ from typing import Any
 from .._protocol import ids
 from .._tasks.job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
+from ._frozen import refuse_declared_options
 from ._jobs import Jobs
 from ._lists import as_job, begin_list
 from ._stored_job import StoredJob
@@ -22,6 +23,7 @@ def submit(
     new_id: str | None = None,
 ) -> tuple[StoredJob, str | None]:
     """Returns the job, and how the submission was deduplicated. The request has been checked."""
+    refuse_declared_options(request, jobs.handlers)
     request, payload = as_job(jobs, request, payload)
     kind = next((kind for kind in SHARED_KEYS if kind in request), None)
     job_key = None if key is None else ("idempotency", key)

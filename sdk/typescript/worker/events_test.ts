@@ -1,0 +1,50 @@
+/** What a worker logs, against a stand-in for a node, on loopback. */
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createWorker, defineJob } from "../worker.ts";
+
+Deno.test("a worker logs a job that its deadline has cancelled, and a handler that works on", async () => {
+  const job = { token: "t", jobId: "a", name: "work", queue: "default", payload: "null" };
+  const due = [{ ...job, attempt: 1, fence: 1, scheduledForMs: 0, hasDeadline: true }];
+  let signal: AbortSignal | undefined;
+  await using node = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    async (request) => {
+      const { poll, heartbeat, reports = [] } = await request.json();
+      if (poll && due.length === 0) await sleep(50);
+      return Response.json({
+        attempts: poll?.free ? due.splice(0) : [],
+        verdicts: reports.map(() => ({ verdict: "ok" })),
+        stop: heartbeat && signal ? [{ token: "t", reason: "cancelled", deadline: true }] : [],
+        heartbeatMs: 100,
+        waitedMs: 0,
+      });
+    },
+  );
+  const work = defineJob({
+    name: "work",
+    grace: "10ms",
+    run: (ctx) => (signal = ctx.signal, new Promise<void>(() => {})),
+  });
+  const lines: string[] = [];
+  const logged = Promise.withResolvers<void>();
+  const worker = createWorker({
+    url: `http://127.0.0.1:${node.addr.port}`,
+    handlers: [work],
+    lease: "1h",
+    log(_level, line) {
+      lines.push(line);
+      if (line.includes("still runs after its grace period")) logged.resolve();
+    },
+  });
+  worker.on("failed", () => void lines.push("called"));
+  await worker.start();
+  await logged.promise;
+  await worker.stop();
+  assert.match(signal!.reason.message, /sla.cancelAfter has run out/);
+  assert.match(
+    lines.join("\n"),
+    /No listener of "failed" is called[^]*because its sla.cancelAfter/,
+  );
+  assert.ok(!lines.includes("called"));
+});
