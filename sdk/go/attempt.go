@@ -108,7 +108,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		select {
 		case <-time.After(grace):
 			if errors.Is(cause, ErrCancelled) {
-				a.warn("orrery: a job was cancelled, but its handler still runs after its grace period, and may still take effect")
+				a.logWarning("orrery: a job was cancelled, but its handler still runs after its grace period, and may still take effect")
 			}
 			a.worker.queueEnd(a, a.stoppedEnd(cause))
 		case <-returned:

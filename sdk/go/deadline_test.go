@@ -41,6 +41,6 @@ func TestCancelAfterWithoutAUnitIsRefused(t *testing.T) {
 	_, err = (*attempt)(nil).requestText(JobRequest{Name: "test", Options: options})
 	contains(t, err.Error(), advice)
 	handler := JobType[any, any]{Name: "test", Defaults: &options}.Handle(func(context.Context, any) (any, error) { return nil, nil })
-	_, err = NewWorker(must(NewClient(ClientOptions{})), WorkerOptions{Handlers: []Handler{handler}})
+	_, err = NewWorker(must(NewClient(ClientOptions{URL: "http://127.0.0.1:25000"})), WorkerOptions{Handlers: []Handler{handler}})
 	contains(t, err.Error(), advice)
 }

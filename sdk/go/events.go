@@ -38,10 +38,10 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 		defer w.endTelling(a)
 		if isInterrupted {
 			message := "orrery: a job was interrupted, because the worker stops; it will run again, unless its delivery is at-most-once. Its stored steps won't run again"
-			a.warn(message)
+			a.logWarning(message)
 		}
 		if isPastDeadline {
-			a.warn("orrery: a job was cancelled, because its SLA.CancelAfter has run out")
+			a.logWarning("orrery: a job was cancelled, because its SLA.CancelAfter has run out")
 		}
 		if err != nil {
 			w.tellFailure(a, err, a.stateAfter(end, v))
@@ -51,15 +51,15 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 	}()
 }
 
-// warn writes to the worker's log.
-func (a *attempt) warn(message string) {
+// logWarning writes to the worker's log.
+func (a *attempt) logWarning(message string) {
 	a.worker.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name)
 }
 
 // warnOfUncalledListener does so once. No worker hears of it when a deadline cancels a job that waits.
 func (a *attempt) warnOfUncalledListener() {
 	if a.HasDeadline && a.worker.listeners.failed != nil && !a.worker.hasToldOfDeadlines.Swap(true) {
-		a.warn("orrery: OnFailed isn't called for a job that its SLA.CancelAfter cancels: to hear of those, use a webhook or an alert rule")
+		a.logWarning("orrery: OnFailed isn't called for a job that its SLA.CancelAfter cancels: to hear of those, use a webhook or an alert rule")
 	}
 }
 

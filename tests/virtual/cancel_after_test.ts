@@ -62,7 +62,11 @@ for (
     assert.equal((await node.job("a")).state, state);
     const { error } = await node.cancelsAt("a", atMs);
     const time = new Date(atMs).toISOString();
-    const last = what.includes("retry") ? "; its last error was Error: broken" : "";
+    const last = what.includes("retry")
+      ? "; its last error was Error: broken"
+      : state === "pending"
+      ? "; it never started: that time also runs while a job waits for a slot, a worker, the end of a pause or its turn in an ordered key"
+      : "";
     assert.equal(
       error!.message,
       `the job a was cancelled, because its sla.cancelAfter of 20s ran out at ${time}${last}`,

@@ -75,8 +75,9 @@ def test_a_handler_that_declares_a_new_option_is_refused(monkeypatch: pytest.Mon
     monkeypatch.setitem(options.JobDefaults.__annotations__, "brand_new", bool)
     declared: Any = {"brand_new": True}
     handler = orrery.handler("novel", **declared)(idle.function)
-    with pytest.raises(NotImplementedError, match=f"option brand_new.*{REAL_NODE}"):
-        TestNode(handlers=[handler])
+    node = TestNode(handlers=[handler])
+    with pytest.raises(NotImplementedError, match=f"option brand_new.*novel.*{REAL_NODE}"):
+        node.client.submit(handler, None)
 
 
 def test_a_new_option_of_a_command_is_refused() -> None:
@@ -142,7 +143,7 @@ def test_a_handler_with_cancel_after_is_refused_only_with_its_jobs() -> None:
         ctx.submit(limited, None)
 
     named = "cancel_after in sla, which .*limited declares"
-    with TestNode([idle, limited, calls, submits]) as node:
+    with TestNode(handlers=[idle, limited, calls, submits]) as node:
         node.client.submit(idle, None).result()
         with pytest.raises(NotImplementedError, match=named):
             node.client.submit(limited.name, None)

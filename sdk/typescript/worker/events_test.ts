@@ -32,9 +32,12 @@ Deno.test("a worker logs a job that its deadline has cancelled, and a handler th
     url: `http://127.0.0.1:${node.addr.port}`,
     handlers: [work],
     lease: "1h",
-    log(_level, line) {
-      lines.push(line);
-      if (line.includes("still runs after its grace period")) logged.resolve();
+    logger: {
+      error: (line) => void lines.push(line),
+      warn(line) {
+        lines.push(line);
+        if (line.includes("still runs after its grace period")) logged.resolve();
+      },
     },
   });
   worker.on("failed", () => void lines.push("called"));
