@@ -51,6 +51,13 @@ export class Fault extends Error {
   }
 }
 
+/** The store has answered that another transaction's lock was in the way, so the link to it works. */
+export class LockFault extends Fault {
+  constructor(op: string, message: string) {
+    super(op, "unavailable", { message });
+  }
+}
+
 /** Raised by {@link invariant}: a bug of ours, never a user's mistake. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

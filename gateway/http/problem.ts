@@ -5,7 +5,7 @@
  * status, title, `Retry-After` and `Allow` cannot disagree.
  * @module
  */
-import type { Fault } from "../../runtime/fault.ts";
+import { type Fault, LockFault } from "../../runtime/fault.ts";
 import { WRITES_PENDING_MAX } from "../../runtime/limits.ts";
 import { RETRY_AFTER_S } from "../limits.ts";
 import type { FieldError } from "../schemas/validate.ts";
@@ -129,10 +129,16 @@ export function faultProblem(fault: Fault): Problem {
     case "timeout":
       return new Problem(
         "unknown-outcome",
-        "the outcome is unknown: retry with the same Idempotency-Key",
+        "the outcome is unknown. If the request had an Idempotency-Key or a job's id, repeat it " +
+          "with the same one; otherwise check first whether it has taken effect",
       );
     case "unavailable":
-      return new Problem("unavailable", "the store is unreachable; nothing was accepted");
+      return new Problem(
+        "unavailable",
+        fault instanceof LockFault
+          ? "another transaction holds a lock in the store; nothing was accepted"
+          : "the store is unreachable; nothing was accepted",
+      );
     case "full":
       return new Problem(
         "unavailable",

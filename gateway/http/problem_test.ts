@@ -52,9 +52,11 @@ Deno.test("faultProblem() promises that nothing was accepted only where that is 
     assert.equal(of(code).status, 503);
     assert.match(of(code).detail, /nothing was accepted/);
   }
-  assert.deepEqual([of("timeout").status, of("timeout").detail], [
-    504,
-    "the outcome is unknown: retry with the same Idempotency-Key",
-  ]);
+  assert.equal(of("timeout").status, 504);
+  // A unique, debounced or throttled job can't have a key.
+  assert.match(
+    of("timeout").detail,
+    /If the request had an Idempotency-Key.*otherwise check first/,
+  );
   assert.deepEqual([of("corrupt").status, of("mismatch").status], [500, 500]);
 });

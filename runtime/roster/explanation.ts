@@ -23,6 +23,10 @@ const CHECK_PROCESSOR = "check its CPU limit, and whether its machine is overloa
 
 const CHECK_MTU =
   "check the MTU of the network, VPN or overlay between them, and whether it loses packets";
+const CHECK_NETWORK = "check its network, also for a wrong MTU, and the password in its store.url";
+
+/** A single pause is named from this length on, ms. A process that has just begun has had no time for many. */
+const PAUSE_MS_MIN = SESSION_RENEW_MS / 3;
 
 /** For callers without a key, so without hosts and addresses. */
 export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
@@ -61,8 +65,10 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "store":
       return one.notes.storeFault
-        ? storeFaultText(one.notes.storeFault)
-        : `it can't reach the store: ${storeAdvice(one.notes)}; its log has the error`;
+        ? withPauses(one.notes, storeFaultText(one.notes.storeFault))
+        : `it can't reach the store: ${
+          withPauses(one.notes, CHECK_NETWORK)
+        }; its log has the error`;
     case "slow":
       return `it is far slower than ${names}, or was lately${
         one.notes.slow ? `: ${slowText(one.notes.slow)}` : ""
@@ -123,14 +129,14 @@ function smallOnlyOf(one: ListedNode, others: readonly ListedNode[]): string | u
     one.notes?.smallOnly?.includes(other.boot) || other.notes?.smallOnly?.includes(one.boot)
   ).map(titleOf).sort().join(", ");
   if (names === "") return undefined;
-  return `only small messages pass between it and ${names}, or did lately: ${CHECK_MTU}`;
+  const text = `only small messages pass between it and ${names}, or did lately: ${CHECK_MTU}`;
+  return withPauses(one.notes, text);
 }
 
-/** A process that stands still misses the store's answers, however well its network works. */
-function storeAdvice({ delays }: Notes): string {
-  const { usualMs = 0, worstMs = 0 } = delays?.pauses ?? {};
-  const network = "check its network, also for a wrong MTU, and the password in its store.url";
-  if (usualMs === 0 && worstMs < SESSION_RENEW_MS) return network;
+/** A process that stands still misses answers, however well its network works. So its pauses come before `network`. */
+function withPauses(notes: Notes | undefined, network: string): string {
+  const { usualMs = 0, worstMs = 0 } = notes?.delays?.pauses ?? {};
+  if (usualMs === 0 && worstMs < PAUSE_MS_MIN) return network;
   return `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}; otherwise ${network}`;
 }
 

@@ -170,6 +170,40 @@ Deno.test("commits that wait behind a node's large jobs don't exclude it (roster
   assert.deepEqual([await state(), cluster.nodes.length], [[ALL, [0, 0, 0]], 3]);
 });
 
+Deno.test("calls that wait for a lock in the store, or behind one, exclude no node (roster.SC6)", async () => {
+  for (const ops of [["apply"], ["apply", "echo"]]) {
+    const { cluster, last, pass, state } = await setup();
+    let isWork = false;
+    last.storeFaults = ({ op }) => {
+      if (!ops.includes(op)) return {};
+      const isLocked = isWork && op === "apply";
+      if (isLocked) isWork = false;
+      return isLocked ? { fault: "locked", replyDelayMs: 1_500 } : LOST;
+    };
+    for (let at = 0; at < 20; at++) {
+      isWork = true;
+      cluster.create(last, `locked-${at}`).catch(() => {});
+      await pass(3_000);
+    }
+    assert.deepEqual(await state(), [ALL, [0, 0, 0]]);
+  }
+});
+
+Deno.test("a process that has stood still is told so before any advice on its network", async () => {
+  const scene = await setup();
+  scene.failAtStore([scene.last], ["apply", "echo"]);
+  await scene.pass(30_000);
+  const { view } = scene.nodes[0]!.system.participation;
+  const listed = view.others.find(({ boot }) => boot === scene.last.boot)!;
+  const delays = { ...listed.notes!.delays!, pauses: { usualMs: 0, worstMs: 669 } };
+  const starved = { ...listed, notes: { ...listed.notes!, delays } };
+  assert.match(
+    explain(starved, view.exclusionOf(listed.boot)!),
+    /^its process stood still for up to 669 ms, so check its CPU limit.*; otherwise only small/,
+  );
+  assert.match(scene.why(), /^only small messages/);
+});
+
 Deno.test("an idle cluster makes no check of the store, and no probe (roster.SC1, roster.X4)", async () => {
   const { last, pass } = await setup(ALL, { hasPing: true });
   const calls = new Map<StoreOp, number>();

@@ -8,11 +8,12 @@
  * after the store has answered a renewal, so an outage fails one check at most. roster.SC3. A link that broke counts as
  * broken until its checks have passed for a probation. roster.SC4. Commits that wait behind a large job break no link.
  * roster.SC5. While renewals fail too, a small and a large echo only tell why: on Redis, a new connection's first scripts are large.
+ * roster.SC6. Calls that wait for a lock in the store, or behind one that does, break no link.
  * @module
  */
 import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
-import { Fault } from "../fault.ts";
+import { Fault, LockFault } from "../fault.ts";
 import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
 import { linkCheckOf } from "../store/link_check.ts";
 import type { Store } from "../store/port.ts";
@@ -51,6 +52,7 @@ export class StoreChecks {
   #passedMs = -Infinity;
   #failedMs = -Infinity;
   #largeJobMs = -Infinity;
+  #lockedMs = -Infinity;
   #calls: SizedCalls | undefined;
 
   constructor(options: StoreChecksOptions) {
@@ -124,6 +126,7 @@ export class StoreChecks {
   #callFailed(error: unknown): void {
     if (!isUnanswered(error)) return;
     this.#failedMs = this.#options.clock.monotonicMs();
+    if (error instanceof LockFault) this.#lockedMs = this.#failedMs;
     if (this.#outage && this.#failedMs >= this.#outage.nextMs) void this.#explain(this.#outage);
   }
 
@@ -154,6 +157,7 @@ export class StoreChecks {
     }
     this.#failedMs = nowMs;
     if (fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.SC4)
+    if (nowMs - this.#lockedMs < RECENT_MS) return; // (roster.SC6)
     const wasBroken = this.isBroken;
     this.#failures++;
     this.#fault = fault;
@@ -165,9 +169,13 @@ export class StoreChecks {
   }
 
   async #probe(): Promise<StoreFault | undefined> {
-    const { store, shards } = this.#options;
+    const { clock, store, shards } = this.#options;
     if (await fails(store.echo?.("x".repeat(LARGE_PROBE_BYTES)))) return "small-only";
-    if (await fails(store.apply([linkCheckOf(shards)]))) return "commits";
+    const commit = store.apply([linkCheckOf(shards)]).catch((error) => {
+      if (error instanceof LockFault) this.#lockedMs = clock.monotonicMs();
+      throw error;
+    });
+    if (await fails(commit)) return "commits";
   }
 }
 

@@ -11,7 +11,7 @@
  */
 import { delay } from "../async.ts";
 import type { Clock } from "../clock.ts";
-import { Fault } from "../fault.ts";
+import { Fault, LockFault } from "../fault.ts";
 import { BATCH_WRITES_MAX } from "../limits.ts";
 import type { Store } from "./port.ts";
 import { type StoreOp, wrapStore } from "./wrapped_driver.ts";
@@ -27,6 +27,8 @@ export interface FaultPlan {
     | "unavailable"
     | "full"
     | "read-only"
+    /** Refused after a wait for a lock, nothing applied. */
+    | "locked"
     /** Timed out; the call was lost. */
     | "timeout-before"
     /** Timed out; the call took effect, its answer was lost. */
@@ -64,6 +66,9 @@ export function faultyStore(
         await wait(plan.replyDelayMs);
         return answer;
       }
+      case "locked":
+        await wait(plan.replyDelayMs);
+        throw new LockFault(`store.${op}`, "injected");
       case "timeout-before":
         break;
       case "timeout-after":

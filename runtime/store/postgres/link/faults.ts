@@ -7,8 +7,13 @@
  * @module
  */
 import { certificateAdvice } from "../../../certificate_advice.ts";
-import { Fault, type FaultCode } from "../../../fault.ts";
+import { Fault, type FaultCode, LockFault } from "../../../fault.ts";
 import type { ServerMessage } from "../deps.ts";
+
+/** The SQLSTATE of a statement that has waited for a lock in vain. */
+export const LOCK_TIMEOUT = "55P03";
+const LOCK_ADVICE = "another transaction holds a lock in the store's tables: look in " +
+  "pg_stat_activity for one that stays open, and end it";
 
 /** By SQLSTATE or its class: the code, and what to do. */
 const STATES: Readonly<Record<string, readonly [FaultCode, string?]>> = {
@@ -71,6 +76,7 @@ export function faultOf(op: string, error: unknown, mayHaveWritten = false): Fau
     return new Fault(name, "timeout", { message: `PostgreSQL: ${text}` });
   }
   const state = stateOf(error) ?? "";
+  if (state === LOCK_TIMEOUT) return new LockFault(name, `PostgreSQL: ${text}; ${LOCK_ADVICE}`);
   const known = STATES[state] ?? STATES[state.slice(0, 2)];
   const [code = "unavailable", advice = certificateAdvice(text, CA_SETTING)] = known ??
     TEXTS.find(([pattern]) => pattern.test(text))?.slice(1) as [FaultCode, string] | undefined ??

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { LockFault } from "../../../fault.ts";
 import { faultOf } from "./faults.ts";
 
 const sent = (code: string, severity = "ERROR") =>
@@ -35,4 +36,10 @@ Deno.test("a refused write has the code of its reason, and none of its data (pos
     assert.equal(fault.code, code);
     assert.doesNotMatch(Deno.inspect(fault), /payload/);
   }
+});
+
+Deno.test("a wait for a lock is told from a broken link, and says where to look", () => {
+  const fault = faultOf("apply", sent("55P03"), true);
+  assert.ok(fault instanceof LockFault);
+  assert.match(fault.message, /another transaction holds a lock.*pg_stat_activity/);
 });

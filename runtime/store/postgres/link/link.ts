@@ -28,11 +28,10 @@ import {
 } from "../limits.ts";
 import END_ABANDONED from "../sql/end_abandoned.sql" with { type: "text" };
 import KEEP_ALIVE from "../sql/keep_alive.sql" with { type: "text" };
-import { faultOf, isRefusal, stateOf } from "./faults.ts";
+import { faultOf, isRefusal, LOCK_TIMEOUT, stateOf } from "./faults.ts";
 import { type Connection, destroy, type Server } from "./server.ts";
 
 const READ_ONLY = "25006";
-const LOCK_TIMEOUT = "55P03";
 
 export interface Statement {
   /** The store's operation, for faults. */
