@@ -23,9 +23,19 @@ const CONFIG = {
   queues: { "default.ordered": { perKey: { ordered: true } } },
 };
 
+const PREPARED_AT_ONCE = 8;
+/** A node rightly refuses so when the machine holds it or Redis up for 2 s. The refusals for want of room are others. */
+const HELD_UP = /the store is unreachable|the node is overloaded|problem:not-ready/;
+
 function send(client: Client, ...[line, json]: Call) {
   const [method = "", path = ""] = line.split(" ");
-  return client.send<{ readonly id: string }>(path, { method, json: json ?? undefined });
+  return eventually(async () => {
+    const answer = await client.send<{ readonly id: string }>(path, {
+      method,
+      json: json ?? undefined,
+    });
+    return answer.status === 503 && HELD_UP.test(JSON.stringify(answer.body)) ? undefined : answer;
+  }, { what: `an answer to ${line} from a node that has its store` });
 }
 
 function sceneOf(client: Client, own: string): Scene {
@@ -62,9 +72,14 @@ async function workspaceOf(): Promise<Workspace> {
 async function prepared(client: Client) {
   const channel = { type: "webhook", url: "http://127.0.0.1:1/" };
   await sceneOf(client, "").ask("PUT /alerts/channels/mine", channel);
-  const calls = await Promise.all(
-    CASES.map(({ prepare }, at) => prepare?.(sceneOf(client, `case-${at}`))),
-  );
+  // On a busy machine, all at once could keep the node from reading Redis's answers in time.
+  const calls: (Call | undefined)[] = [];
+  const open = CASES.entries();
+  await Promise.all(Array.from({ length: PREPARED_AT_ONCE }, async () => {
+    for (const [at, { prepare }] of open) {
+      calls[at] = await prepare?.(sceneOf(client, `case-${at}`));
+    }
+  }));
   return async (where: "redis" | "quota", refusal: RegExp) => {
     const surprises: string[] = [];
     for (const [at, { name, [where]: expected }] of CASES.entries()) {
