@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -43,6 +44,8 @@ var (
 // A write is given up only after its Arrive-By, so that it does nothing if the network delivers it
 // after its repetition. A write that came too late for that shows a slow link, and the next ones get
 // twice the time that it took.
+//
+// A client that leaves its first address without knowing its store asks all addresses for theirs.
 type addresses struct {
 	http    *http.Client
 	targets []*target
@@ -194,6 +197,11 @@ func (a *addresses) hasChangedStoreSince(ctx context.Context, since time.Time) b
 func (a *addresses) noteStore() time.Time {
 	a.mu.Lock()
 	before, now := a.known, *a.current
+	for _, other := range a.targets {
+		if before.store == "" && other.store != now.store {
+			before = *other
+		}
+	}
 	isOther := before.store != "" && now.store != "" && before.store != now.store
 	if now.store != "" {
 		a.known = now
@@ -284,6 +292,9 @@ func (a *addresses) compare(t *target) (*target, error) {
 	case <-time.After(silentAfter):
 	}
 	if why == nil {
+		if a.mayBeStray(t) {
+			a.firstReady(ctx, t)
+		}
 		return nil, nil
 	}
 	ready := a.firstReady(ctx, t)
@@ -297,7 +308,20 @@ func (a *addresses) compare(t *target) (*target, error) {
 	return ready, why
 }
 
-func (a *addresses) firstReady(ctx context.Context, except *target) *target {
+// mayBeStray tells whether only the other addresses can confirm the store of t.
+func (a *addresses) mayBeStray(t *target) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.isUnconfirmed(t)
+}
+
+// isUnconfirmed is mayBeStray for callers that hold a.mu.
+func (a *addresses) isUnconfirmed(t *target) bool {
+	return t.at > 0 && t.store != "" && a.known.store == ""
+}
+
+// firstReady asks the other nodes. It waits for all their answers while a store needs to be confirmed.
+func (a *addresses) firstReady(ctx context.Context, except *target) (first *target) {
 	ctx, cancel := context.WithTimeout(ctx, silentAfter)
 	defer cancel()
 	answers := make(chan *target, len(a.targets))
@@ -311,11 +335,12 @@ func (a *addresses) firstReady(ctx context.Context, except *target) *target {
 		}()
 	}
 	for range a.targets {
-		if ready := <-answers; ready != nil {
-			return ready
+		first = cmp.Or(first, <-answers)
+		if first != nil && !a.mayBeStray(first) && !a.mayBeStray(except) {
+			break
 		}
 	}
-	return nil
+	return first
 }
 
 // ask returns nil if the node is ready. It needs no key, and counts towards no rate limit.
@@ -343,7 +368,10 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 func (a *addresses) noteAnswer(t *target, header http.Header) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	t.wasAsked, t.aheadMs, t.store = true, nil, header.Get("Node-Store")
+	t.aheadMs, t.store = nil, header.Get("Node-Store")
+	if t != a.current || !a.isUnconfirmed(t) { // otherwise calls wait for the end of its check
+		t.wasAsked = true
+	}
 	if nodeMs, err := strconv.ParseInt(header.Get("Node-Time"), 10, 64); err == nil {
 		aheadMs := nodeMs - time.Now().UnixMilli()
 		t.aheadMs = &aheadMs

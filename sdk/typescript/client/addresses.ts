@@ -9,6 +9,7 @@
  * node doesn't answer a check that another node answers, or if it is a stream at a node that is left. client.N3. A write
  * is given up only after its `Arrive-By`, so that it does nothing if the network delivers it after its repetition.
  * client.N4. A write that came too late for that shows a slow link, and the next ones get twice the time that it took.
+ * client.N5. A client that leaves its first address without knowing its store compares the stores of all addresses.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
@@ -140,8 +141,9 @@ export class Addresses {
   }
 
   #noteStore(): void {
-    const [before, { url, store }] = [this.#known, this.#current];
+    const { url, store } = this.#current;
     if (!store) return;
+    const before = this.#known ?? this.#targets.find((one) => one.store && one.store !== store);
     this.#known = { url, store };
     if (before === undefined || before.store === store) return;
     this.#storeChangedMs = Date.now();
@@ -190,6 +192,8 @@ export class Addresses {
         cleanUps?.push(() => clearTimeout(timer));
         answer.then(resolve, () => resolve());
       });
+    // (client.N5)
+    const mayBeStray = (one: Target) => one.store && !this.#known && one !== this.#targets[0];
     // Any other refusal is that of a proxy which doesn't pass the route on.
     const askOnce = async (one: Target) => {
       const exchange = this.#askReady(one.url);
@@ -198,19 +202,25 @@ export class Addresses {
       const nodeMs = Number(headers.get("node-time"));
       one.aheadMs = nodeMs > 0 ? nodeMs - Date.now() : undefined;
       one.store = headers.get("node-store");
-      one.wasAsked = true;
+      // Otherwise calls wait for the end of its check.
+      if (one !== this.#current || !mayBeStray(one)) one.wasAsked = true;
       return status < 500;
     };
     // The first try may meet an idle connection that was closed.
     const ask = (one: Target) =>
       askOnce(one).catch((error) => cleanUps ? askOnce(one) : Promise.reject(error));
+    const askOthers = () =>
+      this.#others(target).map(async (other) => await ask(other) ? other : Promise.reject());
     try {
       // A late answer counts too: this process may have been too busy to read it.
       let isReady: boolean | undefined;
-      if (await within(ask(target).then((answer) => isReady = answer))) return;
-      const ready = await within(Promise.any(
-        this.#others(target).map(async (other) => await ask(other) ? other : Promise.reject()),
-      ));
+      if (await within(ask(target).then((answer) => isReady = answer))) {
+        if (mayBeStray(target)) await within(Promise.allSettled(askOthers()));
+        return;
+      }
+      const answers = askOthers();
+      const ready = await within(Promise.any(answers));
+      if (ready && mayBeStray(ready)) await within(Promise.allSettled(answers));
       if (!ready || isReady) return;
       if (this.#current === target) this.#current = ready;
       const why = `the node ${isReady === false ? "isn't ready" : "is silent"}, so it was left`;

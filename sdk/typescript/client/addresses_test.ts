@@ -106,3 +106,63 @@ Deno.test("the url of a client's options is still text for programs that read it
   const same: ConstructorParameters<typeof Client>[0] = options;
   assert.equal(options.url.toUpperCase(), same.url.toUpperCase());
 });
+
+Deno.test("with several addresses, the signals for a job keep the order of their calls (client.R7)", async () => {
+  for (const url of [["http://a", "http://b"], ["http://a"]]) {
+    const got: unknown[] = [];
+    let failures = 1;
+    const answer: typeof fetch = async (input, init) => {
+      await undefined;
+      if (String(input).endsWith("/readyz")) return Response.json({});
+      if (failures-- > 0) throw new TypeError("connection reset");
+      got.push(JSON.parse(String(init?.body)));
+      return Response.json({});
+    };
+    const wait = () => new Promise<void>((resolve) => setTimeout(resolve));
+    const client = createClient({ url, fetch: answer, wait });
+    const stop = new AbortController();
+    const calls = [
+      client.job("j").signal("s", 1),
+      client.job("j").signal("s", "aborted", { signal: stop.signal }).catch(() => {}),
+      client.job("j").signal("s", 2),
+      client.job("other").signal("s", "other"),
+    ];
+    stop.abort();
+    await Promise.all(calls);
+    // With one address, no call waits for another.
+    if (url.length === 1) assert.equal(got.at(-1), 1);
+    else assert.deepEqual(got, ["other", 1, 2]);
+  }
+});
+
+Deno.test("a client that has never reached its first address warns if the others have different stores (client.N5)", async () => {
+  const { warn } = console;
+  const cases = [["stray", 1], ["own", 0]] as const;
+  try {
+    for (const [store, count] of cases) {
+      // With "late", no node is ready at first, so a failed request leads to the second.
+      for (const first of ["down", "not ready", "late"]) {
+        const warnings: string[] = [];
+        console.warn = (text) => warnings.push(text);
+        let isUp = first !== "late";
+        const answer: typeof fetch = async (input) => {
+          const { hostname, pathname } = new URL(String(input));
+          isUp ||= pathname !== "/readyz";
+          const headers = { "node-store": hostname === "b" ? store : "own" };
+          if (hostname === "a" && first === "not ready") return new Response("", { status: 503 });
+          if (hostname === "a" || !isUp) throw new TypeError("tcp connect error");
+          if (hostname === "c") await new Promise((resolve) => setTimeout(resolve, 5));
+          return Response.json({ id: "j" }, { headers });
+        };
+        const url = "http://a,http://b,http://c";
+        await createClient({ url, fetch: answer, wait: () => Promise.resolve() }).submit("n", 1);
+        assert.equal(warnings.length, count, `${store}, ${first}`);
+        if (count > 0) {
+          assert.match(warnings[0]!, /http:\/\/b, which has another store than http:\/\/c/);
+        }
+      }
+    }
+  } finally {
+    console.warn = warn;
+  }
+});

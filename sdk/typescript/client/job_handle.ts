@@ -23,6 +23,7 @@ import { followStream, keptAfter, type StreamChunk, type StreamEvent } from "./j
 import { purgeWithOptions } from "./matching.ts";
 import { newKey } from "./random_key.ts";
 import type { ApiRequest, Requester } from "./requester.ts";
+import { RetryAge } from "./retry_age.ts";
 import {
   isFinal,
   type Job,
@@ -219,9 +220,15 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     const headers = { "idempotency-key": idempotencyKey };
     const answer = await this.#requester.send<
       { readonly warnings?: readonly string[] } | undefined
-    >(
-      { method: "POST", path, json: body, headers, signal },
-    );
+    >({
+      method: "POST",
+      path,
+      json: body,
+      headers,
+      signal,
+      orderKey: this.id,
+      retryAges: [new RetryAge()],
+    });
     for (const warning of answer.body?.warnings ?? []) {
       console.warn(`orrery: the signal for job ${this.id} was accepted, but ${warning}`);
     }

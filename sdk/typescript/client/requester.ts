@@ -11,6 +11,7 @@
  * of the wait. client.R4. A change that may have been accepted never ends with a 429 or 503, which say that it wasn't.
  * client.R5. A request that a node may still handle goes to another node only if the second of the two does nothing.
  * client.R6. A change that may have been accepted isn't repeated at a node of another store.
+ * client.R7. With several addresses, a request with an order key is sent only when the earlier ones with that key have ended.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
@@ -87,6 +88,8 @@ export interface ClientOptions extends Omit<RequesterOptions, "url"> {
 /** One request. */
 export interface ApiRequest extends WrittenRequest {
   readonly json?: unknown;
+  /** See client.R7. Submissions have their order from call_queue.ts. */
+  readonly orderKey?: string;
 }
 
 /** One request, with its body as text. */
@@ -155,6 +158,8 @@ export class Requester {
   // Private at run time too: whoever prints a job prints what it holds.
   readonly #options: ClientOptions;
   readonly #addresses: Addresses;
+  /** By order key: resolves when the calls so far have ended. */
+  readonly #turns = new Map<string, Promise<void>>();
   readonly wait: Wait;
   readonly random: () => number;
   /** Whether concurrent calls may share a request. */
@@ -210,11 +215,19 @@ export class Requester {
    * Sends until it is answered. Rejects with a `RefusedError`, an `UnreachableError`, an `UnsendableError`, or the
    * signal's reason.
    */
-  async send<Body>({ json, ...asked }: ApiRequest): Promise<ApiAnswer<Body>> {
+  async send<Body>({ json, orderKey, ...asked }: ApiRequest): Promise<ApiAnswer<Body>> {
     // Once for all attempts (client.R2).
     const request = json === undefined ? asked : { ...asked, text: writeJson(json) };
     if (request.headers !== undefined) checkHeaders(request.headers);
-    return await this.retrying(request, () => this.attempt<Body>(request));
+    const send = () => this.retrying(request, () => this.attempt<Body>(request));
+    if (orderKey === undefined || !this.batches || !this.#addresses.areSeveral) return await send();
+    const before = this.#turns.get(orderKey);
+    const answer = before ? unlessAborted(before, request.signal).then(send) : send();
+    const turn = Promise.allSettled([before, answer]).then(() => {
+      if (this.#turns.get(orderKey) === turn) this.#turns.delete(orderKey);
+    });
+    this.#turns.set(orderKey, turn);
+    return await answer;
   }
 
   /** Makes attempts of `request` with `once`, after the `first` if given, until it is answered. Rejects as {@link send} does. */

@@ -276,6 +276,25 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     assert.ok(client.errors.includes(first.url) && client.errors.includes(second.url));
   },
 
+  "a new client whose first address is down says if the others have different stores": async (
+    scene,
+  ) => {
+    for (const store of ["one", "other"]) {
+      const gone = await scene.balancer();
+      const [stray, slow] = [await scene.balancer(), await scene.balancer()];
+      gone.refuses = () => 502;
+      for (const [one, its] of [[stray, store], [slow, "one"]] as const) {
+        one.refuses = (request) => isCheck(request) ? 204 : undefined;
+        one.refusalHeaders = { "node-store": its };
+      }
+      slow.holds = () => pause(300);
+      const client = scene.client({ urls: [gone.url, stray.url, slow.url] });
+      await ok(client, submission(scene, store));
+      if (store === "one") assert.doesNotMatch(client.errors, /another store/);
+      else await until(() => /has another store than/.test(client.errors), () => "the warning");
+    }
+  },
+
   "a retry isn't repeated at another node": async (scene) => {
     const { first, second, client } = await begin(scene);
     silence(scene, first);

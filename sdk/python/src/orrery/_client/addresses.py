@@ -8,6 +8,8 @@ the client, then moves nothing.
 A write is given up only after its `Arrive-By`, so that it does nothing if the network delivers it
 after its repetition. A write that came too late for that shows a slow link, and the next ones get
 twice the time that it took.
+
+A client that leaves its first address without knowing its store asks all addresses for theirs.
 """
 
 from __future__ import annotations
@@ -56,8 +58,17 @@ class Visit:
 class Addresses:
     """One per client and process, and safe to share between threads. It begins at the first."""
 
-    def __init__(self, urls: Sequence[str], ask_ready: Callable[[int], bool]) -> None:
-        """`ask_ready` takes a place of the list, and may raise an `UnreachableError`."""
+    def __init__(
+        self,
+        urls: Sequence[str],
+        ask_ready: Callable[[int], bool],
+        may_be_stray: Callable[[int], bool],
+    ) -> None:
+        """Both functions take a place of the list. `ask_ready` may raise an `UnreachableError`.
+
+        `may_be_stray` tells whether only the other addresses can confirm that node's store.
+        """
+        self._may_be_stray = may_be_stray
         self._urls = urls
         self._ask_ready = ask_ready
         self._lock = threading.Lock()
@@ -144,9 +155,12 @@ class Addresses:
 
     def _compare(self, at: int) -> None:
         own = self._ask(at)
+        others = [one for one in range(len(self._urls)) if one != at]
         if futures.wait([own], SILENT_SECONDS).done and own.result():
+            if self._may_be_stray(at):
+                futures.wait([self._ask(one) for one in others], SILENT_SECONDS)
             return
-        ready = self._first_ready([one for one in range(len(self._urls)) if one != at])
+        ready = self._first_ready(others)
         # A late answer counts too: this process may have been too busy to read it.
         is_ready = own.result() if own.done() else None
         if ready is None or is_ready:
@@ -172,6 +186,8 @@ class Addresses:
         with contextlib.suppress(futures.TimeoutError):
             for answer in futures.as_completed(answers, SILENT_SECONDS):
                 if answer.result():
+                    if self._may_be_stray(answers[answer]):
+                        futures.wait(answers, SILENT_SECONDS)
                     return answers[answer]
         return None
 
@@ -183,7 +199,8 @@ class Addresses:
             for _ in range(2):  # The first try may meet an idle connection that was closed.
                 with contextlib.suppress(UnreachableError):
                     is_ready = self._ask_ready(at)
-                    self._asked.add(at)
+                    if not (at == self._current and self._may_be_stray(at)):
+                        self._asked.add(at)  # Otherwise calls wait for the end of its check.
                     return answer.set_result(is_ready)
             return answer.set_result(None)
 

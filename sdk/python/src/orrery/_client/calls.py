@@ -485,7 +485,7 @@ class Calls:
         path = _signal_path(job_id, name, wait_key)
         headers = {"idempotency-key": _key_of_signal(key)}
         data = to_bytes(body, "the signal's body")
-        response, _ = yield from self._send("POST", path, data, headers, True)
+        response, _ = yield from self._send("POST", path, data, headers, True, [RetryAge()])
         for warning in (response.body or {}).get("warnings", ()):
             logger.warning("The signal for job %s was accepted, but %s", job_id, warning)
 

@@ -48,11 +48,12 @@ class Failover:
         self._told = [_Told()] * len(urls)
         self._slow_link = (0.0, 0.0)
         """The seconds that writes may take to arrive, and until when, by the monotonic clock."""
-        self._known: tuple[str, str] | None = None
-        """The address and the store of the latest node in use that has told its store."""
+        self._known: list[tuple[str, str]] = []
+        """The address and the store of the latest node in use that has told its store, if any."""
         self._store_changed = 0.0
         ask_ready = functools.partial(_ask_ready, self._checks, self._told)
-        self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready))
+        may_be_stray = functools.partial(_may_be_stray, self._known, self._told)
+        self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready, may_be_stray))
 
     def send(
         self,
@@ -162,20 +163,26 @@ class Failover:
         return seconds if time.monotonic() < until else SILENT_SECONDS
 
     def _note_store(self) -> None:
-        at, before = self._addresses().current, self._known
+        at = self._addresses().current
         url, store = self._transports[at].url, self._told[at].store
         if store is None:
             return
-        if before is None or before[1] == store:
-            self._known = (url, store)
+        stores = self._known[:] or [
+            (transport.url, told.store)
+            for transport, told in zip(self._transports, self._told, strict=True)
+            if told.store is not None
+        ]
+        before = next((one for one, its_store in stores if its_store != store), None)
+        if before is None:
+            self._known[:] = [(url, store)]
             return
         self._store_changed = time.time()  # First, for threads that find the new store known.
-        self._known = (url, store)
+        self._known[:] = [(url, store)]
         logger.warning(
             "The client goes on at %s, which has another store than %s had, and so other jobs."
             " Give the client only the addresses of one cluster",
             url,
-            before[0],
+            before,
         )
 
 
@@ -193,6 +200,10 @@ def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> b
     told[at] = _Told(ahead_ms, response.headers.get("node-store"))
     # Any other refusal is that of a proxy which doesn't pass the route on.
     return response.status < 500
+
+
+def _may_be_stray(known: Sequence[object], told: Sequence[_Told], at: int) -> bool:
+    return at > 0 and not known and told[at].store is not None
 
 
 def _has_server_error(path: str, response: Response) -> bool:
