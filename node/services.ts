@@ -40,7 +40,7 @@ interface ServicesOfNode {
 
 export function servicesOf(options: ServicesOptions): ServicesOfNode {
   const ungated = ungatedServices(options);
-  const schedules = withProblems(ungated.schedules, { system: options.system, jobs: ungated.jobs });
+  const schedules = withProblems(ungated.schedules, { ...options, jobs: ungated.jobs });
   const keys = withGatedScopes(ungated.keys, options);
   const plain = withGatedMethods({ ...ungated, schedules, keys }, options);
   const watched = { ...options, registry: options.workers.registry, jobs: plain.jobs };

@@ -36,6 +36,8 @@ export interface Blocker {
 export const PROBLEM_AFTER_MS = 5 * 60_000;
 /** A time that comes more than this after the previous one is too rare to wait for a second skip, ms. */
 const RARE_AFTER_MS = 3_600_000;
+/** A time that is still undecided so long after it was due isn't just a little late, ms. */
+const OVERDUE_AFTER_MS = 10_000;
 
 /** Its blockage, unless that is over. */
 export function blockageOf({ blockage, state, fired, open, spec }: ScheduleState): Blockage | null {
@@ -77,6 +79,27 @@ export function problemsOf(schedule: ScheduleState, blocker?: Blocker): readonly
     ...blockage?.isProblem ? [blockedProblem(schedule, blockage, blocker)] : [],
     ...undeclared ? [undeclaredProblem(schedule, undeclared)] : [],
   ];
+}
+
+/** The problem of a schedule whose next time has passed without a decision, as while the store is full. */
+export function overdueProblem(
+  { schedule: { spec, waiting }, nextAtMs }: {
+    readonly schedule: ScheduleState;
+    readonly nextAtMs: number | null;
+  },
+  nowMs: number,
+): ScheduleProblem | undefined {
+  // Times that wait behind a run can keep later ones undecided.
+  if (nextAtMs === null || waiting.length > 0) return undefined;
+  if (nowMs < nextAtMs + spec.jitterMs + OVERDUE_AFTER_MS) return undefined;
+  return {
+    kind: "blocked",
+    sinceMs: nextAtMs,
+    message: "its next time has passed without a run: the store is full, or its node is down " +
+      "or overloaded",
+    advice: "run orrery doctor and orrery nodes; once the cause is gone, the schedule's misfire " +
+      "policy decides about the missed times",
+  };
 }
 
 /** A run of which nothing more is known. */

@@ -2,13 +2,20 @@
  * ShownProblems: the schedule service, with the problems of each schedule that is read.
  *
  * A stored problem is compared with the present: it isn't shown once its cause is gone, and it says what the blocking
- * run does now. Schedules without problems cost nothing.
+ * run does now. A schedule that can't store anything can't store its problem either, so that one is seen from its next
+ * time. Schedules without problems cost nothing.
  * @module
  */
 import { isOverFor, ownJob } from "../../actors/job/ownership.ts";
 import { makerOf } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
-import { type Blocker, problemsOf, unfinishedRun } from "../../actors/schedule/problems.ts";
+import {
+  type Blocker,
+  overdueProblem,
+  problemsOf,
+  unfinishedRun,
+} from "../../actors/schedule/problems.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { decorate } from "../decorate.ts";
@@ -17,7 +24,8 @@ import type { JobService } from "../jobs/service.ts";
 import type { ScheduleRecord, ScheduleService } from "./service.ts";
 
 interface Deps {
-  readonly system: Pick<ActorSystem, "readAll">;
+  readonly system: Pick<ActorSystem, "readAll"> & { readonly hasMetFullStore: boolean };
+  readonly clock: Pick<Clock, "wallMs">;
   readonly jobs: Pick<JobService, "get">;
 }
 
@@ -29,7 +37,9 @@ export function withProblems(schedules: ScheduleService, deps: Deps): ScheduleSe
       return record && await shown(record, deps);
     },
     list: async (query) => {
-      const page = await schedules.list(query);
+      // The store's index knows only the problems that are stored.
+      const { problems: _, ...ofAll } = query;
+      const page = await schedules.list(deps.system.hasMetFullStore ? ofAll : query);
       const records = await Promise.all(page.records.map((record) => shown(record, deps)));
       return { ...page, records: records.filter(({ problems }) => problems || !query.problems) };
     },
@@ -52,6 +62,8 @@ async function shown(record: ScheduleRecord, deps: Deps): Promise<ScheduleRecord
   const problems = problemsOf(record.schedule, blocker).filter(({ kind }) =>
     kind === "undeclared" ? record.orphaned : !isBehindRun || blocker !== undefined
   );
+  const overdue = overdueProblem(record, deps.clock.wallMs());
+  if (overdue && !problems.some(({ kind }) => kind === "blocked")) problems.unshift(overdue);
   return problems.length === 0 ? record : { ...record, problems };
 }
 

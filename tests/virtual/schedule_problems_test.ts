@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { decodeSchedule, draftOfSchedule, LABEL_MONITORED } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
+import { Fault } from "../../runtime/fault.ts";
+import { needsRoom } from "../../runtime/store/batch.ts";
 import type { Schedule } from "../../sdk/typescript/client.ts";
 import { OPEN_GATE, VersionGate } from "../../services/versions/version_gate.ts";
 import { virtualNode } from "../support/virtual_node.ts";
@@ -277,4 +279,29 @@ Deno.test("a schedule whose handler is gone says whether its jobs pile up, and n
     assert.match(problems, /pauseUndeclared: \\"always/);
     assert.equal(/pile up/.test(problems), overlap === "allow");
   }
+});
+
+Deno.test("a schedule is shown as blocked while a full store keeps it from firing", async () => {
+  const { ask, wait, problems, world: { store } } = await setup();
+  await ask("PUT /schedule/s", { every: "2s", overlap: "allow", job: JOB });
+  await ask("PUT /schedule/jittery", { every: "1m", jitter: "55s", overlap: "allow", job: JOB });
+  const shown = async () =>
+    (await ask<{ schedules: Schedule[] }>("GET /schedules")).schedules
+      .flatMap(({ id, problems = [] }) => problems.map(({ kind }) => `${id} ${kind}`));
+  for (let looks = 0; looks < 30; looks++) {
+    await wait(5);
+    assert.deepEqual(await shown(), []);
+  }
+  await ask("POST /schedule/jittery/pause");
+  const apply = store.apply.bind(store);
+  const full = new Fault("store.apply", "full", { message: "no room" });
+  store.apply = (batch) => batch.some(needsRoom) ? Promise.reject(full) : apply(batch);
+  for (const seconds of [14, 120]) {
+    await wait(seconds);
+    assert.deepEqual(await shown(), ["s blocked"]);
+    assert.match(String(await problems()), /passed without a run: the store is full/);
+  }
+  store.apply = apply;
+  await wait(10);
+  assert.deepEqual([await shown(), await problems()], [[], []]);
 });
