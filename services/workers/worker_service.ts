@@ -93,6 +93,7 @@ interface Applied {
 type Attempts = WorkAnswer["attempts"];
 
 const NONE: readonly never[] = [];
+const NOTHING: WorkAnswer = { attempts: NONE, verdicts: NONE, stop: NONE };
 
 /** A request that was admitted. */
 interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
@@ -169,6 +170,8 @@ export class WorkerService {
       this.#refuseOnStandby(request);
       const feature = newestFeatureOf(request.worker);
       const mayPoll = this.#deps.versions.allows(feature);
+      // A worker that was never accepted must not be listed, nor its declaration take effect.
+      if (!mayPoll && this.#isIdleStranger(request)) return Promise.resolve(NOTHING);
       // An older node that joins later must not cost running attempts their leases.
       if (mayPoll || hasAttempts(request)) {
         return this.#answer(this.#begin(request, mayPoll), hooks);
@@ -228,6 +231,12 @@ export class WorkerService {
       return covers(namespaces, queue) && isMissing(name, queue) ? [{ name, queue, waiting }] : [];
     });
     return { unserved, ...(counts.size > UNSERVED_MAX && { unservedLimit: UNSERVED_MAX }) };
+  }
+
+  /** Tells whether this is only the heartbeat of an unknown worker that has no attempts. */
+  #isIdleStranger({ worker, heartbeat, reports, poll }: WorkRequest): boolean {
+    return heartbeat?.held.length === 0 && reports.length === 0 && poll === undefined &&
+      this.#deps.workers.registry.get(worker.id) === undefined;
   }
 
   #refuseOnStandby({ worker, reports, heartbeat }: WorkRequest): void {

@@ -60,6 +60,18 @@ def test_a_refusal_by_a_late_node_ends_run(status: int) -> None:
         run_until(node, lambda: False, exit_when_refused=True)
 
 
+@pytest.mark.parametrize("statuses", [(409,), (409, 409, 200), (200,)])
+def test_a_worker_says_that_it_runs_only_once_a_node_has_accepted_it(
+    statuses: tuple[int, ...], caplog: pytest.LogCaptureFixture
+) -> None:
+    caplog.set_level("INFO", "orrery")
+    is_accepted = 200 in statuses
+    with serving(LateNode(*statuses)) as node:
+        node.add("idle", 1)
+        run_until(node, lambda: node.reports if is_accepted else caplog.records)
+    assert caplog.text.count("The worker runs idle") == is_accepted
+
+
 def test_without_the_option_run_names_it_and_outlasts_that_refusal(
     caplog: pytest.LogCaptureFixture,
 ) -> None:

@@ -72,6 +72,8 @@ class Session:
         self._defaults = defaults
         self._on_refusal: Callable[[RefusedError], None] | None = on_refusal
         """`None` once it was called, or a node has accepted the worker."""
+        self._is_accepted = False
+        self._urls = endpoint.urls
         self.lock = threading.RLock()
         self._can_poll = threading.Condition(self.lock)
         self._can_report = threading.Condition(self.lock)
@@ -278,7 +280,11 @@ class Session:
         if len(answer["verdicts"]) != len(reports):
             raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
         self._on_refusal = None
-        if self._warned_at is not None:
+        if not self._is_accepted:
+            self._is_accepted, self._warned_at = True, None
+            names, urls = ", ".join(self._handlers), ", ".join(self._urls)
+            logger.info("The worker runs %s for %s", names, urls)
+        elif self._warned_at is not None:
             self._warned_at = None
             logger.info("The worker reaches %s again", self._connection.url)
         return answer

@@ -275,9 +275,6 @@ class Worker:
             )
             with self._changing_capacity():  # It may have changed during the start.
                 self._session = session
-        logger.info(
-            "The worker runs %s for %s", ", ".join(self._handlers), ", ".join(self._endpoint.urls)
-        )
 
     def stop(self) -> None:
         """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
