@@ -217,7 +217,10 @@ export class Client {
   }
 
   /** Sets a queue. */
-  queue(name: string, settings: { paused?: boolean; concurrency?: number | null; keys?: object }) {
+  queue(
+    name: string,
+    settings: { paused?: boolean; concurrency?: number | null; perKey?: object; keys?: object },
+  ) {
     return this.send(`/queue/${name}`, { method: "PUT", json: settings });
   }
 }

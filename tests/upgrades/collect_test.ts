@@ -1,7 +1,12 @@
 /** Collected jobs beside nodes of 0.8.0 and 0.9.0, and after a rollback. */
 import assert from "node:assert/strict";
+import { decodeJob } from "../../actors/job/codec.ts";
 import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
+import { decodeOrderedKey } from "../../actors/order/behaviour.ts";
+import { PAGE_PLACES } from "../../actors/order/page.ts";
+import { keyIdOf } from "../../actors/order/turns.ts";
 import { examine } from "../../node/doctor/examine.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { RefusedError } from "../../sdk/typescript/client/failures.ts";
@@ -127,6 +132,83 @@ Deno.test("items beside 0.9.0", {
     const advice = withUpgradeAdvice(new RefusedError(answers[1])).problem.detail;
     assert.match(advice, /collect.requireKey: upgrade all nodes to 0\.10\.0/);
   });
+
+  await test.step("its heartbeats don't make such a worker count", async () => {
+    const heartbeat = { held: [], finishedPoll: 0 };
+    const answer = await declareRequiredKey(rig.nodes[0]!.process.url, { heartbeat });
+    assert.deepEqual([answer.status, (await answer.json()).stop], [200, []]);
+    assert.deepEqual((await newer.request<{ workers: unknown[] }>("/workers")).body.workers, []);
+  });
+
+  await newer.queue("ordered", { perKey: { ordered: true } });
+  const item = (concurrencyKey: string, payload: number, more = {}) => ({
+    name: "echo",
+    queue: "ordered",
+    concurrencyKey,
+    payload,
+    collect: { wait: "1d" },
+    ...more,
+  });
+
+  await test.step("an item overtakes a plain job of its ordered key only with a warning", async () => {
+    const overtaken = new Set<boolean>();
+    for (let key = 0; overtaken.size < 2; key++) {
+      assert.ok(key < 100, "each version owns some lists");
+      const first = (await newer.post(item(`k${key}`, 1))).body;
+      await newer.submit(item(`k${key}`, 2, { collect: undefined }));
+      const { body, body: { id } } = await newer.post(item(`k${key}`, 3));
+      assert.equal(
+        /may run before a job.*Upgrade all nodes/.test(JSON.stringify(body)),
+        id === first.id,
+      );
+      overtaken.add(id === first.id);
+    }
+  });
+});
+
+Deno.test("0.9.0 runs the lists of an ordered key that 0.10.0 has noted more about", {
+  ignore: !await startsRelease("0.9.0") || !await hasRedis(),
+}, async () => {
+  const source = await folderOfRelease("0.9.0");
+  await using rig = await ClusterRig.start(["new"], {
+    sourceOf: (name) => name === "old" ? source : undefined,
+  });
+  const newer = rig.nodes[0]!;
+  await newer.client.queue("mail", { paused: true, perKey: { ordered: true } });
+  const post = async (list: number, payload: number) => {
+    const job = { name: "echo", queue: "mail", concurrencyKey: "ann", expires: "1h", payload };
+    return (await newer.client.post({ ...job, collect: { key: `${list}`, wait: 1 } })).body.id;
+  };
+  const ids: string[] = [];
+  for (let list = 0; list < 3 * PAGE_PLACES; list++) ids.push(await post(list, list));
+  assert.equal(await post(1, -1), ids[1]);
+
+  const store = await openStore(rig.redis.url, { shards: SHARDS }, { clock });
+  try {
+    const list = decodeJob((await store.load([actorId(ids[1]!)]))[0]!);
+    assert.ok(list.lateItemsExpireAtMs !== undefined);
+    assert.deepEqual(list.spec.collect && list.spec.collect.mixed, ["order"]);
+    assert.ok(decodeOrderedKey((await store.load([keyIdOf(list.spec)]))[0]!).listPages);
+  } finally {
+    await store.close();
+  }
+
+  const old = await rig.add("old");
+  await rig.untilBalanced();
+  await newer.process.end();
+  await eventually(
+    async () => (await old.client.queue("mail", { paused: false })).status === 200 || undefined,
+    { what: "the end of the pause" },
+  );
+  const lists = await Array.fromAsync(ids, (id) => old.client.reach(id, "completed"));
+  assert.deepEqual(
+    lists.map(({ result }) => result),
+    ids.map((_, at) => at === 1 ? [1, -1] : [at]),
+  );
+  lists.slice(1).forEach(({ startedAt }, before) =>
+    assert.ok(startedAt! >= lists[before]!.finishedAt!)
+  );
+  assert.deepEqual(old.process.lines.filter(({ level }) => level === "error"), []);
 });
 
 for (const declarer of ["a worker", "a node"]) {
@@ -163,8 +245,8 @@ for (const declarer of ["a worker", "a node"]) {
   });
 }
 
-function declareRequiredKey(url: string): Promise<Response> {
-  const body = JSON.stringify({ worker: { id: "w", handlers: [KEYED] } });
+function declareRequiredKey(url: string, more = {}): Promise<Response> {
+  const body = JSON.stringify({ worker: { id: "w", handlers: [KEYED] }, ...more });
   const headers = { "content-type": "application/json" };
   return fetch(`${url}/work`, { method: "POST", headers, body });
 }

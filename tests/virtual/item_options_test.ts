@@ -459,7 +459,7 @@ Deno.test("a repetition may name a wait that the first call left to the handler,
   }
 });
 
-Deno.test("a repetition whose list is gone says that nothing will run", async () => {
+Deno.test("a repetition whose list is gone says what follows, however the list has ended", async () => {
   const { node, add } = scene();
   const options = { idempotencyKey: "e1" };
   const list = await add(1, options);
@@ -467,7 +467,7 @@ Deno.test("a repetition whose list is gone says that nothing will run", async ()
   await list.cancel();
   await list.purge();
   for (const _ of ["at once", "after the deletion"]) {
-    const told = /is a repetition.*nothing will run.*another idempotency key/;
+    const told = /not added again.*has completed.*has run.*purged early.*another idempotency key/;
     assert.match(only((await add(1, options)).warnings), told);
     const together = await Promise.all([add(1, options), add(2)]);
     assert.match(only(together[0].warnings), told);

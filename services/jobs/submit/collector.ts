@@ -62,7 +62,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { joiningOf, keepsOrder } from "./list_order.ts";
+import { joiningOf, keepsOrder, overtakingWarning } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -274,7 +274,12 @@ class ListsOfKey implements Rounds {
     const { ofItems, news } = differences ?? differencesFrom(record, items.slice(0, taken));
     if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
     if (isNews && joining) await logInJob(deps, jobId, joining.warning);
-    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
+    // Only an owner before 0.10.0 takes items for a list that was to close.
+    const overtaking = joining?.kind === "closes" && taken > 0
+      ? overtakingWarning(ordered!)
+      : undefined;
+    if (overtaking && deps.areAccepted) await logInJob(deps, jobId, overtaking);
+    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at], overtaking));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
@@ -394,9 +399,14 @@ async function shownList({ deps, spec }: Request, id: ActorId): Promise<ShownLis
 }
 
 /** `differences`: the options in which the item differs from its list. */
-function joinedOutcome(record: JobRecord, differences: readonly string[] = []): SubmitOutcome {
-  const warning = differences.length > 0 && { warning: warningOfItem(differences) };
-  return { kind: "merged", how: "collected", record, ...warning };
+function joinedOutcome(
+  record: JobRecord,
+  differences: readonly string[] = [],
+  other?: string,
+): SubmitOutcome {
+  const warning = [other, differences.length > 0 && warningOfItem(differences)].filter(Boolean)
+    .join("; also, ");
+  return { kind: "merged", how: "collected", record, ...(warning !== "" && { warning }) };
 }
 
 /** The owner of a list before 0.10.0 compares nothing. Its log isn't told, because nothing would bound those lines. */
@@ -406,8 +416,9 @@ function differencesFrom({ job: { spec } }: JobRecord, items: readonly Request[]
 }
 
 const LIST_IS_GONE = "this item is a repetition of one with the same idempotency key, so it was " +
-  "not added again, and nothing will run for it. Its list no longer exists: it was purged, or has " +
-  "ended and passed its retention. To have the item run anew, give it another idempotency key";
+  "not added again. Its list no longer exists. If that list has completed and passed its " +
+  "retention, the item has run, and there is nothing to do. If it was cancelled, failed or was " +
+  "purged early, give the item another idempotency key to have it run";
 
 function repeatedOutcome(
   { spec, naming }: Request,
