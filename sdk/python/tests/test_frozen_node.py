@@ -142,13 +142,14 @@ def test_a_handler_with_cancel_after_is_refused_only_with_its_jobs() -> None:
     def submits(ctx: orrery.Context, _: None) -> None:
         ctx.submit(limited, None)
 
-    named = "cancel_after in sla, which .*limited declares"
+    named = "cancel_after in sla, which the job limited has"
     with TestNode(handlers=[idle, limited, calls, submits]) as node:
         node.client.submit(idle, None).result()
         with pytest.raises(NotImplementedError, match=named):
             node.client.submit(limited.name, None)
         with pytest.raises(NotImplementedError, match=named):
-            node.client.request("POST", "/flow", {"jobs": {"a": {"job": {"name": limited.name}}}})
+            jobs = [{"key": "a", "job": {"name": limited.name}}]
+            node.client.request("POST", "/flow", {"jobs": jobs})
         for parent in (calls, submits):
             with pytest.raises(orrery.OrreryError, match=named):
                 node.client.submit(parent, None).result()

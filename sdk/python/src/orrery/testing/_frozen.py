@@ -35,20 +35,21 @@ _KNOWN: list[tuple[str | None, type, str]] = [
 _OF_RETRIES = {"fromStart", "acceptChange", "resumeFlow"}
 
 
-def refuse_new_options(fields: Mapping[str, Any], whose: str = "") -> None:
+def _refuse_new_options(fields: Mapping[str, Any], job_name: object) -> None:
     """`fields`: a submission, or a handler's declaration."""
     for within, kind, known in _KNOWN:
         given = fields if within is None else fields.get(within)
         for name in kind.__annotations__.keys() - known.split():
             if isinstance(given, Mapping) and camel_case(name) in given:
-                raise not_modelled(f"option {name}" + (f" in {within}" if within else "") + whose)
+                where = f" in {within}" if within else ""
+                raise not_modelled(f"option {name}{where}, which the job {job_name} has")
 
 
 def refuse_declared_options(request: Mapping[str, Any], handlers: Handlers) -> None:
     """A handler with a new option is refused only with its jobs, so that others can be tested."""
     name = request.get("name")
     if isinstance(name, str) and name in handlers:
-        refuse_new_options(handlers[name].declaration, f", which {name} declares")
+        _refuse_new_options(handlers[name].declaration, name)
 
 
 def refuse_new_retry_options(fields: Mapping[str, Any]) -> None:
@@ -60,7 +61,7 @@ def refuse_new_retry_options(fields: Mapping[str, Any]) -> None:
 
 def check_job(request: Mapping[str, Any], payload: str, idempotency_key: str | None = None) -> None:
     """For a job that a client submits."""
-    refuse_new_options(request)
+    _refuse_new_options(request, request.get("name"))
     check(request, payload, idempotency_key)
 
 
