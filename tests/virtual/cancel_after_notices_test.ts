@@ -17,7 +17,9 @@ Deno.test("the node's log, the inbox and bulk actions tell of jobs that a deadli
     (await ask<FailureGroups>(`GET /failures${query}`)).pastDeadline;
   const warns = async (filter: Json, dryRun = true) => {
     const body = { state: "failed", ...filter, dryRun };
-    return /--search JobDeadlineExceeded/.test(JSON.stringify(await ask("POST /jobs/retry", body)));
+    return /search for JobDeadlineExceeded/.test(
+      JSON.stringify(await ask("POST /jobs/retry", body)),
+    );
   };
   assert.deepEqual([await count(), await warns({})], [undefined, false]);
   await pass(PAST_MS);

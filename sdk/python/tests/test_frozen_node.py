@@ -147,8 +147,8 @@ def test_a_handler_with_cancel_after_is_refused_only_with_its_jobs() -> None:
         node.client.submit(idle, None).result()
         with pytest.raises(NotImplementedError, match=named):
             node.client.submit(limited.name, None)
+        jobs = [{"key": "a", "job": {"name": limited.name}}]
         with pytest.raises(NotImplementedError, match=named):
-            jobs = [{"key": "a", "job": {"name": limited.name}}]
             node.client.request("POST", "/flow", {"jobs": jobs})
         for parent in (calls, submits):
             with pytest.raises(orrery.OrreryError, match=named):

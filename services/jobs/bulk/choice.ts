@@ -60,8 +60,7 @@ const STARTS_EARLY = "this starts cancelled jobs that were not due yet; " +
 
 export const LEAVES_PAST_DEADLINE =
   "jobs that their sla.cancelAfter has ended are cancelled, not failed, so this leaves them out; " +
-  "to select them, filter by the state cancelled and search for JobDeadlineExceeded " +
-  "(--state cancelled --search JobDeadlineExceeded)";
+  "to select them, filter by the state cancelled and search for JobDeadlineExceeded";
 
 /** They name nothing, so a key that may not read gets them too. */
 export const CANCELLED_WARNINGS = [REVIVES, STARTS_EARLY, LEAVES_PAST_DEADLINE];

@@ -72,5 +72,5 @@ def test_only_a_forgotten_task_is_named(
     until(lambda: job.get().raw["signals"]["unread"] == 0)
     client.submit("forgets", payload, unique={"key": key}, signal={"name": "go"})
     result_of(job)
-    is_named = "\"left\" of the job's unique key went to a wait_for in a task" in str(log_of(job))
+    is_named = '"left" of the job\'s unique key went to a wait_for in a task' in str(log_of(job))
     assert is_named != is_awaited
