@@ -115,6 +115,19 @@ Deno.test("a repetition isn't delivered after any number of successors", async (
   assert.equal(await count(), bodies.length + 1);
 });
 
+Deno.test("the error of a deadline marks where it cuts the last one", async () => {
+  const cart = {
+    run: () => Promise.reject(new Error("x".repeat(600))),
+    retry: { attempts: 2, base: "1h" },
+    sla: { cancelAfter: "10s" },
+  };
+  const { add, job, pass } = signalShop({ cart });
+  const { id } = await add(1);
+  await pass("1m");
+  const { message } = (await job(id)).error as Error;
+  assert.match(message, /its last error was Error: x{400,500}…$/);
+});
+
 Deno.test("the command line doesn't follow the job of a signal", async () => {
   const { orrery, count } = shop();
   assert.match(await orrery("submit cart --unique k --signal add --follow"), /no answer to one/);

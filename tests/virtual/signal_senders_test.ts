@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import type { HandlerContext } from "../../mod.ts";
+import { LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import { NamespacedJobs } from "../../services/access/namespaced/jobs.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
 import type { JobNaming } from "../../services/jobs/service.ts";
@@ -122,6 +123,39 @@ Deno.test("a team is told of a second job of its key, but of no other team's", a
   assert.equal((await teamAdd("shop.carts")).warning, undefined);
 });
 
+/** A shop with so many queues that have an unfinished job. */
+async function busyShop(queues: number) {
+  const node = shop();
+  const jobs = Array.from({ length: queues }, (_, at) => `shop.q${at}`)
+    .map((queue) => ({ name: "cart", queue, delay: "1d" }));
+  assert.equal((await node.ask("POST /jobs", jobs)).errors?.length ?? 0, 0);
+  await node.pass("1s");
+  return node;
+}
+
+Deno.test("a second job of a key is found among any number of queues", async () => {
+  const { teamAdd, add } = await busyShop(LOAD_IDS_MAX + 10);
+  await teamAdd("shop.z");
+  assert.match(`${(await add(1)).warnings}`, TWO);
+  assert.match(`${(await teamAdd("shop.y")).warning}`, TWO);
+});
+
+Deno.test("other queues add nothing to the cost of a key's job unless teams have such jobs", async () => {
+  async function idsRead(queues: number): Promise<number> {
+    const { world: { store }, add, teamAdd } = await busyShop(queues);
+    await teamAdd("shop.carts", "other");
+    const load = store.load.bind(store);
+    let count = 0;
+    store.load = (ids, options) => {
+      count += ids.length;
+      return load(ids, options);
+    };
+    await add(1);
+    return count;
+  }
+  assert.equal(await idsRead(60), await idsRead(1));
+});
+
 for (const name of ["cart", "brief"]) {
   Deno.test(`a job says once that a later signal has overtaken that of a job: ${name}`, async () => {
     const { send, add, ask, world, pass, log } = shop();
@@ -194,7 +228,7 @@ Deno.test("a signal for a held job is told so", async () => {
   first = "other";
   await add(2);
   await pass("5s");
-  assert.match(`${(await add(3)).warnings}`, /that job is held/);
+  assert.match(`${(await add(3)).warnings}`, /that job is held.*Its error says/);
 });
 
 Deno.test("a job that waits with a key isn't advised to get a key's signal with one", async () => {

@@ -12,6 +12,7 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { writtenDuration } from "../../../runtime/duration.ts";
 import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
+import { briefError } from "../attempt/error.ts";
 import { cancel } from "../commands/commands.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobChange, type JobStep, withInserts, withState } from "../step.ts";
@@ -21,9 +22,6 @@ import { expire, isExpired } from "./expiry.ts";
 
 /** The error of a job that has not ended in time. */
 export const DEADLINE_ERROR_NAME = "JobDeadlineExceeded";
-
-/** Characters of the last error that it repeats. */
-const LAST_ERROR_CHARS_MAX = 500;
 
 const NEVER_STARTED = "; it never started: that time also runs while a job waits for a slot, a " +
   "worker, the end of a pause or its turn in an ordered key";
@@ -40,7 +38,7 @@ export function cancelLate(job: JobState, context: ReducerContext): JobStep {
   if (isExpired(job, atMs)) return expire(job, context.nowMs);
   const last = job.error === null
     ? job.attempts.length === 0 && job.startedAtMs === null ? NEVER_STARTED : ""
-    : `; its last error was ${job.error.name}: ${job.error.message}`.slice(0, LAST_ERROR_CHARS_MAX);
+    : `; its last error was ${job.error.name}: ${briefError(job.error).message}`;
   const error = {
     name: DEADLINE_ERROR_NAME,
     message: `the job ${context.id} was cancelled, because its sla.cancelAfter of ` +

@@ -64,6 +64,8 @@ export const label = {
   laterTag: (tag: string): string => `later-tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
+  /** Of an unfinished job of this handler that has a unique key and namespaces. */
+  teamKey: (name: string): string => `team-key=${name}`,
   /** Counts the due jobs in a handler's lanes, by queue. Names have no spaces. */
   handlerLane: (name: string, queue: string) => `${HANDLER_LANE_LABELS}${name} ${queue}` as const,
   /** Counts the attempts of remote workers for which a node holds permits. */
@@ -392,6 +394,10 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   const labels = spec.tags.map(label.tag);
   if (spec.collect) labels.push(...laterTagsOf(spec).map(label.laterTag));
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
+  // It takes the room of a schedule's label, because those jobs have no unique key.
+  if (spec.uniqueKey !== undefined && spec.namespaces !== undefined && job.finishedAtMs === null) {
+    labels.push(label.teamKey(spec.name));
+  }
   const flowId = spec.flowId ?? job.upfront?.flows[0]?.id;
   if (flowId !== undefined) labels.push(label.flow(flowId));
   if (running?.worker?.isLimited) labels.push(label.supervisor(running.boot));

@@ -5,16 +5,18 @@
  * Intuition: senders with namespaces have their unique keys by queue, and all others share theirs (access.N3). Only the
  * program knows whether two such keys are meant to be one. The other job is looked for after the commit, so of two jobs
  * that are created at once, at least one finds the other.
- * Cost: the tallies, and one read of the key's record for each queue with unfinished jobs.
+ * Cost: a search for one label, and a read. If teams have jobs of this handler with unique keys, also the tallies, and
+ * that read has one id for each of the sender's queues with unfinished jobs.
  * @module
  */
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import { parseTally } from "../../../actors/job/stored/indexing.ts";
+import { label, parseTally } from "../../../actors/job/stored/indexing.ts";
 import { covers, OWN_PREFIX } from "../../../actors/queue/namespaces.ts";
 import { uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
+import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { logInJob } from "../job_log.ts";
 import type { JobRecord } from "../requests.ts";
@@ -22,9 +24,6 @@ import { keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { storedKey } from "./shared_key.ts";
 import { keyWithin, shownUniqueKey } from "./unique_ids.ts";
-
-/** So many queues are searched for another job of the key, those nearest to the job's own first. */
-const QUEUES_MAX = 64;
 
 const FINISHED: readonly string[] = ["completed", "failed", "cancelled"];
 
@@ -78,11 +77,17 @@ function whyTwo(
 /** An unfinished job of the same handler that the sender may see, and whose submitter wrote the same unique key. */
 async function twinOf({ system }: SubmissionDeps, asked: JobSpec): Promise<Snapshot | undefined> {
   const key = shownUniqueKey(asked)!;
-  const queues = await busyQueues(system, asked);
-  const hashes = [key, ...queues.map((queue) => keyWithin(key, [queue]))]
+  const queues = new Set([asked.queue]);
+  if (asked.namespaces !== undefined || await mayHaveTeamKeys(system, asked.name)) {
+    for (const queue of await busyQueues(system, asked)) queues.add(queue);
+  }
+  const hashes = [key, ...[...queues].map((queue) => keyWithin(key, [queue]))]
     .filter((stored) => stored !== asked.uniqueKey)
     .map((stored) => sharedKeyHash({ mode: "unique", key: stored }));
-  const records = await system.readAll(hashes.map(uniqueKeyId));
+  const records: (Snapshot | undefined)[] = [];
+  for (let at = 0; at < hashes.length; at += LOAD_IDS_MAX) {
+    records.push(...await system.readAll(hashes.slice(at, at + LOAD_IDS_MAX).map(uniqueKeyId)));
+  }
   const onBehalfOf = asked.namespaces === undefined ? {} : { namespaces: asked.namespaces };
   for (const hash of hashes.filter((_, at) => records[at] !== undefined)) {
     const { job } = await storedKey(system, { hash, onBehalfOf });
@@ -91,19 +96,26 @@ async function twinOf({ system }: SubmissionDeps, asked: JobSpec): Promise<Snaps
   return undefined;
 }
 
-/** The sender's queues that have unfinished jobs. */
+/** False: no unfinished job of this handler has its unique key by queue. */
+async function mayHaveTeamKeys(system: SubmissionDeps["system"], name: string): Promise<boolean> {
+  const { snapshots, cursor } = await system.find({
+    kind: JOB_KIND,
+    labels: [label.teamKey(name)],
+    order: "newest",
+    limit: 1,
+    indexOnly: true,
+  });
+  return snapshots.length > 0 || cursor !== null;
+}
+
+/** The sender's queues that have unfinished jobs; some of them several times. */
 async function busyQueues(
   system: SubmissionDeps["system"],
-  { queue: own, namespaces }: JobSpec,
+  { namespaces }: JobSpec,
 ): Promise<string[]> {
-  const queues = new Set([own]);
-  for (const tally of (await system.tallies(JOB_KIND)).keys()) {
-    const parsed = parseTally(tally);
-    if (parsed === undefined || FINISHED.includes(parsed.state)) continue;
-    const { queue } = parsed;
-    if (!queue.startsWith(OWN_PREFIX) && covers(namespaces ?? null, queue)) queues.add(queue);
-  }
-  const near = own.split(".", 1);
-  return [...queues].sort((a, b) => Number(covers(near, b)) - Number(covers(near, a)))
-    .slice(0, QUEUES_MAX);
+  return [...(await system.tallies(JOB_KIND)).keys()]
+    .flatMap((tally) => parseTally(tally) ?? [])
+    .filter(({ state }) => !FINISHED.includes(state))
+    .map(({ queue }) => queue)
+    .filter((queue) => !queue.startsWith(OWN_PREFIX) && covers(namespaces ?? null, queue));
 }

@@ -20,6 +20,7 @@ export interface SubmissionDeps {
     | "beginReads"
     | "create"
     | "createAll"
+    | "find"
     | "mayRefuseActors"
     | "read"
     | "readAll"
