@@ -128,6 +128,18 @@ Deno.test("the error of a deadline marks where it cuts the last one", async () =
   assert.match(message, /its last error was Error: x{400,500}…$/);
 });
 
+Deno.test("so does the log line about a failed undo", async () => {
+  const release = () => Promise.reject(new Error("x".repeat(600)));
+  async function cart(ctx: HandlerContext) {
+    await ctx.step("book", () => null, { undo: { name: "release", retry: { attempts: 1 } } });
+    throw Object.assign(new Error("bad"), { retryable: false });
+  }
+  const { add, log, pass } = signalShop({ cart, release });
+  const { id } = await add(1);
+  await pass("1m");
+  assert.match(`${await log(id)}`, /could not be undone: x{400,500}…\. Retry/);
+});
+
 Deno.test("the command line doesn't follow the job of a signal", async () => {
   const { orrery, count } = shop();
   assert.match(await orrery("submit cart --unique k --signal add --follow"), /no answer to one/);

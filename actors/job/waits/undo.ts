@@ -18,6 +18,7 @@ import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import { itemIndexOf, undoId } from "../submitting/child_ids.ts";
 import { specOfChild } from "../submitting/submission_drafts.ts";
+import { briefError } from "../attempt/error.ts";
 import { isToRerun, type RerunTry, type StepTry, waitId } from "../attempt/waits.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import { callsToReplace } from "./failed_calls.ts";
@@ -109,7 +110,7 @@ export function takeUndoEnd(change: WaitsChange, end: ChildEnd): "taken" | "late
   const state = end.state === "completed" ? "completed" : "failed";
   if (undo.state === state || undo.state === "completed") return "taken";
   if (!change.mayWrite(LOG_STREAM)) return "later";
-  const why = end.error?.message.slice(0, 500);
+  const why = end.error && briefError(end.error).message;
   const news = state === "completed"
     ? "was undone"
     : `could not be undone: ${why}. Retry the job ${end.jobId}`;
