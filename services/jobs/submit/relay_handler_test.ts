@@ -24,6 +24,7 @@ function setup() {
   const system = {
     create: fake.create.bind(fake),
     createAll: fake.createAll.bind(fake),
+    find: fake.find.bind(fake),
     read: fake.read.bind(fake),
     readAll: fake.readAll.bind(fake),
     ref: fake.ref.bind(fake),
