@@ -6,36 +6,16 @@ import type { ItemProblem } from "../sdk/typescript/client/bulk.ts";
 import { errorText } from "../sdk/typescript/client/failures.ts";
 import type { ErrorReport } from "../sdk/typescript/client/shapes.ts";
 
-/** An error. A key with the scope `observe` gets no message, and no name that may be one. */
-export interface ShownError {
-  readonly name?: string;
-  readonly message?: string;
-}
-
-const PAUSES = ["Waiting", "Postponed", "Continued"];
-
-/** Its name and its whole message. */
-export function nameAndMessage({ name = "An error", message }: ShownError): string {
-  return message === undefined ? `${name} (message hidden)` : `${name}: ${message}`;
-}
-
 /** The first line of each message; empty where there is no error. */
 export function errorLine(error: unknown): string {
-  if (!isReport(error)) return "";
-  return "message" in error ? errorText(brief(error)) : nameAndMessage(error);
-}
-
-/** The same for an attempt. One that has only paused, as for a wait, has no error whose message could be missed. */
-export function attemptError(outcome: unknown, error: unknown): string {
-  const isPause = outcome === "interrupted" && isReport(error) && PAUSES.includes(error.name);
-  return isPause && error.message === undefined ? error.name : errorLine(error);
+  return isReport(error) ? errorText(brief(error)) : "";
 }
 
 /** The stack, or else the message, what is known beside it, and the same of what led to it. */
 export function errorBlock(error: unknown): string {
   if (!isReport(error)) return "";
-  const { message, stack, code, details, cause, errors = [] } = error;
-  const said = nameAndMessage(error);
+  const { name, message, stack, code, details, cause, errors = [] } = error;
+  const said = `${name}: ${message}`;
   const facts = Object.entries({ ...(code !== undefined && { code }), ...details });
   return [
     stack === undefined || stack.includes(message) ? stack ?? said : `${said}\n${stack}`,
@@ -50,9 +30,9 @@ function brief({ name, message, cause }: ErrorReport): ErrorReport {
   return { name, message: first, ...(cause !== undefined && { cause: brief(cause) }) };
 }
 
-/** Who may write but not read gets no error. */
+/** Who may write but not read is told less. */
 function isReport(error: unknown): error is ErrorReport {
-  return typeof error === "object" && error !== null;
+  return typeof error === "object" && error !== null && "message" in error;
 }
 
 /** Why one of many things was refused, in a line. */

@@ -4,9 +4,6 @@
  */
 import type { Answer } from "./command.ts";
 
-/** Stands where a value, or a text that may quote one, would be. */
-export const HIDDEN = "(hidden)";
-
 /** A note for standard error if the answer, or a thing that it lists, has come without its values. */
 export function hiddenValuesNotes(answer: Answer): string[] {
   const things = [answer, ...Object.values(answer).filter(Array.isArray).flat()];

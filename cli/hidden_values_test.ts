@@ -9,8 +9,12 @@ async function shown(line: string, answer: object): Promise<string> {
   return printed.join("\n");
 }
 
-Deno.test("a blocked schedule is named, although the reason is hidden", async () => {
-  const problems = [{ kind: "blocked", since: "2027-01-11T02:00:00Z" }];
+Deno.test("a blocked schedule is named, without the advice that is hidden", async () => {
+  const problems = [{
+    kind: "blocked",
+    since: "2027-01-11T02:00:00Z",
+    message: "(message hidden)",
+  }];
   const nightly = {
     id: "nightly",
     state: "active",
@@ -20,19 +24,6 @@ Deno.test("a blocked schedule is named, although the reason is hidden", async ()
   };
   assert.match(
     await shown("schedules --problems", { schedules: [nightly], cursor: null }),
-    /\n\nnightly has been blocked since 2027-01-11T02:00:00Z: \(hidden\)$/,
-  );
-});
-
-Deno.test("a replay warning is named, although its text is hidden", async () => {
-  const replayWarnings = [{
-    handler: "order",
-    queue: "shop",
-    jobId: "order-7",
-    lastSeenAt: "2027-01-11T02:00:00Z",
-  }];
-  assert.match(
-    await shown("handlers", { node: "a", handlers: [], replayWarnings }),
-    /order has a replay warning: \(hidden\)\n/,
+    /\n\nnightly has been blocked since 2027-01-11T02:00:00Z: \(message hidden\)$/,
   );
 });

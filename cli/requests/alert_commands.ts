@@ -3,7 +3,6 @@
  * @module
  */
 import { type Answer, type Commands, jsonBody, queryText } from "../command.ts";
-import { HIDDEN } from "../hidden_values.ts";
 import { card, pageText, table } from "../table.ts";
 
 /** The commands by their names. */
@@ -76,9 +75,9 @@ function alert(id = ""): string {
 function alertRow({ id, status, kind, labels, count, last, silence }: Answer): string[] {
   const named = Object.entries(labels as Record<string, string>)
     .map(([name, value]) => `${name}=${value}`).join(" ");
-  const message = last ? (last as { readonly message?: string }).message ?? HIDDEN : "";
+  const { message } = (last ?? {}) as { readonly message?: string };
   const silent = silence === null ? "" : `silenced until ${(silence as Answer)["until"]}`;
-  return [...[id, status, kind, named, count].map(String), silent, message];
+  return [...[id, status, kind, named, count].map(String), silent, message ?? ""];
 }
 
 function testText({ delivered, state, error, jobId }: Answer): string {

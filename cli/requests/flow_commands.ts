@@ -3,7 +3,6 @@
  * @module
  */
 import { type Answer, type Commands, jsonBody, queryText, readJson } from "../command.ts";
-import { errorLine, type ShownError } from "../error_text.ts";
 import { pageText, table } from "../table.ts";
 
 /** The commands by their names. */
@@ -85,6 +84,6 @@ function jobRow({ key, state, name, dependsOn, error }: Answer): string[] {
     onFailure === "fail" ? key : `${key} (${onFailure})`
   );
   const after = parents.length === 0 ? [] : [`after ${parents.join(", ")}`];
-  const why = error === undefined ? [] : [(error as ShownError).message ?? errorLine(error)];
+  const why = error === undefined ? [] : [(error as { readonly message: string }).message];
   return [`  ${key}`, `${state}`, `${name}`, [...after, ...why].join("; ")];
 }

@@ -16,8 +16,7 @@ import {
   type Values,
 } from "../command.ts";
 import { BULK_COMMANDS, bulkRequest } from "../bulk/bulk_commands.ts";
-import { attemptError, errorBlock, errorLine } from "../error_text.ts";
-import { HIDDEN } from "../hidden_values.ts";
+import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
@@ -111,11 +110,11 @@ export const JOB_COMMANDS: Commands = {
     examples: ["steps order-7"],
     request: ([id], { after }) => ({
       path: `${job(id)}/steps${queryText({ after })}`,
-      show: ({ steps, next, valuesHidden }) =>
+      show: ({ steps, next }) =>
         table(
           (steps as Answer[]).map((
             { name, result },
-          ) => [String(name), valuesHidden ? HIDDEN : JSON.stringify(result)]),
+          ) => [String(name), JSON.stringify(result)]),
           ["STEP", "RESULT"],
         ) + (next === undefined ? "" : `\nFor the following steps, add --after ${next}`),
     }),
@@ -241,12 +240,10 @@ function idempotent(values: Values): Readonly<Record<string, string>> {
 }
 
 function jobCard(job: Answer): string {
-  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, valuesHidden, ...rest } =
-    job;
+  const { attempts, error, waitingFor, undos, latestAttempt, hasWaited: _, ...rest } = job;
   const fields = {
     ...rest,
-    ...(valuesHidden === true &&
-      { payload: HIDDEN, result: job["state"] === "completed" ? HIDDEN : null }),
+    valuesHidden: null,
     collected: listText(job["collected"]),
     signals: null,
     ...signalFields(job),
@@ -262,7 +259,7 @@ function attemptTable(attempts: readonly Answer[]): string {
   const ifWorkers = <Cell>(cell: Cell) =>
     attempts.some(({ worker }) => worker) ? addedColumns(cell) : [];
   const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
-    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), attemptError(outcome, error)]
+    [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)]
       .map(String)
   );
   return table(rows, ["ATTEMPT", "OUTCOME", "STARTED", "NODE", ...ifWorkers("WORKER"), "ERROR"]);

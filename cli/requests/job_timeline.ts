@@ -4,8 +4,6 @@
  */
 import type { Job, JobTimeline } from "../../sdk/typescript/client/shapes.ts";
 import type { Answer } from "../command.ts";
-import { nameAndMessage } from "../error_text.ts";
-import { HIDDEN } from "../hidden_values.ts";
 import { paragraph, spanText, table } from "../table.ts";
 
 type Entry = JobTimeline["entries"][number];
@@ -29,7 +27,7 @@ export function timelineTable(answer: Answer, nowMs = Date.now()): string {
     "signal",
     key ? `${name} [key ${key}]` : name,
     "unread",
-    body === undefined ? HIDDEN : JSON.stringify(body),
+    JSON.stringify(body),
   ]);
   return [
     rerun ? `run ${run}: rerun from the step "${rerun.step}" at ${rerun.at}` : run > 1 &&
@@ -85,7 +83,7 @@ export function waitsTable(waitingFor: unknown): string {
 function detailOf(
   { kind, state, until, childId, children, result, resultOmitted, error }: Entry,
 ): string {
-  const why = error && nameAndMessage(error);
+  const why = error && `${error.name}: ${error.message}`;
   if (kind === "undo") return [childId, why].filter(Boolean).join("  ");
   if (why !== null) return state === "waiting" ? `until ${until}, after ${why}` : why;
   if (children !== null) {
@@ -94,6 +92,5 @@ function detailOf(
   }
   if (state === "waiting") return childId ?? (until === null ? "" : `until ${until}`);
   if (resultOmitted) return "(too long to show)";
-  if (result === undefined) return state === "completed" && kind !== "sleep" ? HIDDEN : "";
   return result === null ? "" : JSON.stringify(result);
 }

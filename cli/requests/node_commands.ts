@@ -5,7 +5,6 @@
 import { problemOf, RefusedError } from "../../sdk/typescript/client/failures.ts";
 import { type Answer, type Commands, EXIT } from "../command.ts";
 import { exchange, readAnswer } from "../connection.ts";
-import { HIDDEN } from "../hidden_values.ts";
 import { table } from "../table.ts";
 
 /** The commands by their names. */
@@ -81,7 +80,7 @@ function handlerTable({ node, handlers, problems, loading, replayWarnings }: Ans
   );
   // Nodes of earlier versions tell the handlers alone.
   const wrong = (problems as HandlerProblemRow[] | undefined ?? []).map(
-    ({ file, problem = HIDDEN, handler }) => {
+    ({ file, problem, handler }) => {
       const still = handler === null ? "" : `\n  ${handler} keeps running its last working version`;
       return `${file} on ${node} cannot be used: ${problem}${still}`;
     },
@@ -90,7 +89,7 @@ function handlerTable({ node, handlers, problems, loading, replayWarnings }: Ans
     `${file} on ${node} is still being loaded`
   );
   const guessed = (replayWarnings as Answer[] | undefined ?? []).map(
-    ({ handler, queue, text = HIDDEN, jobId, lastSeenAt }) =>
+    ({ handler, queue, text, jobId, lastSeenAt }) =>
       `${handler} has a replay warning: ${text}\n  last seen ${lastSeenAt} in job ${jobId}, queue ${queue}`,
   );
   const list = table(rows.map((row) => row.map(String)), ["NAME", "KIND", "FILE"]);
@@ -100,7 +99,7 @@ function handlerTable({ node, handlers, problems, loading, replayWarnings }: Ans
 /** What is shown of a file that cannot be used. */
 interface HandlerProblemRow {
   readonly file: string;
-  readonly problem?: string;
+  readonly problem: string;
   readonly handler: string | null;
 }
 

@@ -16,7 +16,6 @@ import {
   type Request,
   type Values,
 } from "../command.ts";
-import { HIDDEN } from "../hidden_values.ts";
 import type { OptionName } from "../options.ts";
 import { card, pageText, paragraph, table } from "../table.ts";
 import { JOB_MEANINGS, JOB_OPTIONS, submission } from "./submission.ts";
@@ -239,7 +238,7 @@ function scheduleCard(schedule: Answer): string {
 }
 
 function problemTexts({ id, problems = [] }: Answer): string[] {
-  return (problems as Answer[]).map(({ kind, since, message = HIDDEN, advice }) =>
+  return (problems as Answer[]).map(({ kind, since, message, advice }) =>
     [
       `${id} has been ${kind} since ${since}: ${message}`,
       ...advice ? [`what to do: ${advice}`] : [],

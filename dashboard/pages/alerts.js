@@ -136,7 +136,7 @@ function row(alert, load) {
   const title = [
     el("b", {}, kind),
     " ",
-    el("bdi", {}, areValuesHidden() ? "(message hidden)" : last?.message),
+    el("bdi", {}, last?.message),
   ];
   const about = [
     ...Object.entries(alert.labels).map((pair) => pair.join(" ")),

@@ -174,7 +174,7 @@ function aboutCards(name, loaded, workers) {
 function warningsCard(loaded, filter) {
   const rows = replayWarningsOf(loaded, filter).map(({ text, jobId, queue, lastSeenAt }) => ({
     cells: [
-      el("bdi", {}, text ?? "(text hidden)"),
+      el("bdi", {}, text),
       link(`/jobs/${part(jobId)}`, jobId),
       queue,
       moment(lastSeenAt),

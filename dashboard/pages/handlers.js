@@ -7,7 +7,6 @@ import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRate, slowdown, statsTable } from "../history/stats_table.js";
 import { act, badge, button, el, empty, loading, refresh, select, show } from "../parts/dom.js";
-import { hiddenValue } from "../parts/hidden_values.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -158,7 +157,7 @@ export function problemNote({ file, problem, handler }, node) {
     "div",
     { class: "note bad wrap load-error" },
     el("p", {}, el("b", { class: "mono" }, file), ` can't be loaded on node ${node}.${meanwhile}`),
-    problem === undefined ? hiddenValue("The error is") : code(problem, `Load error of ${file}`),
+    code(problem, `Load error of ${file}`),
   );
 }
 

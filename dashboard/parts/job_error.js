@@ -7,26 +7,21 @@ import { el, facts } from "./dom.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** If values are hidden, so is a name that doesn't look like a class's. */
-const NAMELESS = "An error";
-
 /**
  * An error in one line.
- * @param {{name?: string, message?: string} | null} error
+ * @param {{name: string, message: string} | null} error
  */
 export function errorText(error) {
-  if (error === null) return "No error was recorded";
-  const { name = NAMELESS, message } = error;
-  return message === undefined ? `${name} (message hidden)` : `${name}: ${message}`;
+  return error === null ? "No error was recorded" : `${error.name}: ${error.message}`;
 }
 
 /**
  * The same with its class in bold.
- * @param {{name?: string, message?: string}} error
+ * @param {{name: string, message: string}} error
  * @param {number} [charsMax] of the message
  */
-export function errorTitle({ name = NAMELESS, message }, charsMax) {
-  return [el("b", {}, name), " ", el("bdi", {}, message?.slice(0, charsMax) ?? "(message hidden)")];
+export function errorTitle({ name, message }, charsMax) {
+  return [el("b", {}, name), " ", el("bdi", {}, message.slice(0, charsMax))];
 }
 
 /**

@@ -79,7 +79,7 @@ function line(id, { kind, since, message, advice, jobId, flowId }) {
       "The schedule ",
       name,
       ` is ${PROBLEM_TITLES[kind]}. `,
-      sentence(message ?? "the details are hidden"),
+      sentence(message),
       el("br", {}),
     ],
     ["This began ", moment(since), ". ", sentence(advice), " ", run],

@@ -4,6 +4,7 @@
  */
 import { get } from "../api.js";
 import { paced } from "../history/pace.js";
+import { keyLacks } from "../settings.js";
 import { el, link, refresh } from "./dom.js";
 import { count, many } from "./format.js";
 import { failingFirst, shortWorkerId } from "./worker_failures.js";
@@ -89,8 +90,10 @@ function note(names, queue) {
       "div",
       { class: "muted" },
       "Start a worker that has the handler, or add its file to the handlers folder and ",
-      link("/handlers", "reload the handlers"),
-      ". If the name is a mistake, cancel the jobs.",
+      keyLacks("admin") || keyLacks("cluster")
+        ? "ask an administrator to reload the handlers"
+        : link("/handlers", "reload the handlers"),
+      keyLacks("write") ? "." : ". If the name is a mistake, cancel the jobs.",
     ),
   );
 }

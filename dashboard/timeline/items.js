@@ -12,6 +12,7 @@ import { hiddenValue } from "../parts/hidden_values.js";
 import { errorText } from "../parts/job_error.js";
 import { childLinks, progressText, waitText } from "../parts/job_waits.js";
 import { shortWorkerId } from "../parts/worker_failures.js";
+import { areValuesHidden } from "../settings.js";
 import { endOf, msOf } from "./idle.js";
 import { idleItems } from "./idle_items.js";
 
@@ -133,7 +134,10 @@ function submittedItems({ id, submitted }) {
  * @param {boolean} hasWaits
  * @returns {Item[]}
  */
-function attemptItems({ attempts, state, attempt, node, worker, startedAt }, hasWaits) {
+function attemptItems(
+  { attempts, state, attempt, node, worker, startedAt, valuesHidden },
+  hasWaits,
+) {
   const running = state === "running" && startedAt !== null
     ? [{
       number: attempt,
@@ -159,8 +163,7 @@ function attemptItems({ attempts, state, attempt, node, worker, startedAt }, has
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
       isOpen: finishedAt === null,
-      note: () =>
-        error && (pause ? error.message !== undefined && shortError(error) : errorLine(error)),
+      note: () => error && (pause ? !valuesHidden && shortError(error) : errorLine(error)),
       more: () => times(startedAt, finishedAt),
     };
     // The wait has a row of its own.
@@ -184,7 +187,7 @@ function entryItem(entry, context) {
     childId !== null &&
     link(`/jobs/${part(childId)}`, kind === "undo" ? "Open the undo's job" : "Open the child");
   const givesResult = state === "completed" && ["step", "signal", "call"].includes(kind);
-  const hasResult = givesResult && result !== undefined;
+  const hasResult = givesResult && !context.job.valuesHidden;
   const isFailed = state === "failed";
   // Only the wait is abandoned: its children may go on.
   const isLeft = state === "abandoned" && ["call", "each"].includes(kind);
@@ -289,14 +292,14 @@ function unreadItem(unread, at) {
     name,
     state: "unread",
     activity: "waiting",
-    brief: briefOf(body),
+    brief: areValuesHidden() ? "" : briefOf(body),
     fromMs: msOf(receivedAt),
     toMs: null,
     isOpen: false,
     note: () => null,
     more: () => [
       facts([["Received", fullMoment(receivedAt)]]),
-      body === undefined ? hiddenValue("The body is") : code(body, `Body of ${name}`),
+      areValuesHidden() ? hiddenValue("The body is") : code(body, `Body of ${name}`),
     ],
   };
 }
@@ -334,12 +337,12 @@ function times(startedAt, endedAt) {
   ]);
 }
 
-/** @param {{name: string, message?: string}} error */
+/** @param {{name: string, message: string}} error */
 export function errorLine(error) {
   return el("span", { class: "err" }, shortError(error));
 }
 
-/** @param {{name: string, message?: string}} error */
+/** @param {{name: string, message: string}} error */
 function shortError(error) {
   return (error.message === "" ? error.name : errorText(error)).slice(0, ERROR_CHARS);
 }

@@ -7,13 +7,12 @@ import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
-import { invalid } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax } from "../limits.ts";
 import { jobId } from "../schemas/fields.ts";
 import { given } from "../schemas/validate.ts";
-import { jobShape, payloadText } from "./job_request.ts";
+import { jobShape, payloadText, templateProblem } from "./job_request.ts";
 import { jobJson, jobResponseSchema } from "./job_view.ts";
 import { eventLogExemption } from "./remote_control.ts";
 
@@ -74,7 +73,7 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
       const payload = body.payload === undefined
         ? undefined
         : payloadText(body.payload, valueBytesMax);
-      if (typeof payload === "object") return invalid(payload.errors, "too-large");
+      if (typeof payload === "object") return templateProblem(payload.errors);
       const outcome = await jobs.amend(
         id,
         given({

@@ -18,6 +18,7 @@ import { invalid, type Problem } from "../http/problem.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
+import { standInError } from "../observe/stand_ins.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, given, refused } from "../schemas/validate.ts";
 import { sizeRule, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
@@ -371,7 +372,9 @@ export function followsPriority(
 
 /** The problem of a request that has passed its schema, and of which no job can be made. */
 export function templateProblem(errors: readonly FieldError[]): Problem {
-  const isSize = !errors.some(({ path }) => /(^|\.)(collect|sla)(\.|$)/.test(path));
+  const isSize = !errors.some(({ path, code }) =>
+    code === "invalid" || /(^|\.)(collect|sla)(\.|$)/.test(path)
+  );
   return isSize ? invalid(errors, "too-large") : invalid(errors);
 }
 
@@ -389,12 +392,14 @@ export function defaultQueue(
   return queueOf?.(name, caller?.namespaces ?? null) ?? caller?.limits?.queue ?? QUEUE_DEFAULT;
 }
 
-/** A payload as JSON text, or why it can be none: it is too large. Its nesting must be bounded. */
+/** A payload as JSON text, or why it can be none: it is too large, or was hidden. Its nesting must be bounded. */
 export function payloadText(
   value: unknown,
   valueBytesMax: number | undefined,
 ): string | Extract<SpecResult, { readonly ok: false }> {
   const text = value instanceof JsonPart ? value.text : JSON.stringify(value);
+  const hidden = standInError("payload", text);
+  if (hidden !== undefined) return { ok: false, errors: [hidden] };
   const bytesMax = valueBytesMax ?? SMALL_VALUE_BYTES_MAX;
   if (!exceedsBytes(text, bytesMax)) return text;
   // A table of 1.000000 may fit as one of 1.

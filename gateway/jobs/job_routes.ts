@@ -11,7 +11,7 @@ import { controlKindOf, isControlChange } from "../../actors/queue/own_traffic.t
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { CommandOutcome, RetryOptions } from "../../services/jobs/requests.ts";
-import { invalid, Problem } from "../http/problem.ts";
+import { Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
@@ -22,7 +22,7 @@ import { eventLogExemption, jobExemption, markExemption } from "./remote_control
 import { jobId } from "../schemas/fields.ts";
 import { changeWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { given } from "../schemas/validate.ts";
-import { payloadText, retryRequestSchema } from "./job_request.ts";
+import { payloadText, retryRequestSchema, templateProblem } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
 import { logQuery, stepsQuery } from "./job_filter.ts";
 import { jobJson, type JobView } from "./job_view.ts";
@@ -186,7 +186,7 @@ function retryOptions(
   const terms = { ...(fromStart && { fromStart }), ...(acceptChange && { acceptChange }) };
   if (payload === undefined) return terms;
   const text = payloadText(payload, valueBytesMax);
-  return typeof text === "string" ? { ...terms, payload: text } : invalid(text.errors, "too-large");
+  return typeof text === "string" ? { ...terms, payload: text } : templateProblem(text.errors);
 }
 
 function runRoute(clock: Clock): Route {
@@ -236,7 +236,7 @@ function updateRoute(clock: Clock, valueBytesMax: number): Route {
     handle: async ({ params: { id }, body, sent, raw }, caller) => {
       const nowMs = clock.wallMs();
       const changes = jobChangesOf(body, { nowMs, valueBytesMax });
-      if ("errors" in changes) return invalid(changes.errors, "too-large");
+      if ("errors" in changes) return templateProblem(changes.errors);
       const outcome = await caller.jobs.update(id, changes);
       const warnings = "record" in outcome
         ? changeWarnings(sent, outcome.record.job.spec, senderOf(caller, raw))

@@ -7,6 +7,7 @@ import type { KeySignal } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
+import { standInError } from "../observe/stand_ins.ts";
 import { type Checked, type FieldError, refused } from "../schemas/validate.ts";
 
 /** A signal waits in its job's head, which is written at every change. So does the payload for the job's successor. */
@@ -75,11 +76,13 @@ export function checkSignal(
   );
 }
 
-/** The signal of a validated request, or why it is too large. The nesting of its body must be bounded. */
+/** The signal of a validated request, or why it is refused. The nesting of its body must be bounded. */
 export function keySignalOf(
   { name, body = null }: NonNullable<z.output<typeof signalOption>>,
 ): Checked<KeySignal> {
   const text = body instanceof JsonPart ? body.text : JSON.stringify(body);
+  const hidden = standInError("signal.body", text);
+  if (hidden !== undefined) return { ok: false, errors: [hidden] };
   return exceedsBytes(text, SIGNAL_BYTES_MAX)
     ? refused("signal.body", sizeRule(text), "too-large")
     : { ok: true, value: { name, body: text } };

@@ -10,11 +10,12 @@ import {
 import { z } from "../../deps.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { type BodyReader, JSON_TYPES } from "../http/body.ts";
-import { Problem } from "../http/problem.ts";
+import { invalid, Problem } from "../http/problem.ts";
 import { keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
+import { standInError } from "../observe/stand_ins.ts";
 import { durationText, jobId } from "../schemas/fields.ts";
 import { warnings } from "../schemas/responses.ts";
 import { SIGNAL_BYTES_MAX } from "./signal_request.ts";
@@ -80,6 +81,8 @@ function signalRoute(bodies: BodyReader): Route {
       const body = read.value instanceof JsonPart
         ? read.value.text
         : JSON.stringify(read.value ?? null);
+      const hidden = standInError("", body);
+      if (hidden !== undefined) return invalid([hidden]);
       const outcome = await jobs.signal(id, {
         name,
         body,

@@ -11,7 +11,7 @@ const VALUES_HIDDEN = {
   type: "boolean",
   const: true,
   description:
-    "Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.",
+    "Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.",
 };
 
 /**

@@ -5,6 +5,7 @@
  * of payloads; sizes; a failure's location, which is a part of a stack; and notes and warnings, which may quote values.
  * @module
  */
+import { MESSAGE, RESULT, VALUE, VALUE_IF_SET } from "./stand_ins.ts";
 import { EACH, type Fields, MARKED, plain, type RouteViews } from "./view.ts";
 
 /** Such as `TypeError`, `app.errors.Declined`, `Net::Timeout` and `*url.Error`. A handler can put a sentence there. */
@@ -12,7 +13,8 @@ const CLASS_NAME = /^\*?[\p{L}_$][\p{L}\d_$]*(?:(?:\.|::|\\)[\p{L}_$][\p{L}\d_$]
 
 /** An error: its class, and those of its causes. */
 export const ERROR: Fields = {
-  name: CLASS_NAME,
+  name: (name) => typeof name === "string" && CLASS_NAME.test(name) ? name : "(name hidden)",
+  message: MESSAGE,
   get cause() {
     return ERROR;
   },
@@ -31,6 +33,7 @@ const SLA_TERMS = plain("startWithin finishWithin succeedWithin cancelAfter");
 /** What a job has in common with the jobs that a schedule will create. No request may have its mark. */
 export const JOB_TERMS: Fields = {
   [MARKED]: true,
+  payload: VALUE,
   ...plain("name queue priority concurrencyKey delivery timeout expires"),
   tags: new RegExp(`^(?!${HASHED_TAG.source})`),
   ...plain("maxPostponements collect"),
@@ -52,6 +55,9 @@ const JOB: Fields = {
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
   ...plain("runAt keepPlace attempt latestAttempt maxAttempts"),
   ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
+  result: RESULT,
+  status: VALUE_IF_SET,
+  checkpoint: VALUE_IF_SET,
   error: ERROR,
   attempts: { ...plain("number node worker startedAt finishedAt outcome"), error: ERROR },
   sla: { ...SLA_TERMS, ...plain("startBy finishBy succeedBy cancelAt breached") },
@@ -99,13 +105,16 @@ export const JOB_VIEWS: RouteViews = {
       keys: { ...plain("queue concurrencyKey"), states: BY_STATE },
     },
   },
-  getJobSteps: { query: "after", answer: { [MARKED]: true, steps: plain("name"), next: true } },
+  getJobSteps: {
+    query: "after",
+    answer: { [MARKED]: true, steps: { name: true, result: VALUE }, next: true },
+  },
   getJobTimeline: {
     answer: {
       [MARKED]: true,
       ...plain("run continuedAt"),
-      entries: { ...WAIT, ...plain("try state endedAt"), error: ERROR },
-      signals: plain("name key receivedAt"),
+      entries: { ...WAIT, ...plain("try state endedAt"), result: RESULT, error: ERROR },
+      signals: { ...plain("name key receivedAt"), body: VALUE },
       rerun: plain("step turn at"),
     },
   },

@@ -26,6 +26,7 @@ Deno.test("the views only list routes, parameters and fields that exist", async 
   };
   const missing = (view: View, schema: JsonSchema, path: readonly string[]): string[] => {
     const fields = formsOf(schema).find(({ properties }) => properties)?.properties;
+    if (typeof view === "function") return [];
     if (view === true) return fields ? [`${path.join(".")} is an object`] : [];
     // Errors contain errors, and the document doesn't describe a schedule's flow or an alert's labels.
     if (

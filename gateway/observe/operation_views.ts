@@ -3,6 +3,7 @@
  * problems and of replay warnings stay hidden, and so does what workers declare, which includes schedules' payloads.
  * @module
  */
+import { MESSAGE } from "./stand_ins.ts";
 import { EACH, type Fields, plain, type RouteViews } from "./view.ts";
 
 const LIMITS: Fields = { concurrency: true, rate: plain("limit per burst") };
@@ -35,8 +36,8 @@ const STATISTICS: Fields = {
 const ALERT: Fields = {
   ...plain("id status kind severity rule episode count open subjects openedAt resolvedAt"),
   labels: plain("queue name schedule node webhook connection"),
-  first: plain("subject at"),
-  last: plain("subject at"),
+  first: { ...plain("subject at"), message: MESSAGE },
+  last: { ...plain("subject at"), message: MESSAGE },
   silence: plain("until"),
   channels: { [EACH]: plain("told at jobId state") },
 };
@@ -88,8 +89,8 @@ export const OPERATION_VIEWS: RouteViews = {
     answer: {
       ...plain("node loading"),
       handlers: plain("name kind isolation timeout file queue"),
-      problems: plain("file handler names"),
-      replayWarnings: plain("handler queue jobId lastSeenAt"),
+      problems: { ...plain("file handler names"), problem: MESSAGE },
+      replayWarnings: { ...plain("handler queue jobId lastSeenAt"), text: MESSAGE },
     },
   },
   cluster: {

@@ -4,6 +4,7 @@
  * @module
  */
 import { ERROR, JOB_TERMS } from "./job_views.ts";
+import { MESSAGE } from "./stand_ins.ts";
 import { type Fields, MARKED, plain, type RouteViews } from "./view.ts";
 
 const FLOW_SUMMARY: Fields = {
@@ -36,7 +37,7 @@ const SCHEDULE: Fields = {
     callback: PLANNED_JOB,
   },
   last: plain("nominalAt jobId flowId state"),
-  problems: plain("kind since jobId flowId"),
+  problems: { ...plain("kind since jobId flowId"), message: MESSAGE },
 };
 
 const CALENDAR = plain("name source dates");

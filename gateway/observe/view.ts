@@ -8,9 +8,12 @@
 
 /**
  * `true`: a text, number, boolean or null. A pattern: a text that matches it. An object: these fields. For a list, the
- * view applies to each item.
+ * view applies to each item. A function: what it returns in place of the whole field.
  */
-export type View = true | RegExp | Fields;
+export type View = true | RegExp | Fields | StandIn;
+
+/** `holder` is the object that has the field. */
+export type StandIn = (value: unknown, holder: Readonly<Record<string, unknown>>) => unknown;
 
 export interface Fields {
   readonly [name: string]: View;
@@ -29,7 +32,8 @@ export function plain(...names: readonly string[]): Record<string, true> {
 }
 
 /** What `view` shows of a JSON value; undefined: nothing (observe.O2). */
-export function shownBy(view: View, value: unknown): unknown {
+export function shownBy(view: View, value: unknown, holder = {}): unknown {
+  if (typeof view === "function") return view(value, holder);
   if (value === null) return null;
   if (Array.isArray(value)) {
     return value.map((item) => shownBy(view, item)).filter((item) => item !== undefined);
@@ -41,7 +45,7 @@ export function shownBy(view: View, value: unknown): unknown {
   if (typeof value !== "object") return undefined;
   const fields = Object.entries(value).flatMap(([name, field]) => {
     const inner = Object.hasOwn(view, name) ? view[name] : view[EACH];
-    const shown = inner && shownBy(inner, field);
+    const shown = inner && shownBy(inner, field, value);
     return shown === undefined ? [] : [[name, shown]];
   });
   return { ...Object.fromEntries(fields), ...view[MARKED] && { valuesHidden: true } };

@@ -25,10 +25,11 @@ Deno.test("a view of a record keeps every name, and a marked one says that value
 });
 
 Deno.test("an error's name is shown only if it looks like that of a class", () => {
+  const message = "(message hidden)";
   for (const name of ["Error", "app.errors.Declined", "Net::Timeout", "*url.Error", "App\\Größe"]) {
-    assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name });
+    assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name, message });
   }
   for (const name of ["No card", "Error: no", "ann@example.com", "4111111111111111", "Error\n"]) {
-    assert.deepEqual(shownBy(ERROR, { name, message: "no" }), {});
+    assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name: "(name hidden)", message });
   }
 });

@@ -77,8 +77,8 @@ type Job struct {
 
 	Signals *KeySignals `json:"signals"` // nil unless it has got a [Signal] by its unique key
 
-	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status, Metadata, UniqueKey, Stream,
-	// TraceContext, the key of Collected and all of Error but its name are then zero, whatever the job has.
+	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status and the message of Error are then
+	// stand-ins, which nodes refuse in a payload. Metadata, UniqueKey, Stream, TraceContext and the key of Collected are zero.
 	ValuesHidden bool `json:"valuesHidden"`
 }
 

@@ -97,8 +97,8 @@ type Timeline struct {
 	Entries []TimelineEntry `json:"entries"` // in the order in which the handler got them; then steps that aren't stored, and open waits
 	Signals []UnreadSignal  `json:"signals"` // oldest first
 
-	// ValuesHidden is true if the key has the scope observe. Results, signals' bodies and all of an error but its name
-	// are then zero, whatever the job has.
+	// ValuesHidden is true if the key has the scope observe. Results, signals' bodies and errors' messages are then
+	// stand-ins.
 	ValuesHidden bool `json:"valuesHidden"`
 }
 

@@ -154,7 +154,7 @@ async function findsFailure(tab: Watched): Promise<void> {
   const { page, complaints } = tab;
   await go(tab, "/failures?queue=shop");
   await page.getByRole("row").filter({ hasText: "tenant acme" })
-    .getByRole("link", { name: "CardError (message hidden)" }).click();
+    .getByRole("link", { name: "CardError: (message hidden)" }).click();
   await page.getByRole("heading", { name: "CardError in invoice" }).waitFor();
   await page.getByRole("link", { name: "declined", exact: true }).click();
   await page.locator(".timeline .step.failed").getByText("charge").waitFor();
@@ -166,7 +166,7 @@ async function findsFailure(tab: Watched): Promise<void> {
     assert.deepEqual(await faults(page, complaints, { name: "job" }), []);
   }
   await go(tab, "/jobs/nameless");
-  await page.getByText("An error (message hidden)").first().waitFor();
+  await page.getByText("(name hidden): (message hidden)").first().waitFor();
   assert.deepEqual(await tab.badAnswers(), []);
 }
 
@@ -206,7 +206,7 @@ async function findsJobs(tab: Watched): Promise<void> {
   assert.equal(await page.getByText("search in").count(), 0);
   await go(tab, "/jobs/order");
   await page.getByRole("button", { name: /parcels/ }).click();
-  await page.locator(".timeline .item.failed").getByText("CardError (message hidden)").waitFor();
+  await page.locator(".timeline .item.failed").getByText("CardError: (message hidden)").waitFor();
   assert.deepEqual(await tab.badAnswers(), []);
 }
 
@@ -253,7 +253,7 @@ browserTest(
       "an alert on the overview names its handler and its error's class": async () => {
         await readsAlerts(
           support,
-          /^job\.failed (invoice|resize): (\w+Error|An error) \(message hidden\)$/,
+          /^job\.failed (invoice|resize): (\w+Error|\(name hidden\)): \(message hidden\)$/,
           "observer",
         );
         assert.deepEqual(await support.badAnswers(), []);

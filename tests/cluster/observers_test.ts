@@ -138,10 +138,11 @@ Deno.test(
       const shown = async (path: string) => JSON.stringify((await observer.get(path)).body);
       const expected: Readonly<Record<string, RegExp>> = {
         "/job/succeeds": /"state":"completed".*"error":null.*"valuesHidden":true/,
-        "/job/fails": /"error":\{"name":"TypeError","cause":\{"name":"AggregateError"/,
-        "/job/misnames": /"error":\{\}/,
+        "/job/fails":
+          /"error":\{"name":"TypeError","message":"\(message hidden\)","cause":\{"name":"AggregateError"/,
+        "/job/misnames": /"error":\{"name":"\(name hidden\)"/,
         "/job/paused": /"reason":"queue-paused"/,
-        "/job/waits": /"error":\{"name":"Waiting"\}.*"signal":"never"/,
+        "/job/waits": /"error":\{"name":"Waiting".*"signal":"never"/,
         "/job/undoes/timeline": /"name":"pay"[^}]*"state":"failed"/,
         "/flow/flow": /"key":"b"[^}]*"state":"failed"/,
         "/schedule/of-flow": /"key":"b".*"name":"fails"/,

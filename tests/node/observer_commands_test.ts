@@ -37,8 +37,8 @@ const FINDINGS: Record<string, RegExp> = {
   "get JOB": /waiting .*queue-paused/,
   "list --tag order:4711": /declined +failed +invoice/,
   "timeline JOB":
-    /step +reserve +completed +\(hidden\)\n.*step +charge +failed +CardError \(message hidden\)/,
-  "failures": /4 +invoice .*\(tenant acme\) CardError \(message hidden\)/,
+    /step +reserve +completed +\["\(hidden from the scope observe\)"\]\n.*step +charge +failed +CardError: \(message hidden\)/,
+  "failures": /4 +invoice .*\(tenant acme\) CardError: \(message hidden\)/,
   "failures --retrying": /1 +fail /,
   "tenants --queue mail": /no tenant has unfinished jobs/,
   "workers": /sick-host/,
@@ -88,14 +88,17 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     const { support, boss } = commandLines(shop);
     const group = /\w+~\S+(?= +4 )/.exec(await support("failures"))![0];
     const shown: Record<string, RegExp> = {
-      "get paid": /payload +\(hidden\)\nresult +\(hidden\)/,
-      "get declined": /CardError \(message hidden\)\nCaused by: TypeError \(message hidden\)/,
-      "get order": /interrupted .* Waiting$/m,
-      "get nameless": /An error \(message hidden\)/,
+      "get paid":
+        /payload +\["\(hidden from the scope observe\)"\]\nresult +\["\(hidden from the scope observe\)"\]/,
+      "get declined": /CardError: \(message hidden\)\nCaused by: TypeError: \(message hidden\)/,
+      "get order": /interrupted .* Waiting: \(message hidden\)$/m,
+      "get nameless": /\(name hidden\): \(message hidden\)/,
       "list": /collecting 1 of \d+ items$/m,
-      "failed": /declined .*CardError \(message hidden\)/,
-      "steps paid": /reserve +\(hidden\)\ncharge +\(hidden\)/,
-      "timeline order": /deposit +completed +\(hidden\)[^]*note +unread +\(hidden\)/,
+      "failed": /declined .*CardError: \(message hidden\)/,
+      "steps paid":
+        /reserve +\["\(hidden from the scope observe\)"\]\ncharge +\["\(hidden from the scope observe\)"\]/,
+      "timeline order":
+        /deposit +completed +\["\(hidden from the scope observe\)"\][^]*note +unread +\["\(hidden from the scope observe\)"\]/,
       "flow get checkout": /pay +failed +invoice/,
       "schedule get weekly": /"name":"invoice"/,
       "schedules": /weekly +paused/,
@@ -106,8 +109,11 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
       assert.match(output, expected);
       assert.doesNotMatch(await boss(line), /hidden/);
     }
-    assert.match(await support(`failure get ${group}`), /acme +\d[^]*CardError \(message hidden\)/);
-    assert.match(await support("alerts"), /job\.failed .*\(hidden\)/);
+    assert.match(
+      await support(`failure get ${group}`),
+      /acme +\d[^]*CardError: \(message hidden\)/,
+    );
+    assert.match(await support("alerts"), /job\.failed .*\(message hidden\)/);
     const closed = [
       "search ann",
       "logs paid",
@@ -157,6 +163,31 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     // The import of 0.9.0 copies these fields, among others.
     const { name, payload, retry } = await support!.job("stuck").get();
     await assert.rejects(boss!.submit(name, payload, { retry: retry as never }), refusal);
+    const standIn = { status: 400, message: /read with the scope observe, so it has a stand-in/ };
+    const { result } = await support!.job("paid").get();
+    const { signals: [unread] } = await support!.job("order").timeline();
+    const copies = [payload, result, job!.payload, unread!.body, { ...payload as object, n: 1 }];
+    for (const copy of copies) await assert.rejects(boss!.submit(name, copy), standIn);
+    const copy = { name, payload };
+    const signalled = { name, unique: { key: "k" }, signal: { name: "note", body: payload } };
+    const requests = [
+      ["POST", "/job", signalled],
+      ["POST", "/flow", { jobs: [{ key: "a", job: copy }] }],
+      ["PUT", "/schedule/copy", { every: "1h", job: copy }],
+      ["PATCH", "/job/stuck", { payload }],
+      ["POST", "/job/declined/retry", { payload }],
+      ["POST", "/job/order/signal/note", payload],
+    ] as const;
+    for (const [method, path, body] of requests) {
+      const headers = { "x-api-key": "boss", "content-type": "application/json" };
+      const response = await fetch(shop.url + path, {
+        method,
+        headers,
+        body: JSON.stringify(body),
+      });
+      assert.match(await response.text(), standIn.message, path);
+      assert.equal(response.status, 400, path);
+    }
   },
 
   async "an observer neither sees nor finds the tags that are hashes of values"(shop) {

@@ -93,7 +93,7 @@ Deno.test("an observer reads nothing at a node of 0.9.0", {
   for (const [who, headers] of Object.entries(observers)) {
     await test.step(`${who} sees a job at the new node, and is refused by 0.9.0`, async () => {
       const { state, payload } = await (await fetch(`${url}/job/one`, { headers })).json();
-      assert.deepEqual([typeof state, payload], ["string", undefined]);
+      assert.deepEqual([typeof state, payload], ["string", ["(hidden from the scope observe)"]]);
       const guarded = requests.filter(({ scopes }) => scopes !== undefined);
       const { leaks, answers } = await check(old.process.url, headers, guarded);
       const admitted = answers.filter(({ status }) => status !== 401 && status !== 403)

@@ -133,7 +133,7 @@ export class SubmissionParser {
         ...signal.ok ? [] : signal.errors,
         ...payloadErrorsBesideSignal(spec.payload),
       ];
-      if (!signal.ok || errors.length > 0) return invalid(errors, "too-large");
+      if (!signal.ok || errors.length > 0) return templateProblem(errors);
       // No Idempotency-Key has a space.
       const id = idempotencyKey ?? (token ? `token ${token}` : undefined);
       const keptMs = signalKeptMs(spec);

@@ -82,5 +82,5 @@ def test_the_end_of_a_broken_chain_names_the_errors_class() -> None:
     observe()
     result = orrery.AsyncResult(last.id)
     assert result.state == "FAILURE"
-    with pytest.raises(orrery.JobNotCompletedError, match=r"ValueError \(message hidden\)$"):
+    with pytest.raises(orrery.JobNotCompletedError, match=r"ValueError: \(message hidden\)$"):
         result.get(HANGS_AFTER_SECONDS)

@@ -16,7 +16,7 @@ SHOWN = {
     "runAt": "2027-01-10T12:00:00Z",
     "startedAt": None,
     "finishedAt": None,
-    "error": {"name": "CardError"},
+    "error": {"name": "CardError", "message": "(message hidden)"},
     "valuesHidden": True,
 }
 
@@ -29,6 +29,6 @@ def test_a_hidden_value_is_not_taken_for_none(name: str) -> None:
 
 def test_the_rest_of_the_job_can_be_used() -> None:
     job = read_shown_job(SHOWN)
-    assert (job.values_hidden, job.finished, job.error) == (True, True, {"name": "CardError"})
+    assert (job.values_hidden, job.finished, job.error) == (True, True, SHOWN["error"])
     assert job == read_shown_job(SHOWN)
     assert "order-7" in repr(job)

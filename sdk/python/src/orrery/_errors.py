@@ -91,8 +91,6 @@ class JobNotCompletedError(OrreryError):
     def __str__(self) -> str:
         job = self.job
         ending = "failed" if job.state == "failed" else "was cancelled"
-        if job.error is not None and "message" not in job.error:  # The key may only observe.
-            return f"job {job.id} {ending}: {job.error.get('name', 'an error')} (message hidden)"
         reason = f": {job.error['name']}: {job.error['message']}" if job.error else ""
         return f"job {job.id} {ending}{reason}"
 
