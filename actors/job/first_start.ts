@@ -11,3 +11,22 @@ export function firstStartOf(job: JobState): number | null {
   if (firstStartedAtMs === null || first === undefined) return running?.startedAtMs ?? null;
   return run === undefined && first.number === 1 && !waits?.ended ? first.startedAtMs : null;
 }
+
+/**
+ * The same, but after a retry by hand it is the first start since then. A replay has replaced that record of a workflow,
+ * so there it is the end of the attempt before.
+ */
+export function startSinceRetryOf(job: JobState): number | null {
+  const { attempts, running, maxAttempts, spec, waits } = job;
+  const firstMs = firstStartOf(job);
+  // A retry by hand adds to the attempts that the job may make.
+  const spent = maxAttempts - spec.retry.attempts;
+  const at = attempts.findLastIndex(({ number, outcome }, at) =>
+    number <= spent ||
+    outcome === "cancelled" && (at + 1 < attempts.length || job.finishedAtMs === null)
+  );
+  const endedAtMs = attempts[at]?.finishedAtMs;
+  if (firstMs === null || endedAtMs === undefined || endedAtMs < firstMs) return firstMs;
+  const next = attempts[at + 1] ?? running;
+  return next && (waits?.begun ? endedAtMs : next.startedAtMs);
+}

@@ -8,7 +8,7 @@ import { span } from "../parts/format.js";
 import { stateOf } from "../parts/job_waits.js";
 import { msOf } from "./idle.js";
 import { errorLine } from "./items.js";
-import { tookMs } from "./job_pages.js";
+import { beginningOf, tookMs } from "./job_pages.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Item, Part } from "./items.js" */
@@ -39,6 +39,11 @@ export function jobItem(job, { id, index }) {
   }
   const took = tookMs(job);
   const state = stateOf(job);
+  const { startedAt, isRetried } = beginningOf(job);
+  const since = job.hasWaited
+    ? ", including the time until it was retried"
+    : " since it was retried";
+  const fromMs = Date.parse(isRetried ? startedAt ?? job.runAt : job.createdAt);
   return {
     id,
     source: [state, job.version],
@@ -46,10 +51,13 @@ export function jobItem(job, { id, index }) {
     name: index ?? job.name,
     state,
     activity: job.run > 1 ? "unknown" : "waiting",
-    parts: partsOf(job),
-    brief: [index !== null && job.name, took !== null && `took ${span(took)}`].filter(Boolean)
+    parts: partsOf(job, isRetried ? fromMs : -Infinity),
+    brief: [
+      index !== null && job.name,
+      took !== null && `took ${span(took)}${isRetried ? since : ""}`,
+    ].filter(Boolean)
       .join(", "),
-    fromMs: msOf(job.createdAt),
+    fromMs,
     toMs: msOf(job.finishedAt),
     isOpen: job.finishedAt === null,
     below: { jobId: id, isAwaited: false },
@@ -62,14 +70,18 @@ export function jobItem(job, { id, index }) {
 /**
  * When it didn't wait. For a workflow, only its own timeline can tell.
  * @param {api.Job} job
+ * @param {number} sinceMs where its bar begins
  * @returns {Part[]}
  */
-function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, state }) {
+function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, state }, sinceMs) {
   if (hasWaited && firstStartedAt) {
-    return [{ activity: "unknown", fromMs: Date.parse(firstStartedAt), toMs: msOf(finishedAt) }];
+    const fromMs = Math.max(sinceMs, Date.parse(firstStartedAt));
+    return [{ activity: "unknown", fromMs, toMs: msOf(finishedAt) }];
   }
   const running = state === "running" && startedAt ? [{ startedAt, finishedAt: null }] : [];
-  return [...attempts, ...running].map((one) => (
+  return [...attempts, ...running].filter((one) => Date.parse(one.startedAt) >= sinceMs).map((
+    one,
+  ) => (
     { activity: "working", fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) }
   ));
 }

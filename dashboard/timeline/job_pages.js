@@ -61,11 +61,32 @@ export async function findChildren(
 }
 
 /**
- * From a job's first start to its end, ms; null unless it has both.
+ * When a job's time began, as for the filter `tookAtLeast`: a retry by hand starts it again. A replay has replaced that
+ * start of a workflow, so its time begins where the attempt before ended.
+ * @param {api.Job} job
+ * @returns {{startedAt: string | null, isRetried: boolean}}
+ */
+export function beginningOf(job) {
+  const { firstStartedAt = null, attempts, maxAttempts, retry, state, finishedAt } = job;
+  const at = attempts.findLastIndex(({ number, outcome }, at) =>
+    number <= maxAttempts - retry.attempts ||
+    outcome === "cancelled" && (at + 1 < attempts.length || finishedAt === null)
+  );
+  const endedAt = attempts[at]?.finishedAt;
+  if (firstStartedAt === null || endedAt === undefined || endedAt < firstStartedAt) {
+    return { startedAt: firstStartedAt, isRetried: false };
+  }
+  const next = attempts[at + 1]?.startedAt ?? (state === "running" ? job.startedAt : null);
+  return { startedAt: next && (job.hasWaited ? endedAt : next), isRetried: true };
+}
+
+/**
+ * From then to its end, ms; null unless it has both.
  * @param {api.Job} job
  */
-export function tookMs({ firstStartedAt, finishedAt }) {
-  return firstStartedAt && finishedAt ? Date.parse(finishedAt) - Date.parse(firstStartedAt) : null;
+export function tookMs(job) {
+  const { startedAt } = beginningOf(job);
+  return startedAt && job.finishedAt ? Date.parse(job.finishedAt) - Date.parse(startedAt) : null;
 }
 
 /**

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findChildren, idsFrom, memberOf, PAGE_JOBS, slowSecondsOf } from "./job_pages.js";
+import { findChildren, idsFrom, memberOf, PAGE_JOBS, slowSecondsOf, tookMs } from "./job_pages.js";
 
 const fanOut = { idPrefix: "p-", total: 100_000, active: 100, completed: 89_900, failed: 5 };
 const GROUP = { fanOut, since: "2027-01-01T00:00:00Z" };
@@ -50,10 +50,22 @@ Deno.test("a search goes past empty answers and grandchildren, and ends with a f
 Deno.test("a child is slow at first from twice the median on", () => {
   const job = (ms: number | null) =>
     ({
+      attempts: [],
       firstStartedAt: new Date(0).toISOString(),
       finishedAt: ms === null ? null : new Date(ms).toISOString(),
     }) as never;
   assert.equal(slowSecondsOf([9_000, 400, null, 720].map(job)), 1.5);
   assert.equal(slowSecondsOf([job(0)]), 0.1);
   assert.equal(slowSecondsOf([job(null)]), 1);
+});
+
+Deno.test("a child's time has its backoffs, but not the time until a retry by hand", () => {
+  const at = (seconds: number) => new Date(seconds * 1_000).toISOString();
+  const attempts = [
+    { number: 1, outcome: "error", startedAt: at(0), finishedAt: at(1) },
+    { number: 2, outcome: "ok", startedAt: at(60), finishedAt: at(62) },
+  ];
+  const job = { attempts, retry: { attempts: 3 }, firstStartedAt: at(0), finishedAt: at(62) };
+  assert.equal(tookMs({ ...job, maxAttempts: 3 } as never), 62_000);
+  assert.equal(tookMs({ ...job, maxAttempts: 4 } as never), 2_000);
 });

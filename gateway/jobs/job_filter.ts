@@ -100,8 +100,8 @@ export const jobListQuery = z.strictObject({
     description: "Only jobs whose ids begin with this text, such as the children of one fan-out.",
   }),
   tookAtLeast: durationText().optional().meta({
-    description:
-      "Only jobs that took at least this long from their first start to their end, or until now, as in 5s.",
+    description: "Only jobs that took at least this long from their first start to their end, or " +
+      "until now, as in 5s. A retry by hand starts the time again.",
   }),
   order: z.enum(["newest", "oldest"], ORDER_RULE).optional().meta({ default: "newest" }),
   limit: wholeText(1, LIST_LIMIT_MAX).optional(),

@@ -195,9 +195,11 @@ function openEntry(wait: OpenWait, { finishedAtMs }: JobState): TimelineEntry {
   return { ...factsOf(wait), state, children: { idPrefix: `${wait.child}-`, ...counts } };
 }
 
-function factsOf({ kind, name, turn, sinceMs, untilMs, signal, child }: OpenWait | EndedWait) {
+function factsOf(
+  { kind, name, turn, sinceMs, againMs, untilMs, signal, child }: OpenWait | EndedWait,
+) {
   const childId = kind === "call" ? child : undefined;
-  return { kind, name, turn, startedAtMs: sinceMs, untilMs, signal, childId };
+  return { kind, name, turn, startedAtMs: againMs ?? sinceMs, untilMs, signal, childId };
 }
 
 function endOf(

@@ -63,6 +63,16 @@ Deno.test("the manual's command runs the failed item, and what came after the fa
   assert.deepEqual([(await orrery(line)).ran, await stateOf("upload-7")], ["B,save", "completed"]);
 });
 
+Deno.test("a repaired fan-out begins again in the timeline, so its time lacks that until the repair", async () => {
+  const { upload, orrery, pass, client } = uploads();
+  await upload("u");
+  await pass("1h");
+  await orrery(`retry u ${REPAIR}`);
+  const { entries } = await client.job("u").timeline();
+  const { startedAt, endedAt } = entries.findLast(({ kind }) => kind === "each")!;
+  assert.ok(Date.parse(endedAt!) - Date.parse(startedAt!) < 60_000);
+});
+
 Deno.test("the retries of the parent and of the children name the repair, which takes their results", async () => {
   const { upload, orrery, stateOf } = uploads();
   await upload("u");

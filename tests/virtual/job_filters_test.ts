@@ -322,4 +322,12 @@ Deno.test("a list finds jobs by the beginning of their ids, and by how long they
   await pass(3_000);
   assert.deepEqual(await ids("tookAtLeast=3s"), ["a-5"]);
   assert.deepEqual(await ids("tookAtLeast=4s"), []);
+  // The time for which a job lay failed doesn't count.
+  await ask("POST /job/a-2/retry");
+  assert.deepEqual(await ids("tookAtLeast=0ms&idPrefix=a-2"), []);
+  const again = only(await worker.poll());
+  await pass(1_000);
+  await worker.report(again, { kind: "failed", error });
+  assert.deepEqual(await ids("tookAtLeast=1s&idPrefix=a-2"), ["a-2"]);
+  assert.deepEqual(await ids("tookAtLeast=2s&idPrefix=a-2"), []);
 });

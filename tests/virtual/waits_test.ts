@@ -257,8 +257,10 @@ Deno.test("a child's error is thrown; a retry of the parent retries it and its c
   assert.equal((await slow!.get()).state, "cancelled");
 
   isBroken = false;
-  await job.retry();
+  const { runAt: retriedAt } = await job.retry();
   assert.deepEqual(await job.result(), ["slow", "paid"]);
+  // The time for which the job lay failed is not the child's.
+  assert.equal((await job.timeline()).entries[1]!.startedAt, retriedAt);
   assert.equal(prepared, 1);
   assert.deepEqual(await timeline(), [
     "call charge failed",

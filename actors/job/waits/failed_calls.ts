@@ -31,7 +31,11 @@ export function callsToReplace(
 }
 
 /** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
-export function withFailedCalls(waits: JobWaits, error: ErrorReport | null): JobWaits {
+export function withFailedCalls(
+  waits: JobWaits,
+  error: ErrorReport | null,
+  nowMs: number,
+): JobWaits {
   const { open, keyedFailedCalls: keyed = [] } = waits;
   const isCause = ({ child }: OpenWait) => child === childIdIn(error);
   const list = (["failedCalls", "earlierFailedCalls"] as const)
@@ -46,7 +50,7 @@ export function withFailedCalls(waits: JobWaits, error: ErrorReport | null): Job
   return {
     ...waits,
     ...(ended.length > 0 && { dropped: [...new Set([...waits.dropped ?? [], ...ended])] }),
-    open: [...open, ...failedCalls],
+    open: [...open, ...failedCalls.map((call) => ({ ...call, againMs: nowMs }))],
     begun,
     keyedFailedCalls: left.length === 0 ? undefined : left,
     ...(list && { [list]: undefined }),

@@ -120,7 +120,7 @@ export function withChildNews(
     if (waits?.open.some(({ fanOut }) => fanOut?.repair)) news = { ...news, fill: id };
   } else if (waits !== undefined && (before.state !== "completed" || job.run !== before.run)) {
     const keepsFailed = before.state === "completed" || undefined;
-    if (!keepsFailed) waits = withFailedCalls(waits, before.error);
+    if (!keepsFailed) waits = withFailedCalls(waits, before.error, nowMs);
     if (waits === job.waits && !before.waits?.undos && job.run === before.run) {
       step = withStayingErrorLogged(step, before, nowMs);
     }

@@ -34,6 +34,8 @@ export interface OpenWait extends WaitKey {
   /** It is the backoff of a step that has thrown this. */
   readonly failure?: ErrorReport | undefined;
   readonly sinceMs: number;
+  /** It had failed, and a retry or repair has opened it again at this time. Only the timeline reads it. */
+  readonly againMs?: number | undefined;
   /** As in `CallOrder`. */
   readonly after?: string | undefined;
   /** The job had reported so many tries of steps by then, so it is built on no later one. Absent: that isn't known. */

@@ -3,7 +3,7 @@
  * @module
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
-import { firstStartOf } from "../../../actors/job/first_start.ts";
+import { startSinceRetryOf } from "../../../actors/job/first_start.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { payloadOf } from "../../../actors/job/stored/body.ts";
 import { keyOfLane, label } from "../../../actors/job/stored/indexing.ts";
@@ -64,7 +64,7 @@ function testsOf(filter: JobFilter, nowMs = -Infinity): JobTest[] {
   if (idPrefix !== undefined) tests.push((id) => id.startsWith(idPrefix));
   if (tookAtLeastMs !== undefined) {
     tests.push((_, job) => {
-      const startMs = firstStartOf(job);
+      const startMs = startSinceRetryOf(job);
       return startMs !== null && (job.finishedAtMs ?? nowMs) - startMs >= tookAtLeastMs;
     });
   }

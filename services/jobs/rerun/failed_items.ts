@@ -160,7 +160,11 @@ export async function readRepair(
     ...{ created: 0, page: 0, pageStart: 0, active: [], failed: 0 },
     repair: { from, to, uncopied: total - failed, sinceMs, ...(firstSkipped && { firstSkipped }) },
   };
-  return { wait: { ...wait, round: 0, fanOut }, ...found, lacksOptions: options === undefined };
+  return {
+    wait: { ...wait, round: 0, fanOut, againMs: nowMs },
+    ...found,
+    lacksOptions: options === undefined,
+  };
 }
 
 /** Counts the items by what will become of them. `sample` is the first failed child that still exists. */
