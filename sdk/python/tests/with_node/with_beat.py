@@ -163,6 +163,7 @@ def test_what_cannot_be_imported_is_named(capsys: pytest.CaptureFixture[str]) ->
         call_command("orrery_import_beat")
     out = capsys.readouterr().out
     assert all(text in out for text in ("solar", "no task shop.gone", "priority", "created"))
+    assert "contain the rows' names, which keys with the scope observe see" in out
     with pytest.raises(orrery.RefusedError, match="404"):
         ask(expired)
 

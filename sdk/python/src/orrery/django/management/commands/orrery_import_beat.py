@@ -9,6 +9,12 @@ from ...._errors import OrreryError
 from ..._settings import setting
 from ...beat import import_schedules
 
+_NAMES_IN_IDS = (
+    "The ids of the new schedules and of their jobs contain the rows' names, which keys with the"
+    " scope observe see too. If a name has personal data, rename the row, delete its schedule if"
+    " it exists, and import again."
+)
+
 
 class Command(BaseCommand):
     help = "Makes Orrery's schedules match the periodic tasks of django-celery-beat."
@@ -28,6 +34,8 @@ class Command(BaseCommand):
             raise CommandError(str(error)) from error
         for one in report:
             self.stdout.write(f"{one.action:9}  {one.id}  {one.detail}".rstrip())
+        if any(one.action == "created" for one in report):
+            self.stdout.write(_NAMES_IN_IDS)
         self.stdout.write(
             "This was a dry run: nothing has changed."
             if flags["dry_run"]
