@@ -13,7 +13,7 @@ import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./comma
 import { helpText, planCommand, shortHelpText } from "./commands.ts";
 import { exchange, readAnswer, URL_DEFAULT } from "./connection.ts";
 import { PROGRAM } from "./help.ts";
-import { hiddenValuesNotes } from "./hidden_values.ts";
+import { hiddenValuesNotes, olderNodeHint } from "./hidden_values.ts";
 import { proxyNote } from "./proxy_note.ts";
 import type { World } from "./world.ts";
 
@@ -87,7 +87,11 @@ async function guarded(
       const isOfNode = error.problem.type?.startsWith("urn:orrery:");
       const note = isOfNode ? "" : proxyNote(url, world);
       if (json) world.print(JSON.stringify(error.problem));
-      else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan) + note);
+      else {
+        const hints = choiceHint(error.problem, plan) +
+          await olderNodeHint(error.problem, plan, world);
+        world.complain(refusalText(error.problem) + hints + note);
+      }
       return isTransient(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {

@@ -27,3 +27,20 @@ Deno.test("a blocked schedule is named, without the advice that is hidden", asyn
     /\n\nnightly has been blocked since 2027-01-11T02:00:00Z: \(message hidden\)$/,
   );
 });
+
+Deno.test("a node that doesn't know the scope observe is named as the cause of its refusal", async () => {
+  const detail = "this request needs the scope read, which the key does not have";
+  const refusal = { type: "urn:orrery:problem:forbidden", title: "Forbidden", status: 403, detail };
+  for (const scopes of [[], ["write"]]) {
+    const { world, complaints } = fakeWorld({
+      fetch: (url) =>
+        Promise.resolve(
+          String(url).endsWith("/me")
+            ? Response.json({ scopes })
+            : Response.json(refusal, { status: 403 }),
+        ),
+    });
+    assert.equal(await execute(["get", "a"], world, { version: "1" }), 1);
+    assert.equal(complaints.join().includes("older than 0.10.0"), scopes.length === 0);
+  }
+});
