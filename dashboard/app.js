@@ -8,7 +8,12 @@
 import { get, setKeyPrompt, signedIn } from "./api.js";
 import { button, el, failure, find, loading, mustFind, show } from "./parts/dom.js";
 import { refreshMoments, timesSelect } from "./parts/format.js";
-import { closedPage, closedSearch, hiddenValuesNote } from "./parts/hidden_values.js";
+import {
+  closedPage,
+  closedSearch,
+  groupWarningNote,
+  hiddenValuesNote,
+} from "./parts/hidden_values.js";
 import { listenToKeys, showHelp } from "./keyboard.js";
 import { listen, onStreamState } from "./live.js";
 import { markCurrent, navigation } from "./navigation.js";
@@ -33,7 +38,13 @@ import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
 import { workersPage } from "./pages/workers.js";
-import { areValuesHidden, keyLacks, settings, settingsOfNewKey } from "./settings.js";
+import {
+  areValuesHidden,
+  groupWarnings,
+  keyLacks,
+  settings,
+  settingsOfNewKey,
+} from "./settings.js";
 import { askWho, signOff } from "./sign_in.js";
 import { goTo } from "./browse/go_to.js";
 
@@ -136,8 +147,9 @@ async function start() {
 /** A key that was changed, or entered in place of a refused one, may see more, or less. */
 async function adoptKey() {
   const wereHidden = areValuesHidden();
+  const warned = groupWarnings().join();
   showSettings(await settingsOfNewKey());
-  if (areValuesHidden() !== wereHidden) location.reload();
+  if (areValuesHidden() !== wereHidden || groupWarnings().join() !== warned) location.reload();
 }
 
 /** Draws the page of the address; what was there ends. */
@@ -152,7 +164,12 @@ function route() {
     if (found === null) continue;
     const query = Object.fromEntries(new URLSearchParams(search));
     const view = el("div", {});
-    show(main, areValuesHidden() && hiddenValuesNote(), view);
+    show(
+      main,
+      areValuesHidden() && hiddenValuesNote(),
+      groupWarnings().map(groupWarningNote),
+      view,
+    );
     markCurrent(section);
     open(page, context({ path, query, params: found.slice(1).map(unescape), view, signal }));
     if (lastPath !== null && lastPath !== path) {

@@ -10,6 +10,8 @@ import { get } from "./api.js";
 let asked;
 /** @type {string[]} */
 let lacking = [];
+/** @type {readonly string[]} */
+let warnings = [];
 
 /**
  * The settings; null when the node does not tell them. Marks what the key may not do, so that it is not offered.
@@ -23,6 +25,7 @@ export function settings() {
     // A node without keys gives every scope.
     if (scopes.includes("observe") && !scopes.includes("read")) lacks.push("values");
     lacking = lacks;
+    warnings = found.key.person?.warnings ?? [];
     document.documentElement.dataset.lacks = lacks.join(" ");
     return found;
   }, () => {
@@ -43,6 +46,11 @@ export function settingsOfNewKey() {
  */
 export function keyLacks(what) {
   return lacking.includes(what);
+}
+
+/** What may surprise the signed-in user about the scopes of his groups. */
+export function groupWarnings() {
+  return warnings;
 }
 
 /** Whether the key sees jobs without their values. */

@@ -176,6 +176,8 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "jwks.failed": "The key set of the issuer of tokens can't be loaded.",
     "sign-in.failed": "A [sign-in](../sign-in.md) failed.",
     "session.refused": "A sign-in was denied, because none of the person's groups has access.",
+    "session.observe-overridden":
+      "A person signed in whose other groups override the scope `observe`.",
     "session.ended": "A check with the provider ended a person's session.",
     "session.unchecked": "A person's session couldn't be checked with the provider.",
     "tls.renewed": "A new [certificate](../tls.md) is in use.",

@@ -15,6 +15,14 @@ export function hiddenValuesNote() {
 }
 
 /**
+ * Stands above every page too.
+ * @param {string} text
+ */
+export function groupWarningNote(text) {
+  return el("p", { class: "note hidden-values" }, el("b", {}, "Your groups overlap. "), text);
+}
+
+/**
  * Stands where a value would be.
  * @param {string} what such as "The result is"
  */

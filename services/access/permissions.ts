@@ -13,12 +13,12 @@
  * namespaces' names. access.A3. No key, token or group has `observe` beside a scope that can reach a value.
  * @module
  */
-import { unclearScopes } from "../../actors/api_key/scopes.ts";
+import { revealedBy, unclearScopes } from "../../actors/api_key/scopes.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import type { RequestRate } from "../rates/token_bucket.ts";
 import { Refused } from "../refused.ts";
 
-export { covers, unclearScopes };
+export { covers, revealedBy, unclearScopes };
 
 /** What may be done, in the order in which it is told. */
 export const SCOPES = ["read", "write", "admin", "metrics", "alerts", "work", "observe"] as const;
@@ -57,6 +57,8 @@ export interface SignedInUser {
   readonly subject: string;
   /** When the user has to sign in again at the latest, ms of the wall clock. */
   readonly endsAtMs: number;
+  /** What may surprise the user about the scopes of his groups; absent: nothing. */
+  readonly warnings?: readonly string[];
 }
 
 /** What a key's jobs are held to; null: nothing. */

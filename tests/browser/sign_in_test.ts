@@ -230,6 +230,20 @@ const STEPS: Readonly<Record<string, (setting: Setting) => Promise<void>>> = {
     assert.deepEqual((await Promise.all(verdicts)).flat(), []);
   },
 
+  async "an observer whose other group has read in one namespace is told what is left out"(
+    setting,
+  ) {
+    const { page, provider, rig } = setting;
+    provider.people.set("erin", ["support", "billing"]);
+    await signInAnew(setting, "erin");
+    await page.getByText("Only jobs in billing are shown.").waitFor();
+    await picture(page, "overlapping-groups");
+    const isLogged = () =>
+      rig.nodes.flatMap(({ process }) => process.texts)
+        .find((line) => line.includes("session.observe-overridden") && line.includes("erin"));
+    await eventually(isLogged, { what: "a line for the operator" });
+  },
+
   async "who may do nothing is told which groups he has, and whom to ask"(setting) {
     const { page, provider, url } = setting;
     provider.people.set("bob", ["guests", "<b>bold</b>"]);

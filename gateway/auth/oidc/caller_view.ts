@@ -14,6 +14,9 @@ export const callerResponseSchema = z.strictObject({
     name: z.string(),
     subject: z.string().meta({ description: "The user's id at the identity provider." }),
     until: z.iso.datetime().meta({ description: "When the user has to sign in again." }),
+    warnings: z.array(z.string()).optional().meta({
+      description: "How other groups change what the scope `observe` shows. Absent if they don't.",
+    }),
   }).optional().meta({ description: "The signed-in user. Absent for an API key or a token." }),
 }).meta({ id: "Caller", description: "The caller and its permissions." });
 
@@ -30,6 +33,7 @@ export function callerView(
         name: person.name,
         subject: person.subject,
         until: new Date(person.endsAtMs).toISOString(),
+        ...(person.warnings && { warnings: [...person.warnings] }),
       },
     }),
   };

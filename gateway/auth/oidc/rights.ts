@@ -6,7 +6,7 @@
  * what it asks for: the namespaces in which he has that scope, and the other scopes that he has in all of those.
  *
  * One answer can't have the values of some jobs and hide those of others. So `observe` counts only for somebody who has
- * `read` nowhere.
+ * `read` nowhere. Where another group changes what `observe` means, the person and the operator are told.
  *
  * Invariant: auth.R1. No pair allows what none of his groups does.
  * @module
@@ -14,6 +14,7 @@
 import {
   covers,
   type Principal,
+  revealedBy,
   type Scope,
   SCOPES,
 } from "../../../services/access/permissions.ts";
@@ -69,6 +70,42 @@ export function grantFor(
   const namespaces = placesOf(wanted);
   const holds = (scope: Scope) => includes(placesOf(scope), namespaces);
   return { scopes: new Set(held.filter(holds)), namespaces };
+}
+
+/** How the other groups of an observer change what he sees. For the person, who reads it on every page. */
+export function observerWarnings(
+  groups: readonly string[],
+  rights: GroupRights,
+): readonly string[] {
+  const giving = (scope: Scope) =>
+    knownGroups(groups, rights).filter((one) => rights[one]!.scopes.includes(scope));
+  const placesOf = (names: readonly string[]) => placesIn(names.map((one) => rights[one]!));
+  const [observing, reading, alerted] = [giving("observe"), giving("read"), giving("alerts")];
+  if (observing.length === 0) return [];
+  if (reading.length > 0) {
+    const read = placesOf(reading);
+    return includes(read, placesOf(observing)) ? [] : [
+      `Only jobs in ${read!.join(", ")} are shown. The scope read (from ${
+        reading.join(", ")
+      }) takes ` +
+      `the place of the scope observe (from ${
+        observing.join(", ")
+      }), so other jobs are left out of ` +
+      "lists and counts, and aren't found. To see them, ask for read there too, or for observe alone.",
+    ];
+  }
+  // Alerts belong to the whole cluster.
+  return placesOf(alerted) !== null ? [] : [
+    `The scope alerts (from ${alerted.join(", ")}) shows errors' messages ` +
+    "in the alerts of all namespaces, although the scope observe hides them elsewhere.",
+  ];
+}
+
+/** The same for the operator, who is also told of the scopes with which an observer could reach values. */
+export function groupConflicts(groups: readonly string[], rights: GroupRights): readonly string[] {
+  const { scopes } = grantFor(groups, rights, "known");
+  if (!scopes.has("observe")) return observerWarnings(groups, rights);
+  return [...scopes].flatMap((scope) => revealedBy(scope) ?? []);
 }
 
 /** All of their namespaces; null: everywhere. */

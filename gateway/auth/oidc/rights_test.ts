@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { fc } from "../../../runtime/testing/fast_check.ts";
 import { covers, FULL_SCOPES } from "../../../services/access/permissions.ts";
 import { type AccessRequirement, authorizationProblem } from "../access_requirements.ts";
-import { grantFor, type GroupRights, knownGroups, type Right } from "./rights.ts";
+import {
+  grantFor,
+  groupConflicts,
+  type GroupRights,
+  knownGroups,
+  observerWarnings,
+  type Right,
+} from "./rights.ts";
 
 const RIGHTS: GroupRights = {
   ops: { scopes: ["read", "write", "admin"], namespaces: null },
@@ -65,5 +72,29 @@ Deno.test("observe counts in its own namespaces, and only for somebody without r
       grantFor(["support", "billing"], rights, access),
       grantFor(["billing"], rights, access),
     );
+  }
+});
+
+Deno.test("the person and the operator are told when another group overrides observe", () => {
+  const rights: GroupRights = {
+    support: { scopes: ["observe", "metrics"], namespaces: null },
+    eu: { scopes: ["observe"], namespaces: ["billing.eu"] },
+    billing: { scopes: ["read"], namespaces: ["billing"] },
+    ops: { scopes: ["read", "write"], namespaces: null },
+    oncall: { scopes: ["alerts"], namespaces: null },
+    senders: { scopes: ["write"], namespaces: null },
+  };
+  const expected: Record<string, readonly [RegExp, RegExp]> = {
+    "support billing": [/^Only jobs in billing are shown.*from support/, /^Only jobs in billing/],
+    "support oncall": [/from oncall.*errors' messages/, /alerts shows the errors' messages/],
+    "eu oncall": [/all namespaces/, /alerts shows/],
+    "support senders": [/^$/, /write can change where/],
+  };
+  for (const harmless of ["support", "eu billing", "support ops oncall", "billing oncall"]) {
+    expected[harmless] = [/^$/, /^$/];
+  }
+  for (const [groups, [onPage, inLog]] of Object.entries(expected)) {
+    assert.match(observerWarnings(groups.split(" "), rights).join(), onPage, groups);
+    assert.match(groupConflicts(groups.split(" "), rights).join(), inLog, groups);
   }
 });

@@ -44,7 +44,7 @@ import { signInFirst } from "./paths.ts";
 import { claimAt, type Person, personOf } from "./person.ts";
 import type { OidcClient, VerifiedIdentity } from "./oidc_client_driver.ts";
 import { ProviderError } from "./provider_error.ts";
-import { grantFor, type GroupRights, knownGroups } from "./rights.ts";
+import { grantFor, type GroupRights, knownGroups, observerWarnings } from "./rights.ts";
 import type { Tokens } from "./tokens.ts";
 
 /** What sessions are about. */
@@ -214,13 +214,14 @@ export class Sessions {
     const kind = JSON.stringify(access);
     const known = held.principals.get(kind);
     if (known !== undefined) return known;
+    const warnings = observerWarnings(groups, this.rules.groups);
     const principal: Principal = {
       name: `oidc:${name}`,
       rate: this.rules.rate,
       ...grantFor(groups, this.rules.groups, access),
       untilMs: Math.min(endsAtMs, checkAtMs),
       revoked: held.end.signal,
-      person: { name, subject, endsAtMs },
+      person: { name, subject, endsAtMs, ...(warnings.length > 0 && { warnings }) },
     };
     held.principals.set(kind, principal);
     return principal;

@@ -11,6 +11,7 @@ import type { Cookies, PendingSignIn } from "./cookies.ts";
 import { type Person, personOf } from "./person.ts";
 import type { OidcClient } from "./oidc_client_driver.ts";
 import { ProviderError } from "./provider_error.ts";
+import { groupConflicts, knownGroups } from "./rights.ts";
 import type { Sessions } from "./sessions_driver.ts";
 
 /** What signing in needs. */
@@ -87,6 +88,15 @@ export class SignIn {
           missing,
         });
         return { next: { kind: "no-rights", person, contact }, person };
+      }
+      const conflicts = groupConflicts(person.groups, sessions.rules.groups);
+      if (conflicts.length > 0) {
+        log("warn", "another group of the user overrides the scope observe: change one of them", {
+          event: "session.observe-overridden",
+          "user.name": person.name,
+          groups: knownGroups(person.groups, sessions.rules.groups),
+          conflicts,
+        });
       }
       const { token, seconds } = session;
       const set = [cookies.setSession(token, seconds), cookies.setSignIn(null)];

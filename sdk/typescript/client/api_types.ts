@@ -2276,7 +2276,7 @@ export interface components {
                 /** @description The rules that follow the handler, beside the job's own. */
                 readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
                 /**
-                 * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+                 * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
                  * @constant
                  */
                 readonly valuesHidden?: true;
@@ -2314,7 +2314,7 @@ export interface components {
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -2508,7 +2508,7 @@ export interface components {
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -2599,7 +2599,7 @@ export interface components {
                 readonly cancelAfter?: number;
             };
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -3362,7 +3362,7 @@ export interface components {
             /** @description Only if the page was cut at 8 MiB: pass it as `after` to get the following steps. */
             readonly next?: number;
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -3431,7 +3431,7 @@ export interface components {
                 readonly at: string;
             };
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -4073,7 +4073,7 @@ export interface components {
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -4231,7 +4231,7 @@ export interface components {
             /** @description Increases with every change. */
             readonly version: number;
             /**
-             * @description Present only for the scope `observe`: fields that may contain values of jobs are absent, even required ones.
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
              * @constant
              */
             readonly valuesHidden?: true;
@@ -6022,6 +6022,8 @@ export interface components {
                  * @description When the user has to sign in again.
                  */
                 readonly until: string;
+                /** @description How other groups change what the scope `observe` shows. Absent if they don't. */
+                readonly warnings?: readonly string[];
             };
         };
         readonly GraphqlResult: {
@@ -6322,7 +6324,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.payload`, `Job.result`, `Job.checkpoint`, `ErrorReport.name`, `ErrorReport.message`, `Job.status`, `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -6760,7 +6762,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The job. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.payload`, `Job.result`, `Job.checkpoint`, `ErrorReport.name`, `ErrorReport.message`, `Job.status`, `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
+            /** @description The job. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Job.uniqueKey`, `Job.collected.key`, `Job.metadata`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7042,7 +7044,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The steps, in order. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobSteps.steps.result`. */
+            /** @description The steps, in order. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7325,7 +7327,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The timeline. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `TimelineEntry.result`, `TimelineEntry.resultOmitted`, `TimelineEntry.error.name`, `TimelineEntry.error.message`, `JobTimeline.signals.body`. */
+            /** @description The timeline. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `TimelineEntry.resultOmitted`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7757,7 +7759,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobTemplate.payload`, `Schedule.pauseNote`, `Schedule.problems.message`, `Schedule.problems.advice`. */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Schedule.pauseNote`, `Schedule.problems.advice`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -7830,7 +7832,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The schedule. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `JobTemplate.payload`, `Schedule.pauseNote`, `Schedule.problems.message`, `Schedule.problems.advice`. */
+            /** @description The schedule. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Schedule.pauseNote`, `Schedule.problems.advice`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8478,7 +8480,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The flow. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Flow.jobs.error.name`, `Flow.jobs.error.message`. */
+            /** @description The flow. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8736,7 +8738,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The groups. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `ErrorReport.name`, `ErrorReport.message`, `FailureGroup.location`, `FailureGroup.silence.note`. */
+            /** @description The groups. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `FailureGroup.location`, `FailureGroup.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -8767,7 +8769,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The group. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `ErrorReport.name`, `ErrorReport.message`, `FailureGroup.location`, `FailureGroup.silence.note`. */
+            /** @description The group. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `FailureGroup.location`, `FailureGroup.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9033,7 +9035,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.first.message`, `Alert.last.message`, `Alert.silence.note`. */
+            /** @description A page. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9126,7 +9128,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The incident. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.first.message`, `Alert.last.message`, `Alert.silence.note`. */
+            /** @description The incident. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Alert.silence.note`. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -9756,7 +9758,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The handlers of the node that received the request. With the scope `observe`, it lacks the fields that may contain values of jobs. Of the required ones, these may be absent: `Handlers.problems.problem`, `Handlers.replayWarnings.text`. */
+            /** @description The handlers of the node that received the request. With the scope `observe`, it lacks the fields that may contain values of jobs. */
             readonly 200: {
                 headers: {
                     readonly [name: string]: unknown;
