@@ -168,6 +168,11 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     const { signals: [unread] } = await support!.job("order").timeline();
     const copies = [payload, result, job!.payload, unread!.body, { ...payload as object, n: 1 }];
     for (const copy of copies) await assert.rejects(boss!.submit(name, copy), standIn);
+    assert.throws(() => (payload as { card: string }).card, {
+      status: 403,
+      message: /card is hidden/,
+    });
+    assert.match(Deno.inspect(payload), /hidden from the scope observe/);
     const copy = { name, payload };
     const signalled = { name, unique: { key: "k" }, signal: { name: "note", body: payload } };
     const requests = [

@@ -118,12 +118,16 @@ export class JobNotCompletedError extends Error {
 
 /** Throws if a job has come without its values, because the key has the scope `observe`. */
 export function assertValues({ id, valuesHidden }: Job): void {
-  if (!valuesHidden) return;
-  throw new RefusedError({
+  if (valuesHidden) throw valuesRefusal(`the payload and result of ${id} are`);
+}
+
+/** `what` ends with its verb, such as "the result is". */
+export function valuesRefusal(what: string): RefusedError {
+  return new RefusedError({
     type: "urn:orrery:problem:forbidden",
     title: "Forbidden",
     status: 403,
-    detail: `the payload and result of ${id} are hidden: use a key with the scope read`,
+    detail: `${what} hidden: use a key with the scope read`,
   });
 }
 

@@ -28,6 +28,7 @@ import {
   UnreachableError,
   UnsendableError,
 } from "./failures.ts";
+import { withGuardedStandIns } from "./hidden_values.ts";
 import { losesDigits, readJson, writeJson } from "./json_text.ts";
 import { outsideTraces } from "./trace_context.ts";
 import {
@@ -188,7 +189,7 @@ export class Requester {
           "to get such integers as BigInt, or `bigint: false` to accept the rounding",
       );
     }
-    return readJson(text, bigint ?? false);
+    return withGuardedStandIns(readJson(text, bigint ?? false), text);
   }
 
   /** Attempts of one call. */
