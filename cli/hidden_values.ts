@@ -29,7 +29,7 @@ export async function olderNodeHint(
     path: "/me",
     method: "GET",
     headers: {},
-    body: undefined,
+    body: null,
   }, world)
     .then(({ text }) => JSON.parse(text).scopes).catch(() => undefined);
   return scopes?.length === 0

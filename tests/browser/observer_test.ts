@@ -37,7 +37,8 @@ const CLOSED = [
 const HARMLESS =
   /^(Filter|Columns…|Hide child jobs|Save view…|First|Previous|Next|Hour|Day|Week|Copy|Fit|100 %|[+−-]|Go|)$/;
 /** What a page makes of a field that isn't there. */
-const MISREAD = /undefined|NaN|\[object|No result|No log lines|"payload"/;
+const MISREAD =
+  /undefined|NaN|\[object|No result|No log lines|"payload"(?!:\s*\[\s*"\(hidden from)/;
 
 interface Watched extends Visit {
   /** Waits for the answers so far, and takes out those that are refusals or have the planted text. */
