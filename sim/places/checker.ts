@@ -79,9 +79,9 @@ function takesNewPlace(wait: Wait, work: Work): boolean {
   return wait.pausedMs > WAIT_MS_MAX || isPlainRetry(wait, work);
 }
 
-/** A job that is no part of other work has no place before its first call or wait. */
-function isPlainRetry({ job, isRetry, hasWaited }: Wait, { id }: Work): boolean {
-  return isRetry && job === id && !hasWaited;
+/** A job that is no part of other work has no place before its first call, wait or undo. */
+function isPlainRetry({ job, isRetry, hasWaited }: Wait, { id, jobs }: Work): boolean {
+  return isRetry && job === id && !hasWaited && jobs[0]!.program[0]!.kind !== "undoable";
 }
 
 /** (sim.PL2) */

@@ -66,6 +66,9 @@ export function isEndless({ shape }: Work): boolean {
   return shape === "loop" || shape === "continuing";
 }
 
+/** The first work that comes after the gap. */
+const FIRST_LATE = 8;
+
 export function placesPlanOf(seed: number): PlacesPlan {
   const random = new Random(seed).fork("places");
   const names = random.chance(0.5) ? ["a"] : ["a", "b"];
@@ -79,9 +82,11 @@ export function placesPlanOf(seed: number): PlacesPlan {
   const hasOrder = keys.length > 1 && random.chance(0.5);
   if (hasOrder) queues[ORDERED_QUEUE] = { concurrency: 2, perKey: { ordered: true } };
   const large = random.int(0, 5);
+  // After a gap, a second backlog meets the work that returns from long waits.
+  const gapMs = new Random(seed).fork("gap").pick([0, 55_000]);
   let atMs = 0;
   const works = Array.from({ length: random.int(14, 22) }, (_, at): Work => {
-    atMs += random.pick([0, 0, 200, 1_000, 3_000]);
+    atMs += random.pick([0, 0, 200, 1_000, 3_000]) + (at === FIRST_LATE ? gapMs : 0);
     const shape = at === large ? random.pick(LARGE) : random.pick([...SMALL, "plain"] as const);
     const jobs = jobsOf(shape, random, names);
     const isOrdered = hasOrder && jobs.length === 1 && at !== large && random.chance(0.3);
