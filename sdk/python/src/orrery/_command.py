@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ._client.default_client import configure, configured
+from ._client.failover import WorkerUrls
 from ._compat import behaves_as
 from ._errors import OrreryError
 from ._tasks.discovery import discover, load_middleware
@@ -201,7 +202,7 @@ def _worker(parser: argparse.ArgumentParser, namespace: argparse.Namespace) -> W
     )
     if namespace.url is not None and configured("url") is None:
         # Jobs that call `.delay` submit to the same nodes.
-        configure(_urls(namespace.url), configured("key"), ca_file=namespace.ca_file)
+        configure(WorkerUrls(_urls(namespace.url)), configured("key"), ca_file=namespace.ca_file)
     try:
         return Worker(handlers, **worker_options(namespace))
     except (TypeError, ValueError) as error:

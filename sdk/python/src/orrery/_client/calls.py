@@ -592,7 +592,8 @@ class Calls:
             if _is_final(error):
                 raise error
             is_unknown = isinstance(error, UnreachableError) or is_outcome_unknown(error.status)
-            may_come_late = self._failover is not None and is_unknown and not untouched
+            is_strict = self._failover is not None and not self._failover.repeats_all
+            may_come_late = is_strict and is_unknown and not untouched
             if may_come_late and (is_harmful_late or method in ("PUT", "DELETE")):
                 again = False
             if is_unknown and earlier and earlier.is_follower and not may_come_late:

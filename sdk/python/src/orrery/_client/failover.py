@@ -33,6 +33,13 @@ class _Told(NamedTuple):
     """Its `Node-Store`, which all nodes of one store share."""
 
 
+class WorkerUrls(list[str]):
+    """The addresses that tasks get from their worker's `--url`.
+
+    Their program hasn't chosen a list, so its calls are repeated as with one address.
+    """
+
+
 class Failover:
     """Sends each request to the node in use. Whether it is repeated is up to its call.
 
@@ -42,6 +49,7 @@ class Failover:
     def __init__(
         self, urls: Sequence[str], key: str | None, tls: TlsSettings | ssl.SSLContext
     ) -> None:
+        self.repeats_all = isinstance(urls, WorkerUrls)
         self._transports = [Transport(url, key, tls, _CONNECT_SECONDS) for url in urls]
         # Checks need no key, and count towards no rate limit.
         self._checks = [Transport(url, "", tls) for url in urls]
@@ -77,7 +85,7 @@ class Failover:
                 self._chosen()  # Its call needs to know the store of the next node.
             raise
         is_late = response.status == 503 and response.body.get("type") == _LATE
-        needed = 2 * (time.monotonic() - visit.began)
+        needed = min(2 * (time.monotonic() - visit.began), timeout)
         # A proxy answers 502 if the node's refusal comes while it is still passing the body on.
         if visit.deadline and (is_late or response.status == 502) and needed > allowed:
             until = time.monotonic() + _SLOW_LINK_SECONDS
@@ -190,7 +198,9 @@ def transport_to(
     url: str | Sequence[str] | None, key: str | None, tls: TlsSettings | ssl.SSLContext
 ) -> Transport | Failover:
     urls = urls_of(url)
-    return Transport(urls[0], key, tls) if len(urls) == 1 else Failover(urls, key, tls)
+    if len(urls) == 1:
+        return Transport(urls[0], key, tls)
+    return Failover(WorkerUrls(urls) if isinstance(url, WorkerUrls) else urls, key, tls)
 
 
 def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> bool:
