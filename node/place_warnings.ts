@@ -61,10 +61,12 @@ export class PlaceWarnings implements JobSubscriber {
     if (others.length < (queuedMs < LONG_MS ? MANY : 1)) return;
     const lapse = lapseOf(job, id);
     if (lapse !== undefined) {
-      this.#log(event, "job.place-lapsed", textOfLapse(lapse, job, queuedMs));
+      this.#log(event, { event: "job.place-lapsed", text: textOfLapse(lapse, job, queuedMs) });
     } else if (own.isInPlace) {
       const keys = new Set(others.map(({ key }) => key));
-      if (keys.size >= MANY) this.#log(event, "job.place-among-keys", textOfKeys(job));
+      if (keys.size >= MANY) {
+        this.#log(event, { event: "job.place-among-keys", text: textOfKeys(job) });
+      }
     } else if (queuedMs >= LONG_MS && others.some((one) => hasOvertaken(one, own))) {
       if (this.#overtaken.size >= REMEMBERED_MAX) this.#overtaken.clear();
       this.#overtaken.set(id, queuedMs);
@@ -78,7 +80,7 @@ export class PlaceWarnings implements JobSubscriber {
     this.#overtaken.delete(id);
     const isPlain = job.place === undefined && job.state === "completed";
     if (isPlain || job.spec.scheduleId !== undefined) {
-      this.#log(event, "job.overtaken", textOfOvertaken(job, queuedMs));
+      this.#log(event, { event: "job.overtaken", text: textOfOvertaken(job, queuedMs) });
     }
   }
 
@@ -90,8 +92,8 @@ export class PlaceWarnings implements JobSubscriber {
     return starts;
   }
 
-  #log({ id, after }: JobEvent, event: string, text: string): void {
-    this.#warn({ kind: "warn", handler: after.spec.name, event, text }, id);
+  #log({ id, after }: JobEvent, line: { event: string; text: string }): void {
+    this.#warn({ kind: "warn", handler: after.spec.name, ...line }, id);
   }
 }
 

@@ -34,7 +34,8 @@ export function noteLongerDeadline(
   if (declaredMs <= keptMs) return step;
   const note = `${spec.name} declares ${writtenDuration(declaredMs)}, but a ` +
     "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
-    "To get the new time, submit the job or store the schedule again";
+    "Unless its own sla names the shorter time, submit the job or store the schedule again to " +
+    "get the handler's";
   const text = `the job has an sla.cancelAfter of ${writtenDuration(keptMs)}. ${note}`;
   const warned = withNodeWarning(step, { event: "job.deadline-kept", text });
   if (!isLate) return withLogLine(warned, `${new Date(context.nowMs).toISOString()} ${text}`);
