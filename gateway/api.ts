@@ -155,7 +155,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...jobActionRoutes(clock),
     ...jobRoutes(clock, valueBytesMax),
     ...uniqueRoutes(clock),
-    ...waitRoutes(bodies),
+    ...waitRoutes(bodies, clock),
     ...eventRoutes({ clock, streams }),
     streamRoute({ clock, streams }),
     ...queueRoutes({

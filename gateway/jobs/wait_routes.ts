@@ -8,12 +8,14 @@ import {
   WAIT_NAME_CHARS_MAX,
 } from "../../actors/job/attempt/waits.ts";
 import { z } from "../../deps.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { type BodyReader, JSON_TYPES } from "../http/body.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
+import { repeatedSignalWarning, RETRY_AGE } from "../http/retry_age.ts";
 import { type Route, route } from "../http/route.ts";
 import { standInError } from "../observe/stand_ins.ts";
 import { durationText, jobId } from "../schemas/fields.ts";
@@ -37,11 +39,11 @@ const signalParams = z.strictObject({
 });
 const waitKey = z.string().min(1).max(WAIT_NAME_CHARS_MAX).optional();
 
-export function waitRoutes(bodies: BodyReader): Route[] {
-  return [signalRoute(bodies), dropRoute(), timelineRoute()];
+export function waitRoutes(bodies: BodyReader, clock: Clock): Route[] {
+  return [signalRoute(bodies, clock), dropRoute(), timelineRoute()];
 }
 
-function signalRoute(bodies: BodyReader): Route {
+function signalRoute(bodies: BodyReader, clock: Clock): Route {
   return route({
     method: "POST",
     path: "/job/{id}/signal/{name}",
@@ -63,6 +65,11 @@ function signalRoute(bodies: BodyReader): Route {
         ...IDEMPOTENCY_KEY,
         description: "1 to 255 visible characters; the job takes one signal with this name and key",
       },
+      "Retry-Age": {
+        ...RETRY_AGE,
+        description: "When you repeat a signal whose outcome is unknown: the seconds since that " +
+          "try began, rounded up. The answer warns if another job may have had the id then",
+      },
     },
     rawBody: { schema: z.unknown().meta({ id: "SignalBody" }), types: JSON_TYPES },
     responses: {
@@ -83,6 +90,10 @@ function signalRoute(bodies: BodyReader): Route {
         : JSON.stringify(read.value ?? null);
       const hidden = standInError("", body);
       if (hidden !== undefined) return invalid([hidden]);
+      const tried = { ageS: headers["Retry-Age"](0), nowMs: clock.wallMs() };
+      const repeated = tried.ageS > 0
+        ? repeatedSignalWarning((await jobs.get(id))?.job.createdAtMs, tried)
+        : undefined;
       const outcome = await jobs.signal(id, {
         name,
         body,
@@ -95,6 +106,7 @@ function signalRoute(bodies: BodyReader): Route {
         const warnings = [
           keyedWaits ? keyMissing(name, keyedWaits) : notTaken,
           crowded,
+          repeated,
           ...listWarnings,
         ]
           .filter((text) => text !== undefined);

@@ -29,7 +29,7 @@ func (h *JobHandle[R]) Signal(ctx context.Context, name string, body any, option
 	if err != nil {
 		return err
 	}
-	req := request{method: http.MethodPost, path: path, idempotencyKey: rand.Text(), repeatable: true}
+	req := request{method: http.MethodPost, path: path, idempotencyKey: rand.Text(), repeatable: true, retryAges: []*retryAge{{}}}
 	if options != nil && options.IdempotencyKey != "" {
 		req.idempotencyKey = options.IdempotencyKey
 	}

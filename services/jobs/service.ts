@@ -98,6 +98,8 @@ export interface Submission {
   readonly naming: JobNaming;
   /** The span that it is made in, as a W3C traceparent; absent: the one that is active. */
   readonly traceparent?: string;
+  /** It repeats a try whose outcome is unknown. */
+  readonly isRepetition?: true;
 }
 
 /**

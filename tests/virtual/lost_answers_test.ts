@@ -147,3 +147,104 @@ Deno.test("result() has the exact result of a job that is gone, with any options
     await assert.rejects(client.job("unknown").result(), /404/);
   }
 });
+
+const SECOND_TIME = /an earlier try of this call got no answer, and this one has created the/;
+
+Deno.test("a repetition that creates its job says that a purge may hide the first time, on every route", async () => {
+  const { client, mishaps, runs, time } = setup({ pause: "6s" });
+  const purged: Mishap = async (ask) => {
+    const answer = await answerLost(ask);
+    await time.pass("1s");
+    await client.matching({ name: "work" }).apply("purge");
+    await time.pass("1s");
+    return answer;
+  };
+  const calls = {
+    alone: async () => [await client.submit("work", 1)],
+    "own id": async () => [await client.submit("work", 1, { id: crypto.randomUUID() })],
+    key: async () => [await client.submit("work", 1, { idempotencyKey: crypto.randomUUID() })],
+    batch: () => Promise.all([client.submit("work", 1), client.submit("work", 2)]),
+    list: async () =>
+      (await client.submitMany([{ name: "work" }])).map((one) =>
+        one.kind === "accepted" ? one.job : assert.fail(one.kind)
+      ),
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    for (const mishap of [undefined, answerLost, purged]) {
+      runs.length = 0;
+      if (mishap) mishaps.push(mishap);
+      const jobs = await call();
+      await time.pass("1s");
+      assert.equal(runs.length, jobs.length * (mishap === purged ? 2 : 1), name);
+      for (const { warnings } of jobs) {
+        assert.equal(SECOND_TIME.test(String(warnings)), mishap === purged, name);
+      }
+    }
+  }
+  const flow = { jobs: [{ job: { name: "work" } }] };
+  for (const mishap of [answerLost, requestLost]) {
+    mishaps.push(mishap);
+    const { warnings } = await client.flows.submit(flow);
+    assert.equal(SECOND_TIME.test(String(warnings)), mishap === requestLost);
+  }
+});
+
+Deno.test("a repeated item or signal for a key takes effect once and needs no warning, although its job was purged", async () => {
+  const all: object[] = [{ collect: { wait: "1h" } }, {
+    unique: { key: "k" },
+    signal: { name: "s" },
+  }];
+  for (const options of all) {
+    for (const hasSuccessor of [false, true]) {
+      const { client, mishaps, time } = setup({ pause: "6s" });
+      const other = createClient({
+        url: "http://localhost",
+        fetch: (...asked) => time.fetch(new Request(...asked)),
+      });
+      await client.queues.put("default", { paused: true });
+      mishaps.push(async (ask) => {
+        const answer = await ask();
+        const job = client.job((await answer.json()).id);
+        await job.cancel();
+        await job.purge();
+        await time.pass("1s");
+        if (hasSuccessor) await other.submit("work", 2, options);
+        return new Response("", { status: 524 });
+      });
+      const { id } = await client.submit("work", 1, options);
+      await assert.rejects(client.job(id).get(), { status: 404 });
+      assert.equal((await client.counts()).total, +hasSuccessor);
+      mishaps.push(requestLost);
+      assert.equal((await client.submit("work", 3, options)).warnings, undefined);
+    }
+  }
+});
+
+Deno.test("a repeated signal warns only if another job may have had its id", async () => {
+  const { client, mishaps, time } = setup({ pause: "0s" });
+  const submit = () => client.submit("work", 1, { id: "own", delay: "1h" });
+  const job = await submit();
+  await time.pass("1m");
+  const replaced: Mishap = async (ask) => {
+    const answer = await answerLost(ask);
+    await job.cancel();
+    await job.purge();
+    await submit();
+    return answer;
+  };
+  const { warn } = console;
+  const warnings: string[] = [];
+  console.warn = (text) => warnings.push(text);
+  try {
+    for (const mishap of [answerLost, requestLost, replaced]) {
+      assert.deepEqual(warnings, []);
+      mishaps.push(mishap);
+      await job.signal("s");
+    }
+    await job.signal("s");
+  } finally {
+    console.warn = warn;
+  }
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /another job had this id before, it may have got the signal too/);
+});

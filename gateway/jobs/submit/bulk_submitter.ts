@@ -7,9 +7,9 @@
 import type { JobTrace } from "../../../actors/job/job_trace.ts";
 import type { Submission } from "../../../services/jobs/service.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
-import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
 import type { Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
+import { answerWarnings } from "./answer_warnings.ts";
 import type { TellFate } from "./bulk_run.ts";
 import { KeyStops } from "./key_stops.ts";
 import { submissionProblem } from "./submission_parser.ts";
@@ -59,8 +59,9 @@ export class BulkSubmitter {
       if (result instanceof Error) {
         const problem = failureProblem(result, { where: "POST /jobs", unexpected });
         tell(places[at]!, this.#stops.failed(allowed[at]!, problem));
-      } else if ("record" in result) tell(places[at]!, result.record.id, outcomeWarnings(result));
-      else tell(places[at]!, submissionProblem(result));
+      } else if ("record" in result) {
+        tell(places[at]!, result.record.id, answerWarnings(list[places[at]!]!, result));
+      } else tell(places[at]!, submissionProblem(result));
     });
   }
 }

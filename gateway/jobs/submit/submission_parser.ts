@@ -75,7 +75,12 @@ export class SubmissionParser {
   }
 
   /** A validated request for one job; `sent`: as it came. */
-  submission(
+  submission(request: JobRequest, sent: unknown, context: SubmissionContext): Submission | Problem {
+    const made = this.#submission(request, sent, context);
+    return context.ageS && !(made instanceof Problem) ? { ...made, isRepetition: true } : made;
+  }
+
+  #submission(
     request: JobRequest,
     sent: unknown,
     { idempotencyKey, traceId, caller, ageS, token, isInBatch = false, library }: SubmissionContext,

@@ -23,7 +23,7 @@ import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_
 import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
-import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
+import { answerWarnings } from "./answer_warnings.ts";
 import { jobWarnings, type Sender, senderOf } from "../../schemas/request_warnings.ts";
 import { check } from "../../schemas/validate.ts";
 import { jobRequestSchema } from "../job_request.ts";
@@ -263,11 +263,11 @@ class Batch {
 
   #send(entries: readonly Entry[], finish: () => void): void {
     this.asked.caller.jobs.submitAll(entries.map(({ submission }) => submission), (at, result) => {
-      const { at: place, warnings, followers } = entries[at]!;
+      const { at: place, submission, warnings, followers } = entries[at]!;
       this.#outcomes[place] = result instanceof Error
         ? this.#refused(this.#failure(result))
         : "record" in result
-        ? this.#accepted(result, outcomeWarnings(result, warnings))
+        ? this.#accepted(result, answerWarnings(submission, result, warnings))
         : this.#refused(submissionProblem(result));
       // Not from within this call: a long chain of refusals would overflow the stack.
       if (followers.length > 0) void Promise.resolve().then(() => this.#send(followers, finish));

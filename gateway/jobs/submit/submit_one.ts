@@ -20,7 +20,7 @@ import {
   type RequestHeader,
   TRACEPARENT,
 } from "../../http/request_headers.ts";
-import { RETRY_AGE } from "../../http/retry_age.ts";
+import { RETRY_AGE, withRepetitionWarning } from "../../http/retry_age.ts";
 import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
@@ -31,7 +31,7 @@ import { jobWarnings, senderOf } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
 import { submitOne } from "../../../services/jobs/submit/lists.ts";
-import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
+import { answerWarnings } from "./answer_warnings.ts";
 import { BATCH_NAME, BATCH_NAME_CHARS_MAX, type BatchOrder } from "./batch_order.ts";
 import { type SubmissionParser, submissionProblem } from "./submission_parser.ts";
 import { jobText } from "../job_view.ts";
@@ -115,14 +115,21 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (!asked.ok) return invalid(asked.errors);
       const warnings = jobWarnings(sent, senderOf(caller, raw));
       const library = raw.headers.get("user-agent");
+      const ageS = headers["Retry-Age"](0);
       if (asked.value.schedule !== undefined) {
         const garbled = garbledOption(sent, library);
         if (garbled !== undefined) return invalid([garbled]);
         return caller.overRate?.refusal ?? idempotencyKeyProblem(raw.headers) ??
-          await createSchedule(asked.value, { caller, warnings, reader: deps.schedules });
+          await createSchedule(asked.value, {
+            caller,
+            warnings: withRepetitionWarning(warnings, {
+              thing: "schedule",
+              isRepetition: ageS > 0,
+            }),
+            reader: deps.schedules,
+          });
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
-      const ageS = headers["Retry-Age"](0);
       const token = headers["Batch-Token"] ?? undefined;
       const context = { token, idempotencyKey, traceId, ageS, library, caller: caller.principal };
       const submission = submissions.submission(asked.value, sent, context);
@@ -136,7 +143,9 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: isControl ? pauseWarnings(outcome) : outcomeWarnings(outcome, warnings),
+        warnings: isControl
+          ? pauseWarnings(outcome)
+          : answerWarnings(submission, outcome, warnings),
       });
     },
   });

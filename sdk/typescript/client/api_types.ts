@@ -7212,6 +7212,8 @@ export interface operations {
             readonly header?: {
                 /** @description 1 to 255 visible characters; the job takes one signal with this name and key */
                 readonly "Idempotency-Key"?: string;
+                /** @description When you repeat a signal whose outcome is unknown: the seconds since that try began, rounded up. The answer warns if another job may have had the id then */
+                readonly "Retry-Age"?: string;
             };
             readonly path: {
                 readonly id: components["schemas"]["JobId"];
