@@ -12,13 +12,17 @@ import { errorText } from "./job_error.js";
 /** The kinds whose subjects are jobs. */
 const OF_JOBS = /^(job|sla)\./;
 
+/** What an observer gets in place of a message. */
+const HIDDEN = "(message hidden)";
+
 /**
  * A firing alert with its latest event.
  * @param {api.Alert} alert
  * @param {AbortSignal} signal
  */
 export async function alertLine(alert, signal) {
-  const text = alert.last?.message ?? await textWithoutValues(alert, signal);
+  const { message = HIDDEN } = alert.last ?? {};
+  const text = message === HIDDEN ? await textWithoutValues(alert, signal) : message;
   const events = alert.count === 1 ? "1 event" : `latest of ${many(alert.count, "event")}`;
   return el(
     "div",

@@ -256,6 +256,11 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
   await client.reach("mixed-1", "failed");
   const gone = (await client.list("name=echo&queue=shop"))[0]!;
   await send(client, "POST /jobs/purge", { ids: [gone.id] });
+  const hidden = ["(hidden from the scope observe)"];
+  const standIns = new Map<string, unknown>([["payload", hidden], ["result", hidden], [
+    "message",
+    "(message hidden)",
+  ]]);
   await page.route(/\/job\/[^/]+(\/timeline)?$/, async (route) => {
     const response = await route.fetch({
       headers: { ...route.request().headers(), authorization: "Bearer shop" },
@@ -263,8 +268,7 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
     const isNested = route.request().url().includes("~") && response.ok();
     const json = JSON.parse(
       await response.text(),
-      (name, value) =>
-        isNested && ["payload", "result", "message"].includes(name) ? undefined : value,
+      (name, value) => isNested && value !== null && standIns.get(name) || value,
     );
     await route.fulfill({ response, json });
   });
