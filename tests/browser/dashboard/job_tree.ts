@@ -270,7 +270,7 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
       await response.text(),
       (name, value) => isNested && value !== null && standIns.get(name) || value,
     );
-    await route.fulfill({ response, json });
+    await route.fulfill({ response, json: isNested ? { ...json, valuesHidden: true } : json });
   });
   await page.goto(`${url}/#/jobs/mixed-1`);
   for (const name of [/^Child gone/, /^Child secret/, /^Child loop/, /^Undo book completed/]) {
