@@ -41,11 +41,10 @@ Deno.test("the defaults of 0.9 have all of those of 0.8", () => {
   assert.equal(load({ defaults: "0.9" }).handlers.timeoutMs, 600_000);
 });
 
-Deno.test("the defaults of 0.10 are those of 0.9 without their guesses, and with more options", () => {
+Deno.test("the defaults of 0.10 are those of 0.9 without their guesses", () => {
   const jobs = { progressResetsPostponements: false };
   const declined = { inherit: { ordered: true }, jobs };
-  const handlers = { dropLateResults: true };
-  assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined, handlers }));
+  assert.deepEqual(load({ defaults: "0.10" }), load({ defaults: "0.9", ...declined }));
   assert.equal(load({ defaults: "0.9" }).inherit.ordered, false);
 });
 

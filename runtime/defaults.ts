@@ -30,12 +30,7 @@ const TABLES = {
     alerts: { keepRequireTls: true },
   },
   "0.10": {
-    handlers: {
-      strict: true,
-      timeout: "10m",
-      stepsRestartTimeout: true,
-      dropLateResults: true,
-    },
+    handlers: { strict: true, timeout: "10m", stepsRestartTimeout: true },
     inherit: { concurrencyKey: true, retry: true },
     schedules: { flowDeadlinesFromFire: true, pauseUndeclared: "removed" },
     jobs: {
@@ -81,7 +76,6 @@ type Table = Readonly<Record<string, object>> & {
     readonly strict: boolean;
     readonly timeout: string;
     readonly stepsRestartTimeout?: boolean;
-    readonly dropLateResults?: boolean;
   };
 };
 

@@ -68,7 +68,7 @@ Deno.test("time passes while stream() waits, and a stream without an end is an e
   await assert.rejects(lastOf(endless.stream()), /this wait would never end/);
 });
 
-Deno.test("the defaults decide whether a step that has emitted keeps a late result", async () => {
+Deno.test("only its option decides whether a step that has emitted keeps a late result", async () => {
   const answer = defineJob({
     name: "answer",
     timeout: "1m",
@@ -80,8 +80,9 @@ Deno.test("the defaults decide whether a step that has emitted keeps a late resu
         return "half";
       }),
   });
-  for (const [defaults, text, attempt] of [["0.9", "half", 1], ["0.10", "whole", 2]] as const) {
-    const node = createTestNode({ handlers: [answer], defaults });
+  for (const [drops, text, attempt] of [[undefined, "half", 1], [true, "whole", 2]] as const) {
+    const config = { handlers: { dropLateResults: drops } };
+    const node = createTestNode({ handlers: [answer], defaults: "0.10", config });
     const job = await node.client.submit(answer);
     await node.pass("1h");
     assert.deepEqual([await job.result(), await job.emitted()], [text, [attempt]]);

@@ -15,7 +15,7 @@ const NoTimeout = -time.Millisecond
 var defaultsTables = map[string]WorkerOptions{
 	"0.8":  {Strict: true, Timeout: 10 * time.Minute},
 	"0.9":  {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
-	"0.10": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true, DropLateResults: true},
+	"0.10": {Strict: true, Timeout: 10 * time.Minute, StepsRestartTimeout: true},
 }
 
 // withDefaults fills in the options that Defaults stands for, where they aren't set.
@@ -40,7 +40,6 @@ func (o WorkerOptions) withDefaults() (WorkerOptions, error) {
 	o.Strict = o.Strict || table.Strict && !o.NotStrict
 	o.Timeout = cmp.Or(o.Timeout, table.Timeout)
 	o.StepsRestartTimeout = o.StepsRestartTimeout || table.StepsRestartTimeout && !o.NoStepsRestartTimeout
-	o.DropLateResults = o.DropLateResults || table.DropLateResults && !o.NoDropLateResults
 	return o, nil
 }
 

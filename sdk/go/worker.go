@@ -62,7 +62,7 @@ type WorkerOptions struct {
 	// DropLateResults drops what a step that has emitted returns after its context has ended, so that a retry runs
 	// the step again. Without it, that result is stored, and the job's log warns that it may be half an answer.
 	DropLateResults   bool
-	NoDropLateResults bool // stores it without the warning, and declines the DropLateResults of Defaults
+	NoDropLateResults bool // stores it without the warning
 }
 
 // Worker asks Orrery for jobs and runs each in a goroutine.

@@ -26,11 +26,11 @@ const OF_0_9 = [
   "progressResetsPostponements",
   "inherit.ordered",
 ] as const;
-type Option = typeof OF_0_9[number] | "dropLateResults";
+type Option = typeof OF_0_9[number];
 const TABLES: Readonly<Record<DefaultsName, readonly Option[]>> = {
   "0.8": OF_0_8,
   "0.9": OF_0_9,
-  "0.10": [...OF_0_8, "stepsRestartTimeout", "dropLateResults"],
+  "0.10": [...OF_0_8, "stepsRestartTimeout"],
 };
 const QUEUES = ["default", "configured", "changed", "unknown"] as const;
 
@@ -148,7 +148,6 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
       handlers: {
         timeout: spell("timeout", "10m"),
         stepsRestartTimeout: spell("stepsRestartTimeout", true),
-        dropLateResults: spell("dropLateResults", true),
       },
       inherit: { ordered: spell("inherit.ordered", false) },
       jobs: {

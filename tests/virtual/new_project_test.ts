@@ -96,23 +96,6 @@ const CHECKS: Readonly<Record<string, (isOn: boolean) => Promise<void>>> = {
     assert.equal(state, isOn ? "completed" : "failed");
   },
 
-  async dropLateResults(isOn) {
-    let tries = 0;
-    const node = setup(isOn, (ctx) =>
-      ctx.step("reply", async () => {
-        await ctx.emit("text");
-        if (++tries > 1) return "whole";
-        await new Promise((end) => ctx.signal.addEventListener("abort", end));
-        return "half";
-      }));
-    const job = await node.client.submit("order", null);
-    await node.pass("1m");
-    await job.cancel();
-    await job.ended();
-    await job.retry();
-    assert.equal(await job.result(), isOn ? "whole" : "half");
-  },
-
   async dropRemovedRetry(isOn) {
     const { workerOf, submit, job, pass } = await protocolNode(isOn ? CONFIG : {});
     const { id } = await submit();

@@ -172,7 +172,6 @@ def test_a_default_client_beside_a_worker_with_another_url_is_announced(
         ("reserve_step_keywords", "0.9"),
         ("steps_restart_timeout", "0.9"),
         ("exit_when_refused", "0.9"),
-        ("drop_late_results", "0.10"),
     ],
 )
 @pytest.mark.parametrize("is_declined", [False, True])

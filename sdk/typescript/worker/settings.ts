@@ -102,7 +102,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(typeof strict === "boolean", "`strict` must be true or false");
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
   check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
-  const { dropLateResults = table?.dropLateResults } = options;
+  const { dropLateResults } = options;
   check(
     dropLateResults === undefined || typeof dropLateResults === "boolean",
     "`dropLateResults` must be true or false",

@@ -107,7 +107,7 @@ function keeping(
 }
 
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
-  ...keeping("without the option", { defaults: "0.9" }, WARNED),
+  ...keeping("without the option", { defaults: "0.10" }, WARNED),
   ...keeping("with the option declined", { defaults: "0.10", dropLateResults: false }),
 
   async "late: with the option, only steps that haven't emitted outlast a deploy"(scene) {
@@ -146,13 +146,6 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await waiting(worker, id);
     await scene.api("DELETE", `/job/${id}`);
     await scene.ends(id, "cancelled");
-    await assertLogged(scene, id, DROPPED);
-  },
-
-  async "late: the newest defaults discard a cancelled answer"(scene) {
-    await scene.worker({ defaults: "0.10" });
-    const id = await stopAnswer(scene);
-    assert.deepEqual(await read(scene, id), [["answer", "text"], "discard answer", "cancelled"]);
     await assertLogged(scene, id, DROPPED);
   },
 

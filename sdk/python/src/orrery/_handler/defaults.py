@@ -71,7 +71,6 @@ TABLES = {
         strict=True,
         timeout="10m",
         steps_restart_timeout=True,
-        drop_late_results=True,
         exit_when_refused=True,
         on_commit="all",
         inherit_concurrency_key=True,
