@@ -37,9 +37,9 @@ import type { JobTerms } from "./terms.ts";
 import { itemsLeftOf } from "./waits/state.ts";
 
 /** Gives the job the place that follows from its change. A node without the setting takes it away. */
-export function movePlace(step: JobStep, change: JobChange, { settings }: JobTerms): JobStep {
+export function movePlace(step: JobStep, change: JobChange, terms: JobTerms): JobStep {
   const job = step.state;
-  let place = settings.jobs.finishStartedFirst ? placeAfter(job, change) : undefined;
+  let place = terms.settings.jobs.finishStartedFirst ? placeAfter(job, change, terms) : undefined;
   if (place === job.place) return step;
   if (place && job.place && keepsChildren(job, change.before)) {
     place = { ...place, atMs: Math.max(place.atMs, job.place.atMs) }; // (place.KP4)
@@ -48,7 +48,7 @@ export function movePlace(step: JobStep, change: JobChange, { settings }: JobTer
   return withState(step, place === undefined ? rest : { ...rest, place });
 }
 
-function placeAfter(job: JobState, change: JobChange): Place | undefined {
+function placeAfter(job: JobState, change: JobChange, terms: JobTerms): Place | undefined {
   const { before, message, context: { nowMs } } = change;
   const isRunAgain = before.finishedAtMs !== null && job.finishedAtMs === null;
   if (isRunAgain || job.purged || job.waits?.continuedAtMs !== undefined) return undefined; // (place.KP3)
@@ -56,7 +56,7 @@ function placeAfter(job: JobState, change: JobChange): Place | undefined {
     return { ...message.place, ...(job.place && { starts: job.place.starts }) }; // (place.KP1)
   }
   let { place } = job;
-  if (place === undefined) return firstPlaceOf(job, change);
+  if (place === undefined) return firstPlaceOf(job, change, terms);
   if (message.kind === "children-ended" && message.ends.length > 0) {
     return afterChildren(place, message, { before, job, nowMs });
   }
@@ -65,18 +65,24 @@ function placeAfter(job: JobState, change: JobChange): Place | undefined {
     place = { ...place, atMs: Math.max(place.atMs, dueMs) }; // (place.KP2)
   }
   if (before.running !== null || job.running === null) return place;
-  const atMs = place.starts > 0 ? place.atMs : before.runAtMs;
-  return { atMs: atMs - 1, starts: Math.max(0, place.starts - 1) };
+  if (place.starts === 0) return { atMs: before.runAtMs - 1, starts: 0 };
+  // Work that starts from a new place may have become due together with other work.
+  const atMs = place.atMs < dueMs ? place.atMs - 1 : terms.firstPlaces.take(place.atMs);
+  return { atMs, starts: place.starts - 1 };
 }
 
 /** A job that nothing has called becomes a workflow with its first wait or undo. Its start has been its first. */
-function firstPlaceOf(job: JobState, { before, context }: JobChange): Place | undefined {
+function firstPlaceOf(
+  job: JobState,
+  { before, context }: JobChange,
+  { firstPlaces }: JobTerms,
+): Place | undefined {
   if (job.waits === undefined || before.running === null) return undefined;
   if (isChildId(context.id) || job.spec.flowId !== undefined || job.upfront) return undefined;
   const starts = KEPT_STARTS_MAX - 1;
   // The children that it has already have no place (place.KP4).
   if (keepsChildren(job, before)) return { atMs: context.nowMs, starts };
-  return { atMs: (keepsPlace(before) ? job.createdAtMs : before.runAtMs) - 1, starts };
+  return { atMs: firstPlaces.take(keepsPlace(before) ? job.createdAtMs : before.runAtMs), starts };
 }
 
 /** The parent goes on from the place of the child that has ended last, or from now if that had none. */
@@ -141,7 +147,8 @@ export function lendPlace(step: JobStep, change: JobChange): JobStep {
     const wake = draftOfWake(child, { id: draft.id, nowMs: context.nowMs });
     return wake !== undefined && room-- > 0 ? [wake, placed] : [placed];
   });
-  const left = { atMs: place.atMs + 1, starts: place.starts - starts * children.length }; // (place.KP4)
+  // Jobs with the same time start in the order of their creation (place.KP4).
+  const left = { ...place, starts: place.starts - starts * children.length };
   return withState({ ...step, carries: { ...carries, inserts } }, { ...job, place: left });
 }
 

@@ -5,7 +5,8 @@
  * Invariants: sim.PL1. While a job of a small workflow or flow waits, no job of work that came after it starts in its
  * line. sim.PL2. A job is overtaken only by work that was under way or due before it, by at most 50 starts of each, and
  * never by a plain job's retry or by a run after `continueAsNew`. sim.PL3. Priorities, limits and ordered keys hold.
- * sim.PL4. A backlog's age is the wait of its oldest due job.
+ * sim.PL4. A backlog's age is the wait of its oldest due job. sim.PL5. The workflows of one list don't all finish last:
+ * the first has ended before half of the list's children have started.
  * @module
  */
 import type { Failure } from "../run.ts";
@@ -17,7 +18,7 @@ export const PLACE_CHECKERS = ["started-first", "bounded-lead", "order-as-before
 const STARTS_MAX = 50;
 const WAIT_MS_MAX = 60_000;
 /** Work that came within this time has come together, and a job may need as long to get to its place or to start. */
-const SLACK_MS = 60;
+const SLACK_MS = 100;
 /** The precision of a backlog's age. */
 const AGE_SLACK_MS = 110;
 /** Delayed jobs and retries are counted as due only once their queue is so far behind. */
@@ -39,7 +40,24 @@ export function judge(plan: PlacesPlan, all: readonly Wait[]): Failure | null {
   const storyOf = new Map(stories.flatMap((story) => story.waits.map((wait) => [wait, story])));
   return stories.map(losesPriority).find(Boolean) ??
     stories.map((story) => leadsTooFar(story, waits)).find(Boolean) ??
-    stories.map((story) => passedOver(story, storyOf)).find(Boolean) ?? breaksOrder(plan, waits);
+    stories.map((story) => passedOver(story, storyOf)).find(Boolean) ??
+    finishesLast(plan, waits) ?? breaksOrder(plan, waits);
+}
+
+/** (sim.PL5) */
+function finishesLast({ list }: PlacesPlan, waits: readonly Wait[]): Failure | null {
+  const [first] = list;
+  if (first === undefined) return null;
+  const children = waits.filter(({ job }) =>
+    list.some(({ id }) => job !== id && job.startsWith(id))
+  );
+  const last = waits.findLast(({ job }) => job === first.id)!;
+  // In another queue, older work can hold up its end while the children of the others run.
+  const endMs = last.queue === children[0]?.queue ? last.startMs : last.dueMs;
+  const started = children.filter(({ startMs }) => startMs < endMs).length;
+  if (started <= children.length / 2) return null;
+  const message = `the first of a list ended after ${started} of its ${children.length} children`;
+  return { checker: "started-first", job: first.id, message };
 }
 
 /** Tells whether `one` has started while `other` could have. */

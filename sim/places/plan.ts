@@ -48,6 +48,8 @@ export interface QueuePlan {
 export interface PlacesPlan {
   readonly queues: Readonly<Record<string, QueuePlan>>;
   readonly works: readonly Work[];
+  /** The last of the works. They are alike, and are submitted with one request. */
+  readonly list: readonly Work[];
 }
 
 /** Only the first jobs of workflows go there: a child with its parent's ordered key would be refused. */
@@ -101,7 +103,26 @@ export function placesPlanOf(seed: number): PlacesPlan {
       jobs: isOrdered ? [{ ...jobs[0]!, queue: ORDERED_QUEUE }] : jobs,
     };
   });
-  return { queues, works };
+  const list = listOf(new Random(seed).fork("list"), { atMs, first: works.length, names });
+  return { queues, works: [...works, ...list], list };
+}
+
+const LIST_LENGTH = 20;
+
+function listOf(
+  random: Random,
+  { atMs, first, names }: { atMs: number; first: number; names: readonly string[] },
+): readonly Work[] {
+  if (random.chance(0.6)) return [];
+  const child: Child = { queue: random.pick(names), program: [{ kind: "work", ms: 300 }] };
+  const program: Program = [
+    ...random.pick<Program>([[], [], [{ kind: "call", children: [child] }]]),
+    { kind: "each", child, items: random.int(3, 8), width: random.pick([1, 2, 5, 100]) },
+  ];
+  const jobs = [{ queue: random.pick(names), program }];
+  return Array.from({ length: LIST_LENGTH }, (_, at) => (
+    { id: `w${first + at}w`, atMs, shape: "fan-out", priority: 0, key: undefined, jobs }
+  ));
 }
 
 function jobsOf(shape: Shape, random: Random, queues: readonly string[]): readonly Child[] {

@@ -127,17 +127,18 @@ class Run {
 
   async #submitAll(): Promise<void> {
     await this.#pass(1_000);
-    for (const work of this.plan.works) {
+    const { works, list } = this.plan;
+    for (const work of works.filter((one) => !list.includes(one))) {
       if (work.atMs + 1_000 > this.nowMs) await this.#pass(work.atMs + 1_000 - this.nowMs);
       await this.#submit(work);
     }
+    if (list.length === 0) return;
+    const submissions = list.map((one) => ({ job: { id: one.id, ...requestsOf(one)[0] } }));
+    await this.#ask("/jobs/batch", { submissions });
   }
 
-  async #submit({ id, shape, jobs, priority, key }: Work): Promise<void> {
-    const requests = jobs.map((job, at) => {
-      const payload = { job, key };
-      return { name: HANDLER, payload, ...optionsOf(payload), ...(at === 0 && { priority }) };
-    });
+  async #submit(work: Work): Promise<void> {
+    const [{ id, shape, jobs }, requests] = [work, requestsOf(work)];
     if (jobs.length === 1) return void await this.#ask("/job", { id, ...requests[0] });
     const upfront = shape === "upfront";
     await this.#ask("/flow", {
@@ -179,6 +180,13 @@ class Run {
   #meanwhile(task: Promise<unknown>): void {
     task.catch((error) => this.#error ??= String(error));
   }
+}
+
+function requestsOf({ jobs, priority, key }: Work) {
+  return jobs.map((job, at) => {
+    const payload = { job, key };
+    return { name: HANDLER, payload, ...optionsOf(payload), ...(at === 0 && { priority }) };
+  });
 }
 
 /** Breaks the job's behaviour in the node that `make` composes, which has no option for that. */

@@ -131,6 +131,24 @@ Deno.test("the workflows of one list finish one by one if only their children wa
   assert.equal(ran.length, 80);
 });
 
+for (const queue of ["slow", "default"]) {
+  for (const concurrency of [1, 2, 100]) {
+    for (const sleeps of [false, true]) {
+      Deno.test(`a list's fan-outs from ${queue}, ${concurrency} at a time, finish one by one${sleeps ? " after a long sleep" : ""} (place.KP7)`, async () => {
+        const { submit, pass, ran } = setup(async (ctx) => {
+          if (sleeps) await ctx.sleep("2m");
+          await ctx.callEach("leaf", Array(5).fill("child"), { concurrency });
+          return "end";
+        }, { queue });
+        await submit("main", null, 20);
+        await pass("10m");
+        const ends = ran.flatMap((one, at) => one === "end" ? [at] : []);
+        assert.ok(ends[0]! < 15 && ends[9]! < 75 && ends.length === 20, String(ends));
+      });
+    }
+  }
+}
+
 Deno.test("a short sleep keeps the place behind more jobs than a node has in memory", async () => {
   const { submit, pass, ran } = setup(async (ctx) => (await ctx.sleep("5s"), "end"));
   await submit("main", null);

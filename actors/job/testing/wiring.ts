@@ -48,6 +48,7 @@ export const PLAIN_TERMS: JobTerms = {
   beginTrace: undefined,
   isForWorkers: () => false,
   isOrdered: () => false,
+  firstPlaces: { take: (dueMs) => dueMs - 1 },
   keyRules: {
     inherits: () => false,
     isOrdered: () => false,
