@@ -14,7 +14,6 @@ import type {
   AsList,
   BodyOf,
   ByUse,
-  CheckedSignal,
   ChildPayloadFor,
   DefinitionArguments,
   Deliverable,
@@ -31,7 +30,6 @@ import type {
   Unchecked,
   UndefinedOutsideFakes,
   ValueFor,
-  WithSignal,
 } from "../sdk/typescript/client/handler_types.ts";
 import type { StandardSchema } from "./standard_schema.ts";
 
@@ -174,7 +172,7 @@ export interface SubmitOptions extends Omit<JobOptions, "expires"> {
   readonly delay?: DurationLike;
   /** If it has not begun by then it is cancelled: a duration after its due time, a Date, or a time. */
   readonly expires?: DurationLike | Date;
-  /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. True is refused with `signal`. */
+  /** False: without a `concurrencyKey` it gets none, even if its queue has `perKey.inherit`. */
   readonly inheritKey?: boolean;
   /** The basis of its id, instead of its position among the attempt's submissions: any text, once in an attempt. */
   readonly key?: string;
@@ -203,14 +201,8 @@ type JobArguments<Options, Absent = never> = Register extends { readonly handler
 /** Definitions must be asked for, because here they can't be hidden from a fake that expects names. */
 type RegisteredArguments = Register extends
   { readonly handlers: infer Handlers; readonly definitions: true }
-  ? JobArguments<RegisteredOptions> | DefinitionArguments<Handlers, RegisteredOptions>
-  : JobArguments<RegisteredOptions>;
-
-/** Wrappers pass these on to clients, whose `signal` may be an `AbortSignal`, so no type fits it. */
-interface RegisteredOptions extends SubmitOptions {
-  /** `{ name, body }`, for the job of `unique.key`. To check it, write `satisfies SentSignal<typeof declared>`. */
-  readonly signal?: Unchecked;
-}
+  ? JobArguments<SubmitOptions> | DefinitionArguments<Handlers, SubmitOptions>
+  : JobArguments<SubmitOptions>;
 
 /** What both `ctx.submit` and `ctx.call` take. With {@link Register}: what a wrapper of `ctx.call` passes on. */
 type CommonArguments<Use> = "handlers" extends keyof Register ? [
@@ -235,19 +227,6 @@ interface OpenSubmit {
     handler: InPlaceOfName<Handler>,
     payload: ValueFor<Handler>,
     ...rest: [options?: SubmitOptions]
-  ): Promise<string>;
-  /**
-   * Signals the job of `unique.key`, and creates it if there is none. That happens once, after this job has completed, and
-   * in the order of this job's calls.
-   */
-  submit<
-    Handler extends Left<Named, unknown>,
-    const Sent extends unknown,
-    Named extends unknown,
-  >(
-    handler: InPlaceOfName<Handler, AnyDefinition | string>,
-    payload: ValueFor<Handler>,
-    ...rest: [options: OnlyInCalls<Handler, WithSignal<SubmitOptions, CheckedSignal<Sent>>>]
   ): Promise<string>;
   submit<Handler extends Left<Named, unknown>, _Undo extends unknown, Named extends unknown>(
     handler: InPlaceOfName<Handler>,

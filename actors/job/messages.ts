@@ -192,7 +192,6 @@ type JobOrder =
     readonly signals: readonly (
       & Pick<Signal, "name" | "body" | "strict">
       & { readonly receipt: Omit<Draft, "shard"> | undefined }
-      & { readonly relayedAtMs?: number | undefined }
     )[];
     readonly since: number;
   }
@@ -385,8 +384,6 @@ export type JobReply =
     readonly crowded?: string;
     /** To `key-signals`: how many of the first ones it has taken. */
     readonly taken?: number;
-    /** To `key-signals`: the index of one that is the job's first to come after a later one. */
-    readonly overtaken?: number;
     /** To `drop-signals`: how many there were. */
     readonly dropped?: number;
     /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */

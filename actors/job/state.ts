@@ -95,8 +95,8 @@ export interface KeySignals {
   /** The job that has left it signals, and the one that gets those which it has left itself. */
   readonly predecessor?: ActorId;
   readonly successor?: ActorId;
-  /** One of them came after a later one, which its log says once (waits/overtaken_signals.ts). */
-  readonly hasOvertaken?: true;
+  /** It has completed while it was being cancelled, and so has no successor. */
+  readonly wasStopped?: true;
 }
 
 /** A job: its immutable spec and all that changes. */

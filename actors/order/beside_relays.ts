@@ -1,6 +1,6 @@
 /**
  * BesideRelays: keeps the order of what one attempt submits for an ordered key, if some of it goes through relays: items,
- * signals, and jobs with an id or a unique key.
+ * and jobs with an id or a unique key.
  *
  * Intuition: those relays run one after another, and a job that joined the key at once would get ahead of them. So such a
  * job is held, and the relay next to it has it join.

@@ -10,10 +10,10 @@ export function signalFields(job: Answer): Record<string, string | null> {
   const { id, state, finishedAt, signals } = job as unknown as Job;
   if (signals === undefined) return {};
   const { unread, interrupted, predecessor, successor } = signals;
-  const why = state === "completed" ? "it read none of them" : "it didn't complete";
+  const why = state === "completed" ? "and its log says why" : "because it didn't complete";
   const fate = finishedAt === null
     ? ""
-    : `, which no other job gets, because ${why}; orrery timeline ${id} lists them`;
+    : `, which no other job gets, ${why}; orrery timeline ${id} lists them`;
   return {
     unreadSignals: unread === 0 ? null : `${unread}${fate}`,
     interruptedSignal: interrupted && `${interrupted}, which it may still have been handling`,

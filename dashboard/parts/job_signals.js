@@ -26,7 +26,7 @@ export function signalsNote({ signals, state, finishedAt }) {
   if (unread === 0 && interrupted === null) return null;
   const count = unread === 1 ? "1 signal" : `${unread} signals`;
   const why = state === "completed"
-    ? "It completed without reading any of its key's signals, so it has no successor."
+    ? "It has no successor, and its log says why."
     : "A job that fails or is cancelled has no successor.";
   const sentences = [
     unread > 0 && `This job has left ${count} unread, which no other job gets.`,

@@ -5,7 +5,11 @@
 import { isItem, notCollected } from "../../actors/job/collect/list.ts";
 import { batchOf, childId, childPlace } from "../../actors/job/submitting/child_ids.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
-import { type JobRequestCall, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
+import {
+  type JobRequestCall,
+  SIGNAL_FROM_JOB_RULE,
+  SubmissionRefused,
+} from "../../actors/job/submitting/submit_call.ts";
 import type { NewWait, WaitKind, WaitReport, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { ID_CHARS_MAX } from "../../runtime/ids.ts";
 
@@ -60,9 +64,7 @@ function childOf(
 ): Submission {
   const options = JSON.parse(request);
   if (options?.signal !== undefined) {
-    throw new SubmissionRefused(
-      "signal: a child or an undo is always a new job; to signal the job of a key, use ctx.submit",
-    );
+    throw new SubmissionRefused(`signal: ${SIGNAL_FROM_JOB_RULE}`);
   }
   const naming = ["id", "key", "unique"].find((option) => options?.[option] !== undefined);
   if (naming !== undefined) {

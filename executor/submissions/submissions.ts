@@ -7,8 +7,7 @@
  *
  * Invariants: executor.SU2. An attempt with a refused submission does not succeed. executor.SU3. The submissions of one
  * attempt fit into one commit. executor.SU4. Within an attempt no two submissions have one id. executor.SU5. No
- * built-in handler does something for a sandboxed handler that the latter may not do itself. executor.SU6. An attempt's
- * signals for one key come from one step, or all from outside of steps: a replay lists the calls of stored steps first.
+ * built-in handler does something for a sandboxed handler that the latter may not do itself.
  * @module
  */
 import { refusedWaits } from "../../actors/job/attempt/suspension.ts";
@@ -31,7 +30,6 @@ import {
 } from "../../actors/job/submitting/submission.ts";
 import { LikelyIds } from "../../actors/job/submitting/pairing.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
-import { hasSignal } from "../../actors/unique/spec.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
 import { type PublisherOf, whyMayNotSubmit } from "./submit_permissions.ts";
 import type { PermissionSet } from "../catalog/permissions.ts";
@@ -56,8 +54,6 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   /** Ids of the submissions that steps of earlier attempts made; null: none. */
   restored: Set<string> | null;
   refusal: SubmissionRefused | undefined;
-  /** For each unique key that gets signals: the step that sends them, as JSON. */
-  signalPlaces?: Map<string, string>;
   /** Only in a rerun. */
   ids?: LikelyIds;
 }
@@ -200,7 +196,6 @@ export class Submissions {
       if (call.restored || attempt.restored?.delete(earlier.id)) return earlier;
       throw new SubmissionRefused(`this attempt has already submitted ${submission.id}`); // (executor.SU4)
     }
-    checkSignalPlace(attempt, { call, submission });
     if (call.restored) (attempt.restored ??= new Set()).add(submission.id);
     attempt.actors += draftCountOf(submission.job);
     attempt.bytes += utf8Bytes(call.payload) + utf8Bytes(call.request);
@@ -209,23 +204,6 @@ export class Submissions {
     }
     return submission;
   }
-}
-
-/** (executor.SU6) */
-function checkSignalPlace(
-  attempt: AttemptSubmissions,
-  { call, submission }: { readonly call: JobRequestCall; readonly submission: Submission },
-): void {
-  const gate = submission.relay?.gate;
-  if (!hasSignal(gate)) return;
-  const places = attempt.signalPlaces ??= new Map();
-  const place = JSON.stringify(call.step?.slice(0, 2) ?? null);
-  if (place === (places.get(gate.key) ?? place)) return void places.set(gate.key, place);
-  throw new SubmissionRefused(
-    `signal: this job signals one key of ${submission.job.name} from several steps, or from inside and ` +
-      "outside of a step, so a replay could change their order. Submit that key's signals in one " +
-      "step, or all outside of steps",
-  );
 }
 
 /** The record of an attempt that has submitted nothing yet. */

@@ -4,6 +4,7 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import type { CommandOutcome } from "../../services/jobs/requests.ts";
 import type { Caller } from "../auth/access_requirements.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
@@ -12,6 +13,8 @@ import { sharedKey } from "./job_request.ts";
 import { CANCELLED, cancelResult } from "./job_routes.ts";
 import { jobJson, jobResponseSchema } from "./job_view.ts";
 
+/** So many jobs of a key may end just before their cancellation. Then the caller is told to try again. */
+const CANCEL_TRIES_MAX = 20;
 const QUEUE_RULE = "is required: an API key with namespaces has its unique keys by queue";
 
 /** The query of `/jobs/unique`. */
@@ -57,14 +60,30 @@ export function uniqueRoutes(clock: Clock): Route[] {
       summary: "Cancel the job that has a unique key",
       responses: { ...CANCELLED, ...NO_JOB },
       handle: async ({ query }, caller) => {
-        const id = await find(query, caller);
-        if (id instanceof Problem) return id;
-        const outcome = await caller.jobs.command(id, "cancel", {});
+        const found = await find(query, caller);
+        if (found instanceof Problem) return found;
+        const { id, outcome } = await cancelLatest(found, query, caller);
         if (outcome.kind === "missing") return noJob(query.key);
         return cancelResult(outcome, { id, nowMs: clock.wallMs() });
       },
     }),
   ];
+}
+
+/** If the job `id` has just ended, and the key has gone to another one such as its successor, that one is cancelled. */
+async function cancelLatest(
+  id: string,
+  query: z.output<typeof uniqueQuery>,
+  { jobs }: Caller,
+): Promise<{ readonly id: string; readonly outcome: CommandOutcome }> {
+  for (let tries = 0; tries < CANCEL_TRIES_MAX; tries++) {
+    const outcome = await jobs.command(id, "cancel", {});
+    const hasEnded = outcome.kind === "refused" || outcome.kind === "missing";
+    const next = hasEnded ? await jobs.findUnique(query) : undefined;
+    if (next === undefined || next === id) return { id, outcome };
+    id = next;
+  }
+  return { id, outcome: { kind: "busy" } };
 }
 
 async function find(

@@ -1,5 +1,5 @@
 /**
- * SentSignal: the option `signal` of a submission, as the client and `ctx.submit` send it.
+ * SentSignal: the option `signal` of a submission, as the client sends it.
  * @module
  */
 import { signalName } from "./names.ts";

@@ -17,10 +17,6 @@ import { reportOf } from "./error_report.ts";
 import { withDeclaredRule } from "./item_options.ts";
 import { encodeJson, encodeValue, lostIfRepeated, type ValueLimit } from "./json.ts";
 import { handlerName } from "./names.ts";
-import { sentSignalOf } from "./sent_signal.ts";
-
-const INHERIT_KEY_RULE = "inheritKey: can't be true with signal, because the job that gets the " +
-  "signal serves all senders. To give that job a key, name its concurrencyKey";
 
 /** `ctx.submit`; `submit` sends a call to the node, and resolves with the new job's id. `known` fits options to the node. */
 export function createSubmit(
@@ -33,9 +29,7 @@ export function createSubmit(
     attempt.warnOfUnits("ctx.submit", options);
     const sent = known(withDeclaredRule(handler, options));
     const submitted = submit(
-      options?.inheritKey === true && sentSignalOf(options)
-        ? { kind: "unfit", problem: INHERIT_KEY_RULE }
-        : callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),
+      callOf({ name, payload, options: sent, isRepeated: attempt.isRepeated }, attempt),
     );
     submitted.catch(() => {}); // (handler.SU1)
     return submitted;
@@ -59,12 +53,10 @@ function callOf(
 ): SubmitCall {
   const lost = lostIfRepeated(isRepeated);
   try {
-    const signal = sentSignalOf(options);
-    const fields = { ...withWholeDelay(options) as object, ...keyAsText(options) };
     return {
       kind: "submit",
       payload: encodeValue(payload, limit, { what: "the payload", lost, digits: true }),
-      request: encodeJson({ ...fields, ...(signal && { signal }), name }, {
+      request: encodeJson({ ...withWholeDelay(options) as object, ...keyAsText(options), name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,

@@ -10,7 +10,7 @@ import { AsyncStorage } from "../attempt/async_storage.ts";
 const REPLAY = Symbol.for("orrery.replay");
 
 export const RESENT_SIGNAL = "a client's signal is sent again each time that this job wakes, " +
-  "because it is sent outside of steps. Send it in a step, or with ctx.submit, or give it an " +
+  "because it is sent outside of steps. Send it in a step, or give it an " +
   "idempotencyKey";
 
 /** Calls `onSignal` for each signal without an idempotency key that `run` sends, now or later. */

@@ -1,5 +1,5 @@
 /**
- * Receipts: says how much of the store the receipts of items take, because no list of jobs shows them.
+ * Receipts: says how much of the store the receipts of items and signals take, because no list of jobs shows them.
  * @module
  */
 import { queueOfReceipts, RECEIPT_BYTES } from "../../actors/job/collect/receipt_tally.ts";
@@ -17,10 +17,13 @@ export async function* checkReceipts(store: Pick<Store, "tallies">): Findings {
   const queue = queueOfReceipts(tallies[0]![0]);
   yield note(
     "receipts",
-    `${count} receipts of collected items take about ${mebibytes(count * RECEIPT_BYTES)}` +
+    `${count} receipts of collected items or of signals for keys take about ${
+      mebibytes(count * RECEIPT_BYTES)
+    }` +
       (queue === undefined ? "" : `, and the queue ${queue} has the most`) +
-      ". They keep a repeated item from being added twice. Those of clients' ids go when their " +
-      "lists are purged or pass their retention, and those of idempotency keys stay for at least " +
-      "three days: see docs/capacity.md",
+      ". They keep a repetition from counting twice. Those of items with clients' ids go when their " +
+      "lists are purged or pass their retention, and those of items with idempotency keys stay for " +
+      "at least three days. Those of signals stay for their submission's retention.completed and at " +
+      "least ten minutes, even after a purge: see docs/capacity.md",
   );
 }

@@ -10,11 +10,12 @@
  * submit.HS2. Nor is anything run that the key may not have run, or that there is no room for.
  * @module
  */
-import type { DedupRule, KeySignal } from "../../actors/unique/spec.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
 import {
   type CallOrigin,
   type JobRequestCall,
   type ReadSubmission,
+  SIGNAL_FROM_JOB_RULE,
   SubmissionRefused,
 } from "../../actors/job/submitting/submit_call.ts";
 import { isItem } from "../../actors/job/collect/list.ts";
@@ -26,7 +27,6 @@ import type { Submission } from "../../actors/job/submitting/submission.ts";
 import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
-import { parseExact } from "../../runtime/json/numbers.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { covers } from "../../services/access/permissions.ts";
 import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
@@ -42,22 +42,12 @@ import {
   jobTemplate,
   KEY_RULE,
 } from "../../gateway/jobs/job_request.ts";
-import {
-  checkSignal,
-  keySignalOf,
-  payloadErrorsBesideSignal,
-  signalOption,
-} from "../../gateway/jobs/signal_request.ts";
 import { checkExpires, duration, instant, jobId } from "../../gateway/schemas/fields.ts";
 import { check, type FieldError } from "../../gateway/schemas/validate.ts";
 import { z } from "../../deps.ts";
 
 const NOT_BY_HANDLERS_RULE =
   "is only supported by POST /job: ctx.submit accepts single jobs, optionally with a unique key";
-const SIGNAL_QUEUE_RULE =
-  "is required with signal, unless the handler declares one. This job was submitted with an API " +
-  "key that has namespaces, so each queue has its own unique keys. Name the queue that the key's " +
-  "other senders use";
 const notByHandlers = z.never(NOT_BY_HANDLERS_RULE).optional();
 
 /** What a handler may give `ctx.submit`, but for the payload. */
@@ -70,29 +60,25 @@ const submissionSchema = z.strictObject({
   id: jobId.optional(),
   key: z.string().min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional(),
   unique: dedupShape.unique.unwrap().pick({ key: true, window: true }).optional(),
-  signal: signalOption,
+  signal: z.never(SIGNAL_FROM_JOB_RULE).optional(),
   debounce: notByHandlers,
   throttle: notByHandlers,
   keepPlace: notByHandlers,
   schedule: notByHandlers,
 }).superRefine((request, context) => {
-  const { runAt, delay, id, key, unique, signal } = request;
+  const { runAt, delay, id, key, unique } = request;
   const refuse = (path: string, message: string) =>
     context.addIssue({ code: "custom", path: [path], message });
   if (runAt !== undefined && delay !== undefined) refuse("delay", EITHER_TIME_RULE);
   checkExpires({ ...request, schedule: undefined }, refuse);
-  if (signal !== undefined) checkSignal(request, refuse);
-  else if (key !== undefined && (unique ?? id) !== undefined) {
+  if (key !== undefined && (unique ?? id) !== undefined) {
     refuse("key", `${unique === undefined ? "id" : "unique"} and key can't be used together`);
   }
 });
 
 type Origin = Parameters<ReadSubmission>[1];
 /** `collects`: it is an item, by its own `collect` or by its handler's. */
-type Request = Omit<z.output<typeof submissionSchema>, "signal"> & {
-  readonly collects: boolean;
-  readonly signal: KeySignal | undefined;
-};
+type Request = z.output<typeof submissionSchema> & { readonly collects: boolean };
 
 /** Reads what handlers submit; `defaults` as for requests, `quotas` by their last count. */
 export function readSubmission(
@@ -105,11 +91,7 @@ export function readSubmission(
     if (!checked.ok) throw refusal(checked.errors);
     const request = checked.value;
     const { namespaces, limits, queue: own } = origin.submitter;
-    const named = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null);
-    if (named === undefined && request.signal !== undefined && namespaces !== undefined) {
-      throw refusal([{ path: "queue", message: SIGNAL_QUEUE_RULE }]);
-    }
-    const queue = named ?? own;
+    const queue = request.queue ?? defaults.queueOf?.(request.name, namespaces ?? null) ?? own;
     if (limits?.handlers?.includes(request.name) === false) { // (submit.HS2)
       const message =
         `the API key that submitted this job is not allowed to submit ${request.name}`;
@@ -128,7 +110,6 @@ export function readSubmission(
     const collects = isItem(made.template);
     const errors = collects ? errorsOfItem(request) : [];
     if (errors.length > 0) throw refusal(errors);
-    const signal = request.signal && signalOf(request.signal.name, call);
     const full = !origin.unmetered && quotas?.take([{
       ...made.template,
       ...(namespaces !== undefined && { namespaces }),
@@ -137,14 +118,13 @@ export function readSubmission(
     if (full) throw new SubmissionRefused(full.detail, true); // (submit.HS2)
     const { runAt: runAtMs = null, delay: delayMs = 0 } = request;
     const trace = traceOf(origin);
-    // The job that gets a signal serves all senders, so it inherits the key of none.
-    const declinesKey = request.concurrencyKey === null ||
-      signal !== undefined && made.template.concurrencyKey === null;
     return {
-      job: declinesKey ? { ...made.template, keyOrigin: "declined" } : made.template,
+      job: request.concurrencyKey === null
+        ? { ...made.template, keyOrigin: "declined" }
+        : made.template,
       runAtMs,
       delayMs,
-      ...identityOf({ ...request, collects, signal }, { call, origin, queue }),
+      ...identityOf({ ...request, collects }, { call, origin, queue }),
       ...(trace && { trace }),
       ...(followsPriority(request, queue, defaults) && { followsPriority: true }),
     };
@@ -165,19 +145,6 @@ function payloadOf(text: string): JsonPart {
   return new JsonPart(text);
 }
 
-/** The body is read again, so that no number in it changes. */
-function signalOf(name: string, { request, payload }: JobRequestCall): KeySignal {
-  if (scanJson(request).depth > JSON_DEPTH_MAX) {
-    const message = `must be nested at most ${JSON_DEPTH_MAX - 2} levels deep`;
-    throw refusal([{ path: "signal.body", message }]);
-  }
-  const { body } = (parseExact(request) as { readonly signal: { readonly body?: unknown } }).signal;
-  const signal = keySignalOf({ name, body });
-  const errors = [...signal.ok ? [] : signal.errors, ...payloadErrorsBesideSignal(payload)];
-  if (!signal.ok || errors.length > 0) throw refusal(errors);
-  return signal.value;
-}
-
 /** Its id, and if that is only the call's number, what a rerun knows it by. */
 function identityOf(
   request: Request,
@@ -186,12 +153,9 @@ function identityOf(
   const place = call.step ?? origin.count;
   const named = naming(request, { origin, queue, place });
   if ((call.step ?? request.key ?? request.id) !== undefined) return named;
-  const { concurrencyKey, delay, runAt, signal, unique } = request;
-  // To a rerun, a signal is the same call if it has the same key and name, and unchanged if it has the same body too.
-  const name = signal ? JSON.stringify([request.name, unique?.key, signal.name]) : request.name;
-  const payload = signal ? `[${call.payload},${signal.body}]` : call.payload;
+  const { name, concurrencyKey, delay, runAt } = request;
   const options = JSON.stringify([request.queue, concurrencyKey, delay, runAt]);
-  const traits = traitsOf({ id: named.id, name, payload, options });
+  const traits = traitsOf({ id: named.id, name, payload: call.payload, options });
   const { earlier, childSeries: series } = origin.submitter;
   if (earlier === undefined || series === undefined) return { ...named, traits };
   const anew = { ...origin, submitter: { ...origin.submitter, series } };
@@ -200,7 +164,7 @@ function identityOf(
 
 /** The submission's id, and how it comes to it. */
 function naming(
-  { id, key, unique, collects, signal }: Request,
+  { id, key, unique, collects }: Request,
   { origin, queue, place }: {
     readonly origin: Origin;
     readonly queue: string;
@@ -223,11 +187,6 @@ function naming(
     const asked = { kind: "gated", gate } as const;
     const { namespaces } = origin.submitter;
     const { gate: own } = namespaces === undefined ? asked : namespaceKey(asked, [queue]); // (submit.HS1)
-    if (signal !== undefined && own.mode === "unique") {
-      // Nor is the job known that gets a signal. No Idempotency-Key has a space.
-      const relay = companionId(parent, name);
-      return relayed(relay, { ...own, signal: { ...signal, id: `relay ${relay}` } });
-    }
     return relayed(id ?? `${sharedKeyHash(own)}@${name}`, own);
   }
   if (id !== undefined) return relayed(id);

@@ -20,7 +20,6 @@ import type { SubmissionDeps } from "../../services/jobs/submit/needs.ts";
 import type { RefusalDeps } from "../sql_jobs/refusal.ts";
 import { relayHandlerWithQuotas } from "../sql_jobs/relays.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
-import { hasSignal } from "../../actors/unique/spec.ts";
 
 /** Relays that run at once on a node, besides its slots. */
 const RELAYS_MAX = 16;
@@ -67,12 +66,9 @@ export function submissionsOf(
     read: (call, origin) => {
       const submission = read(call, origin);
       const gate = submission.relay?.gate;
-      const isSignal = hasSignal(gate);
-      const hasIdAndKey = gate != null && !isSignal &&
-        !submission.id.startsWith(`${sharedKeyHash(gate)}@`);
+      const hasIdAndKey = gate != null && !submission.id.startsWith(`${sharedKeyHash(gate)}@`);
       const refusal = versions.refusalOfAny((feature) =>
         feature === FEATURES.submit || feature.job?.(submission.job) === true ||
-        isSignal && feature === FEATURES["key-signals"] ||
         hasIdAndKey && feature === FEATURES["id-with-unique"]
       );
       if (refusal !== null) throw new SubmissionRefused(refusal.message, true);

@@ -61,13 +61,13 @@ func withUpgradeAdvice(err error) error {
 }
 
 // withVersionAdvice adds the version that is needed to the verdict of a node that doesn't know
-// SLA.CancelAfter or Signal in the options of a child or of a submission.
+// SLA.CancelAfter in the options of a child or of a submission.
 func withVersionAdvice(v verdict) verdict {
 	message := &v.Message
 	if v.Error != nil {
 		message = &v.Error.Message
 	}
-	if strings.Contains(*message, "sla.cancelAfter: unknown field") || unknownSignal.MatchString(*message) {
+	if strings.Contains(*message, "sla.cancelAfter: unknown field") {
 		*message += ". It needs version 0.10.0 on all nodes"
 	}
 	return v

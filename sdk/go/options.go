@@ -48,7 +48,7 @@ type SubmitOptions struct {
 	// Extra has further fields of POST /job, and values that can't be said above, such as a "priority" of 0.
 	Extra map[string]any
 
-	Signal *Signal // for the job of the Unique key, which is created if there is none
+	Signal *Signal // for the job of the Unique key, which is created if there is none; only with a client
 }
 
 // Retry says how often and when a failed job runs again. A zero value means the default.

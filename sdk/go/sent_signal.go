@@ -31,6 +31,9 @@ func (o SubmitOptions) sendsSignal() bool {
 var errNoAnswer = errors.New("orrery: a job's result is no answer to a signal, which a later job may get: " +
 	"submit a job for the answer, or wait for this job with JobType.Job(client, id)")
 
+var errSignalFromJob = errors.New("signal: only a client can signal the job of a key. Send the signal with a client " +
+	"inside a step, and pass the step's idempotency key: see docs/go/actors.md")
+
 // keyForSignal is for a signal without an IdempotencyKey. If a replay sends it again, the job's log says so.
 func keyForSignal(ctx context.Context) string {
 	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok {
@@ -38,7 +41,7 @@ func keyForSignal(ctx context.Context) string {
 		defer a.mu.Unlock()
 		if a.isRepeating(ctx) {
 			a.worker.queueWarning(a, "a client's signal is sent again each time that this job wakes, because it is sent "+
-				"outside of steps. Send it in a step, or with SubmitOnCompletion, or give it an IdempotencyKey")
+				"outside of steps. Send it in a step, or give it an IdempotencyKey")
 		}
 	}
 	return rand.Text()

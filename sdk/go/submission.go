@@ -33,6 +33,9 @@ func (a *attempt) submit(ctx context.Context, job JobRequest) (string, error) {
 
 // requestText returns the name and the options of a job that a handler creates. a is nil outside a handler.
 func (a *attempt) requestText(job JobRequest) (string, error) {
+	if job.Options.sendsSignal() {
+		return "", errSignalFromJob
+	}
 	fields := job.Options.fields()
 	if o := job.Options; o.NoConcurrencyKey && o.ConcurrencyKey == "" && a != nil && a.hasStartsRevision() {
 		fields["concurrencyKey"] = nil // older nodes refuse that, and pass on no keys

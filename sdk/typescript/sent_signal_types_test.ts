@@ -11,10 +11,10 @@ const client = createClient({ url: "" }), typed = createClient<[typeof cart]>({ 
 declare const ctx: HandlerContext, options: SubmitOptions;
 const unique = { key: "k" };`.replaceAll("\n", " ");
 
-const SENDERS = ["client.submit(cart", 'typed.submit("cart"', "ctx.submit(cart"];
+const SENDERS = ["client.submit(cart", 'typed.submit("cart"'];
 
 const RIGHT = [
-  ...[...SENDERS, 'client.submit("any"', 'ctx.submit("any"'].flatMap((send) => [
+  ...[...SENDERS, 'client.submit("any"'].flatMap((send) => [
     `${send}, "ann", { unique, signal: { name: add, body: { sku: "a" } }, tags: ["a"] })`,
     `${send}, "ann", { unique, signal: { name: close } })`,
     `${send}, "ann", { unique, signal: { name: "plain", body: 5 } })`,
@@ -38,6 +38,8 @@ const WRONG = [
     `${send}, 5, { unique, signal: { name: close } })`,
   ]),
   'typed.submit("carts", "ann", { unique, signal: { name: close } })',
+  'ctx.submit(cart, "ann", { unique, signal: { name: close } })',
+  'ctx.submit("any", "ann", { unique, signal: { name: close } })',
   'ctx.call(cart, "ann", { signal: { name: close } })',
   'ctx.callEach(cart, ["ann"], { signal: { name: close } })',
   'client.submitIn({ query: async () => "" }, cart, "ann", { unique, signal: { name: close } })',

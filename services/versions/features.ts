@@ -27,7 +27,6 @@ import { keepsPlace } from "../../actors/job/kept_place.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { relayTaskOf } from "../../actors/job/submitting/relay.ts";
-import { hasSignal } from "../../actors/unique/spec.ts";
 import { decodeBody } from "../../actors/job/stored/body.ts";
 import { isPassingOn } from "../../actors/job/waits/key_signal_state.ts";
 import type { JobWaits } from "../../actors/job/waits/state.ts";
@@ -397,11 +396,7 @@ const TABLE = {
     title: "a signal for the job of a unique key",
     // Earlier versions would give such a job no successor.
     passing: {
-      // A relay holds a handler's signal that is on its way.
-      job: (job) =>
-        job.finishedAtMs === null
-          ? job.keySignals !== undefined || hasSignal(relayTaskOf(job.spec)?.gate)
-          : job.keySignals !== undefined && isPassingOn(job),
+      job: (job) => job.keySignals !== undefined && (job.finishedAtMs === null || isPassingOn(job)),
       advice: "stop sending signals with unique keys, and let these jobs end, or cancel them",
     },
   },

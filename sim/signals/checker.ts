@@ -4,9 +4,10 @@
  * receipts and successors.
  *
  * Invariants: sim.SG1. Each acknowledged signal is received by one wait of one job of its key, in its sender's order. Or
- * else it is with a job that has failed, was cancelled or has read none, and whose log says so. Only such a signal may
+ * else it is with a job that has failed, was being cancelled or has read none, and whose log says so. Only such a signal may
  * come out of order, after a retry by hand. sim.SG2. No signal is received twice, even if it wasn't acknowledged.
- * sim.SG3. A signal that was sent to a job's id reaches no other job.
+ * sim.SG3. A signal that was sent to a job's id reaches no other job. sim.SG5. A job that has accepted a cancellation
+ * passes on no signals.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
@@ -36,6 +37,8 @@ interface StoredJob {
   /** The signals that its waits have taken since it last ended. */
   readonly taken: string[];
   isOver: boolean;
+  /** As of its last write before its end. */
+  isBeingCancelled?: boolean;
 }
 
 type Report = (key: string, message: string) => void;
@@ -132,7 +135,7 @@ export class SignalChecker {
     const job = this.#jobs.get(id);
     if (job === undefined) return;
     job.stored = { ...job.stored, head, body: body ?? job.stored.body };
-    const { state, finishedAtMs, waits } = decodeJob(job.stored as Snapshot);
+    const { state, finishedAtMs, waits, running } = decodeJob(job.stored as Snapshot);
     const { stream, texts = [] } = lines ?? {};
     for (const text of stream === "log" ? [] : texts) {
       const { signal, result } = JSON.parse(text);
@@ -143,6 +146,7 @@ export class SignalChecker {
       this.#ended(id, { job, state, mailbox, log: stream === "log" ? texts.join("\n") : "" });
     }
     job.isOver = finishedAtMs !== null;
+    job.isBeingCancelled = running?.cancelling === true;
   }
 
   #created(stored: Draft): void {
@@ -167,12 +171,15 @@ export class SignalChecker {
     const { key } = job;
     this.report.note(key, `${id} is ${state}, and leaves [${left}]`);
     const count = Number(/(\d+) unread signals? of its unique key/.exec(log)?.[1] ?? 0);
+    if (job.isBeingCancelled && count < left.length) {
+      this.report.fail(key, `${id} was being cancelled, and doesn't keep its signals`); // (sim.SG5)
+    }
     if (count > 0) {
       if (count !== left.length) this.report.fail(key, `${id} announces ${count} signals`);
       const read = [...this.#received].find(([signal, by]) =>
         by.job === id && isForKey(signal) && job.taken.includes(signal)
       );
-      if (state === "completed" && read) {
+      if (state === "completed" && read && !job.isBeingCancelled) {
         this.report.fail(key, `${id} has read ${read[0]}, and still has no successor`);
       }
       for (const signal of left) this.#announced.add(signal);

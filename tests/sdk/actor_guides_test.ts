@@ -31,29 +31,33 @@ Deno.test("the cart gets signals from all its senders, and its successor one tha
   };
   const code = shortened(manual.block('"remind"'), '"30m"', '"10ms"');
   const { cart, change } = await import(moduleUrl(code, { scope: { shop } }));
-  const send = () =>
-    manual.import("client.submit(", { scope: { client, cart, change, user: "ann" } });
+  const send = () => manual.import("quantity: 2", { scope: { client, cart, change, user: "ann" } });
   await send();
   await runScript(manual.block("orrery submit"), { url: node.url, fetch });
   const soldOut: AnyJob = {
-    name: "sold-out",
-    run: await manual.run("ctx.submit(", { cart, change }),
+    name: "all-sold-out",
+    run: await manual.run("of products", { client, cart, change }),
   };
+  const inFolder = manual.block("permissions:").replaceAll(
+    "127.0.0.1:8080",
+    new URL(node.url).host,
+  );
+  await workspace.writeHandler("sold-out", inFolder);
+  const reloaded = await fetch(`${node.url}/handlers/reload`, { method: "POST" });
+  assert.ok(reloaded.ok, await reloaded.text());
   const worker = createWorker({ url: node.url, handlers: [cart, soldOut] });
   await worker.start();
   try {
     await eventually(() => events.includes("remind ann") || undefined, { what: "the reminder" });
     const first = (await client.findUnique("cart:ann"))!;
-    await client.submit("sold-out", { user: "ann", products: ["jam", "oil"] });
-    await eventually(
-      async () => (await client.job(first.id).timeline()).signals.length === 2 || undefined,
-      { what: "the signals of the other job" },
-    );
+    await (await client.submit("all-sold-out", { user: "ann", products: ["jam", "oil"] })).result();
+    await (await client.submit("sold-out", { user: "ann", product: "rye" })).result();
+    assert.equal((await client.job(first.id).timeline()).signals.length, 3);
     mayRemind.resolve();
-    await eventually(() => events.length === 7 || undefined, { what: () => `${events}` });
+    await eventually(() => events.length === 8 || undefined, { what: () => `${events}` });
     assert.deepEqual(events, [
       ...["ann tea 2", "ann jam 1", "ann tea 0", "remind ann"],
-      ...["ann jam 0", "ann oil 0", "remind ann"],
+      ...["ann jam 0", "ann oil 0", "ann rye 0", "remind ann"],
     ]);
     assert.ok((await client.job(first.id).get()).signals?.successor);
   } finally {

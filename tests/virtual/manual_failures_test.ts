@@ -34,6 +34,9 @@ const SCOPE = {
   cards: { charge: anything },
   ledger: { add: anything },
   change: "change",
+  cart: "cart",
+  client: { submit: anything },
+  process: { env: {} },
   shop: { save: anything, remind: anything },
   bank: { reserve: anything },
   payments: { charge: anything, refund: anything },
@@ -50,6 +53,8 @@ const SCOPE = {
 
 const EXAMPLES: readonly Example[] = [
   { page: "actors.md", part: '"remind"', payload: "ann", signals: { change: {} } },
+  { page: "actors.md", part: "of products", payload: { user: "ann", products: ["jam", "oil"] } },
+  { page: "actors.md", part: "permissions:", payload: { user: "ann", product: "jam" } },
   { page: "changing-workflows.md", part: "ctx.patched" },
   { page: "context.md", part: '"notify"' },
   { page: "context.md", part: "users.map" },

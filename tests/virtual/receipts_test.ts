@@ -144,5 +144,6 @@ Deno.test("receipts count for no quota, and orrery doctor tells what they take",
   }
   assert.equal((await post({ payload: "x".repeat(100_000) })).status, 202);
   const [finding] = await Array.fromAsync(checkReceipts(world.store));
+  assert.match(finding!.message, /or of signals.*Those of signals stay .* even after a purge/);
   assert.match(finding!.message, /^3600 receipts .* about 1(\.4)? MiB.*queue default/);
 });

@@ -1,4 +1,4 @@
-/** Signals that handlers and the TypeScript client send to the job of a unique key, on virtual time. */
+/** Signals that the TypeScript client sends to the job of a unique key, also from handlers, on virtual time. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { type Run, start } from "../support/workflow_node.ts";
@@ -12,93 +12,43 @@ async function startWithCart(main: Run) {
     const body = await ctx.waitFor("add");
     await ctx.step("note", () => void got.push(body));
   };
-  const other = (ctx: HandlerContext) => ctx.sleep("1h");
-  return { got, ...await start({ main, cart, other }) };
+  return { got, ...await start({ main, cart }) };
 }
 
-Deno.test("a handler's signals are sent when it completes, once and in order", async () => {
-  const numbers = Array.from({ length: 40 }, (_, number) => number);
-  const { got, node } = await startWithCart(async (ctx) => {
-    for (const number of numbers) {
-      await ctx.submit("cart", null, {
-        ...to(number),
-        ...(number % 2 === 0 && { key: `${number}` }),
-      });
-      if (number % 10 === 0) await ctx.sleep("1m");
-    }
-  });
-  assert.deepEqual(got, []);
-  await node.pass("1h");
-  assert.deepEqual(got, numbers);
-});
-
-Deno.test("the signals of a job that continues as new keep their order, and one that fails sends none", async () => {
-  const { got, node } = await startWithCart(async (ctx, round: number | null) => {
-    round ??= 0;
-    for (const letter of "ab") await ctx.submit("cart", null, to(`${round}${letter}`));
-    if (round === 3) throw Object.assign(new Error("no"), { retryable: false });
-    return ctx.continueAsNew(round + 1);
-  });
-  await node.pass("1m");
-  assert.deepEqual(got, ["0a", "0b", "1a", "1b", "2a", "2b"]);
-});
-
-Deno.test("a rerun sends only the signals that its job hasn't sent before", async () => {
-  let products = ["tea", "jam"];
-  const { got, node, job } = await startWithCart(async (ctx) => {
-    for (const product of await ctx.step("list", () => products)) {
-      await ctx.submit("cart", null, to(product));
-    }
-  });
-  products = ["oil", "jam", "tea"];
-  await job.retry({ fromStep: "list" });
-  await node.pass("1m");
-  assert.deepEqual(got, ["tea", "jam", "oil"]);
-});
-
-Deno.test("a handler's signal that the key's job can't take is a failed job, which can be retried", async () => {
-  const { got, node, log } = await startWithCart(async (ctx) => {
-    await ctx.sleep("1m");
-    await ctx.submit("cart", null, to(1));
-  });
-  await node.client.submit("other", null, { unique: { key: "k" } });
-  await node.pass("2h");
-  const [, id] = /the signal add for cart was not sent: .* retry the job (\S+)/.exec(await log())!;
-  assert.deepEqual([(await node.client.job(id!).get()).state, got], ["failed", []]);
-  await node.client.job(id!).retry();
-  await node.pass("1m");
-  assert.deepEqual(got, [1]);
-});
-
-Deno.test("a handler's signal is refused where it has no plain meaning", async () => {
+Deno.test("a handler is told to send its signal with a client in a step", async () => {
   const { signal } = to(1);
   const submit = (options: object): Run => (ctx) => ctx.submit("cart", null, options);
-  const undo = { name: "cart", ...to(1) };
-  const cases: [Run, RegExp][] = [
-    [(ctx) => ctx.call("cart", null, to(1) as object), /always a new job/],
-    [(ctx) => ctx.callEach("cart", [1], { signal } as object), /always a new job/],
-    [(ctx) => ctx.step("book", () => 1, { undo }), /always a new job/],
-    [async (ctx) => {
-      for (const key of "ab") {
-        await ctx.step("send", () => ctx.submit("cart", null, to(1)), { key });
-      }
-    }, /from several steps/],
-    [submit({ signal }), /signal: needs unique.key/],
-    [submit({ ...to(1), id: "a" }), /id: can't be used with signal/],
-    [submit({ signal, unique: { key: "k", window: "1h" } }), /window can't be used with signal/],
-    [submit({ ...to(1), collect: { wait: "1s" } }), /collect/],
-    [submit({ ...to(1), signal: "add" }), /signal: /],
-    [submit({ ...to(1), signal: new AbortController().signal }), /signal/],
-    [submit(to(JSON.parse("[".repeat(200) + "]".repeat(200)))), /nested|deep/],
-    [submit(to("x".repeat(70_000))), /65536|65,536/],
-    [(ctx) => ctx.submit("cart", "x".repeat(70_000), to(1)), /payload: with a signal/],
+  const cases: Run[] = [
+    submit(to(1)),
+    submit({ signal }),
+    (ctx) => void ctx.submit("cart", null, to(1) as object),
+    (ctx) => ctx.step("send", () => ctx.submit("cart", null, to(1) as object)),
+    (ctx) => ctx.call("cart", null, to(1) as object),
+    (ctx) => ctx.callEach("cart", [1], { signal } as object),
+    (ctx) => ctx.step("book", () => 1, { undo: { name: "cart", ...to(1) } }),
   ];
-  for (const [main, reason] of cases) {
+  for (const main of cases) {
     const { got, job } = await startWithCart(main);
     const { state, error } = await job.get();
-    assert.deepEqual([state, got], ["failed", []], `${reason}`);
-    assert.match(error!.message, reason);
+    assert.deepEqual([state, got], ["failed", []], `${main}`);
+    assert.match(error!.message, /signal: .*a client inside a step.*step's idempotency key/);
   }
+});
+
+Deno.test("a step's signal is sent once through its retries, and before those that follow its job", async () => {
+  let tries = 0;
+  const { got, node, job } = await startWithCart(async (ctx) => {
+    await ctx.sleep("1m");
+    await ctx.step("send", async () => {
+      const { idempotencyKey } = ctx.currentStep();
+      await node.client.submit("cart", null, { ...to("add"), idempotencyKey });
+      if (++tries < 2) throw new Error("no");
+    });
+  });
+  await job.result();
+  await node.client.submit("cart", null, to("checkout"));
+  await node.pass("1m");
+  assert.deepEqual([tries, got], [2, ["add", "checkout"]]);
 });
 
 Deno.test("a client's signals keep the order of calls that aren't awaited, also beside a list", async () => {
@@ -110,11 +60,6 @@ Deno.test("a client's signals keep the order of calls that aren't awaited, also 
   assert.deepEqual([first.deduplicated, second.deduplicated], [null, "kept"]);
   await node.pass("1m");
   assert.deepEqual(got, [1, 2, 3, 4, 5]);
-});
-
-Deno.test("a handler's signal can't have a delay", async () => {
-  const { job } = await startWithCart((ctx) => ctx.submit("cart", null, { ...to(1), delay: "1h" }));
-  assert.match((await job.get()).error!.message, /delay: can't be used with signal/);
 });
 
 Deno.test("the handle of a signal refuses to wait, and that of its job doesn't", async () => {
@@ -148,25 +93,3 @@ for (const how of ["outside", "in a list", "in a step", "with a key", "after the
     assert.equal(/a client's signal is sent again/.test(`${await log()}`), isRepeated);
   });
 }
-
-Deno.test("a rerun says that it holds back a signal whose body has changed", async () => {
-  let product = "tea";
-  const { got, node, job, log } = await startWithCart(async (ctx) => {
-    await ctx.submit("cart", null, to(await ctx.step("choose", () => product)));
-  });
-  product = "jam";
-  await job.retry({ fromStep: "choose" });
-  await node.pass("1m");
-  assert.deepEqual(got, ["tea"]);
-  assert.match(`${await log()}`, /the signal "add" for "cart" is not sent.*another body/);
-});
-
-Deno.test("a job's log says once that a full mailbox holds back its signals", async () => {
-  const { node, log } = await startWithCart(async (ctx) => {
-    await ctx.sleep("1m");
-    await ctx.submit("other", null, to("x".repeat(60_000)));
-  });
-  for (let n = 0; n < 4; n++) await node.client.submit("other", null, to("x".repeat(60_000)));
-  await node.pass("10m");
-  assert.equal(`${await log()}`.match(/add for other waits.*?mailbox is full/g)?.length, 1);
-});

@@ -1,7 +1,6 @@
 /** What a key's job takes from those who signal it, and what they are told, on virtual time. */
 import assert from "node:assert/strict";
 import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
-import { RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
 import type { HandlerContext } from "../../mod.ts";
 import { LOAD_IDS_MAX } from "../../runtime/limits.ts";
 import { NamespacedJobs } from "../../services/access/namespaced/jobs.ts";
@@ -12,14 +11,8 @@ import { type Json, signalShop, takeAll } from "../support/signal_shop.ts";
 const RUNS = {
   cart: takeAll,
   other: takeAll,
-  declared: { run: takeAll, queue: "shop.carts" },
-  brief: (ctx: HandlerContext) => ctx.waitFor("add"),
-  async sender(ctx: HandlerContext, { name = "cart", body = 0, ...options }: Json) {
-    const signal = { name: "add", body };
-    await ctx.submit(name as string, null, { unique: { key: "k" }, signal, ...options });
-  },
 };
-const ORDERED = { queues: { default: { perKey: { ordered: true, inherit: true } } } };
+const ORDERED = { queues: { default: { perKey: { ordered: true } } } };
 
 function shop(config: Json = {}) {
   const node = signalShop(RUNS, config);
@@ -37,42 +30,13 @@ function shop(config: Json = {}) {
     ...node,
     teamAdd: (queue: string, name = "cart") =>
       submitIn(queue.split(".")[0]!, { queue, name }, { kind: "gated", gate }),
-    teamSend: (id: string, queue: string, payload: Json) =>
-      submitIn("shop", { name: "sender", queue, payload: JSON.stringify(payload) }, {
-        kind: "own",
-        id,
-      }),
-    async send(payload: Json, options: Json = {}): Promise<string> {
-      const { id } = await node.ask("POST /job", { name: "sender", payload, ...options });
-      await node.pass("1s");
-      return id;
-    },
   };
 }
 
-Deno.test("a job that is created for a signal inherits no key, and blocks none", async () => {
-  const { send, add, ask, job, pass, log } = shop(ORDERED);
-  const sender = await send({}, { concurrencyKey: "ann" });
-  const next = await ask("POST /job", { name: "noop", concurrencyKey: "ann" });
-  await pass("1s");
-  assert.equal((await job(next.id)).state, "completed");
-  assert.equal((await job((await add(1)).id)).concurrencyKey, null);
-  assert.deepEqual(await log(sender), []);
-});
-
-Deno.test("a signal that asks to inherit its sender's key is refused", async () => {
-  const { send, job, count } = shop(ORDERED);
-  const sender = await send({ inheritKey: true }, { concurrencyKey: "ann" });
-  assert.match(JSON.stringify((await job(sender)).error), /inheritKey: can't be true with signal/);
-  assert.equal(await count({ name: "cart" }), 0);
-  await send({ inheritKey: false }, { concurrencyKey: "bob" });
-  assert.equal(await count({ name: "cart" }), 1);
-});
-
 Deno.test("whoever first signals a job with an ordered key is told that it blocks that key", async () => {
-  const { send, add, delay, log } = shop(ORDERED);
+  const { add, delay, log } = shop(ORDERED);
   const BLOCKS = /has the ordered key "\w+" in the queue default/;
-  assert.match(`${await log(await send({ concurrencyKey: "ann" }))}`, BLOCKS);
+  assert.match(`${(await add(1, { concurrencyKey: "ann" })).warnings}`, BLOCKS);
   const behind = await add(1, { unique: { key: "behind" }, concurrencyKey: "ann" });
   assert.match(`${behind.warnings}`, BLOCKS);
   assert.match(`${await log(behind.id)}`, BLOCKS);
@@ -82,17 +46,6 @@ Deno.test("whoever first signals a job with an ordered key is told that it block
   assert.doesNotMatch(`${(await add(2, { unique })).warnings}`, BLOCKS);
   const unordered = { unique: { key: "free" }, concurrencyKey: "ann", queue: "other" };
   assert.equal((await add(1, unordered)).warnings, undefined);
-});
-
-Deno.test("a team's job signals the job that its client does, or has to name the queue", async () => {
-  const { teamAdd, teamSend, job, pass } = shop();
-  const { id } = await teamAdd("shop.carts", "declared");
-  await teamSend("a", "shop.orders", { name: "declared", body: 2 });
-  await teamSend("b", "shop.refunds", { name: "declared", body: 3, queue: "shop.carts" });
-  await teamSend("c", "shop.refunds", { name: "cart" });
-  await pass("2m");
-  assert.deepEqual((await job(id)).result, [1, 2, 3]);
-  assert.match(JSON.stringify((await job("c")).error), /queue: is required with signal/);
 });
 
 const TWO = /signals for the unique key "k" now go to two jobs of cart/;
@@ -107,9 +60,6 @@ Deno.test("a sender without namespaces is told of a team's job with its key", as
     // Other teams may read that log.
     assert.equal(`${warnings}`.includes(team.id), queue === "shop.carts");
   }
-  const { teamAdd, send, log } = shop();
-  await teamAdd("shop.carts");
-  assert.match(`${await log(await send({ queue: "shop.carts" }, { queue: "shop.cron" }))}`, TWO);
 });
 
 Deno.test("a team is told of a second job of its key, but of no other team's", async () => {
@@ -156,44 +106,11 @@ Deno.test("other queues add nothing to the cost of a key's job unless teams have
   assert.equal(await idsRead(60), await idsRead(1));
 });
 
-for (const name of ["cart", "brief"]) {
-  Deno.test(`a job says once that a later signal has overtaken that of a job: ${name}`, async () => {
-    const { send, add, ask, world, pass, log } = shop();
-    const holdRelays = (paused: boolean) =>
-      Promise.all([
-        world.jobs.queue(RELAY_QUEUE).then((queue) => world.jobs.setQueue({ ...queue, paused })),
-        pass("1s"),
-      ]);
-    const overtaken = async () => {
-      const lines = [];
-      for (const { id } of (await ask(`GET /jobs?name=${name}`)).jobs) lines.push(...await log(id));
-      return lines.filter((line) => /was overtaken/.test(line));
-    };
-    await add(1, { name });
-    await send({ name });
-    await add(2, { name });
-    await pass("1s");
-    assert.deepEqual(await overtaken(), []);
-    await holdRelays(true);
-    const sender = await send({ name });
-    if (name === "cart") await send({ name });
-    await add(3, { name });
-    await pass("1s");
-    await holdRelays(false);
-    await pass("5s");
-    const lines = await overtaken();
-    assert.equal(lines.length, 1);
-    assert.match(lines[0]!, /call a client in a step/);
-    if (name === "brief") assert.ok(lines[0]!.includes(sender));
-  });
-}
-
 Deno.test("each signal for a delayed job is told when that job is due", async () => {
-  const { add, delay, send, pass, log } = shop();
+  const { add, delay, pass } = shop();
   await delay("1h");
   const DUE = /isn't due until 2027-01-10T13:00:00/;
   for (const body of [1, 2]) assert.match(`${(await add(body)).warnings}`, DUE);
-  assert.match(`${await log(await send({}))}`, DUE);
   await pass("1h");
   assert.equal((await add(3)).warnings, undefined);
 });

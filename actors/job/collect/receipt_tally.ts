@@ -1,5 +1,5 @@
 /**
- * ReceiptTally: how the store counts the receipts of items, for `orrery doctor`.
+ * ReceiptTally: how the store counts the receipts of items and signals, for `orrery doctor`.
  * @module
  */
 

@@ -2,7 +2,6 @@
  * AfterRerun: which of its submissions a job creates when it completes after a rerun (job.R3), and what it logs of the rest.
  * @module
  */
-import { hasSignal } from "../../unique/spec.ts";
 import type { FromStep } from "../waits/state.ts";
 import { differenceOf, LikelyIds, pairsOf } from "./pairing.ts";
 import type { KnownJob, Submission } from "./submission.ts";
@@ -44,17 +43,6 @@ export function submittedAfterRerun(
 
 function whyWithheld(call: Submission, job: KnownJob | undefined): string | undefined {
   const difference = job && differenceOf(call, job);
-  const gate = call.relay?.gate;
-  if (difference !== undefined && hasSignal(gate)) {
-    const how = difference === "payload"
-      ? " with another body or payload. To send such signals, rerun with submitChanged " +
-        "(--submit-changed)"
-      : difference === "options"
-      ? " with other options"
-      : ". Check whether it was the same";
-    return `the signal "${gate.signal.name}" for "${call.job.name}" is not sent, because an ` +
-      `earlier run has sent one in its place${how}`;
-  }
   const why = difference && {
     payload:
       "with another payload. To create such jobs, rerun with submitChanged (--submit-changed)",

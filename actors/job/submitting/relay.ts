@@ -3,14 +3,14 @@
  * from the commit that completed the submitting job on, and is tried again until it is done.
  *
  * Invariant: continuation.RL1. What a relay makes is kept for `RELAYED_KEPT_MIN_MS` at least, so that a relay that is
- * repeated finds it, and makes no second one. Of an item or a signal, only the receipt is kept so long.
+ * repeated finds it, and makes no second one. Of an item, only the receipt is kept so long.
  * Not here: how it is made (services/jobs/submit/relay_handler.ts).
  * @module
  */
 import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { isItem } from "../collect/list.ts";
 import type { Place } from "../../order/page.ts";
-import { type DedupRule, hasSignal } from "../../unique/spec.ts";
+import type { DedupRule } from "../../unique/spec.ts";
 import { type JobSpec, RETENTION_DEFAULT, type RetryPolicy } from "../spec.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
 import type { Relay } from "./submission.ts";
@@ -63,8 +63,7 @@ export function relayJob(
   { id, gate, nowMs }: Pick<Relay, "gate"> & { readonly id: ActorId; readonly nowMs: number },
 ): JobSpec {
   const { completedMs, failedMs } = spec.retention;
-  const hasReceipt = isItem(spec) || hasSignal(gate);
-  const retention = hasReceipt ? spec.retention : {
+  const retention = isItem(spec) ? spec.retention : {
     completedMs: Math.max(completedMs, RELAYED_KEPT_MIN_MS),
     failedMs: Math.max(failedMs, RELAYED_KEPT_MIN_MS),
   }; // (continuation.RL1)
@@ -87,8 +86,8 @@ export function relayJob(
     tags: [],
     // It has a copy of what is submitted: once that is made, nobody needs it.
     retention: { ...RETENTION_DEFAULT, completedMs: 0 },
-    // The items and signals of one job keep their order (collect.C3).
-    concurrencyKey: hasReceipt ? lineOf(spec) : null,
+    // The items of one job keep their order (collect.C3).
+    concurrencyKey: isItem(spec) ? lineOf(spec) : null,
     traceId: spec.traceId,
     fingerprint: null,
     ...(spec.parentSpanId !== undefined && { parentSpanId: spec.parentSpanId }),

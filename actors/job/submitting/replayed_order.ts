@@ -2,7 +2,7 @@
  * ReplayedOrder: says in a job's log that a replay may have changed the order of its calls for one ordered key or list.
  *
  * Intuition: a replay lists the calls of stored steps apart from those outside of steps, and nothing records which of them
- * came first. Signals are refused for that (executor.SU6), but programs may already submit jobs and items so.
+ * came first. That can't be refused, because programs may already submit jobs and items so.
  * @module
  */
 import type { Snapshot } from "../../../runtime/snapshot.ts";

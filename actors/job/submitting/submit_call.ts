@@ -45,6 +45,10 @@ export type ReadSubmission = (
 /** Characters of a call's name and options: as many as the largest that are valid, and some. */
 export const SUBMIT_REQUEST_CHARS_MAX = 64 * 1024;
 
+/** Why `ctx.submit`, children and undos can't have the option `signal` (design/key-signals.md). */
+export const SIGNAL_FROM_JOB_RULE = "only a client can signal the job of a key. Send the signal " +
+  "with a client inside a step, and pass the step's idempotency key: see docs/actors.md";
+
 /** A submission that is not accepted. */
 export class SubmissionRefused extends Error {
   override readonly name = "SubmissionRefused";

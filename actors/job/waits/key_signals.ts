@@ -12,7 +12,7 @@
  * looked for that receipt. waits.KS2. A job that is passing on its signals keeps them, and is neither deleted nor run
  * again. waits.KS3. Only a job that has read such a signal has a successor, so every chain of successors ends.
  * waits.KS4. A job that ends without a successor says in its log what it leaves. waits.KS5. A job that is being
- * cancelled takes no such signal.
+ * cancelled takes no such signal, and has no successor even if its attempt completes.
  * Not here: the creation of the successor (actors/unique/successor_driver.ts), and the sender's side
  * (services/jobs/submit/key_signaller.ts).
  * @module
@@ -32,7 +32,6 @@ import {
 } from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { isPassingOn, leftByKey, unreadByKey } from "./key_signal_state.ts";
-import { firstOvertaken } from "./overtaken_signals.ts";
 import { fillOf, namesOf, whyFull } from "./signals.ts";
 import { NO_WAITS, type Signal } from "./state.ts";
 
@@ -76,13 +75,9 @@ export function receiveKeySignals(
     return unchanged(job, { kind: "refused", state: job.state, why, reason: "mailbox-full" });
   }
   change.inserts.push(...signals.slice(0, taken).flatMap(({ receipt }) => receipt ?? []));
-  const overtaken = job.keySignals?.hasOvertaken
-    ? -1
-    : firstOvertaken(signals.slice(0, taken), job.keySignals);
-  const step = change.step({ kind: "done", taken, ...(overtaken >= 0 && { overtaken }) });
+  const step = change.step({ kind: "done", taken });
   const keySignals = {
     ...job.keySignals,
-    ...(overtaken >= 0 && { hasOvertaken: true } as const),
     count: count + taken,
     recent: (recent + marks.slice(0, taken).join("")).slice(-RECENT_MAX * MARK_CHARS),
     submission,
@@ -110,7 +105,7 @@ function mayHaveCome(
 export function decideSuccessor(step: JobStep, { before, context }: JobChange): JobStep {
   const job = step.state;
   if (job.keySignals === undefined || job.finishedAtMs === before.finishedAtMs) return step;
-  const { successor: _, ...keySignals } = job.keySignals;
+  const { successor: _, wasStopped: _earlier, ...keySignals } = job.keySignals;
   if (job.finishedAtMs === null) {
     // Other jobs of its key may have got signals meanwhile, so senders must look for their receipts again.
     const again = { ...keySignals, count: keySignals.count + 1, recent: "" };
@@ -119,6 +114,9 @@ export function decideSuccessor(step: JobStep, { before, context }: JobChange): 
   const passesOn = job.state === "completed" && Boolean(job.waits?.readByKey) &&
     unreadByKey(job).length > 0;
   if (!passesOn) return step;
+  if (before.running?.cancelling) { // (waits.KS5)
+    return withState(step, { ...job, keySignals: { ...keySignals, wasStopped: true } });
+  }
   return withState(step, {
     ...job,
     keySignals: { ...keySignals, successor: successorId(context) },
@@ -162,7 +160,11 @@ export function whatIsLeft(job: JobState): string | undefined {
   const left = `${unread.length} unread ${unread.length === 1 ? "signal" : "signals"} of its ` +
     `unique key: ${namesOf(unread)}`;
   if (job.state === "completed") {
-    const why = job.waits?.readByKey ? "its key has gone to another job" : "it has read none";
+    const why = job.keySignals?.wasStopped
+      ? "it was being cancelled"
+      : job.waits?.readByKey
+      ? "its key has gone to another job"
+      : "it has read none";
     return `the job has completed with ${left}. No new job gets them, because ${why}. Its ` +
       "timeline lists them, and a retry with fromStart gives them to this job again";
   }

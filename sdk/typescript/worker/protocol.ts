@@ -165,12 +165,10 @@ export interface Answer {
   readonly declaration?: string;
 }
 
-const UNKNOWN_OPTION = /(sla\.cancelAfter|(^|; )signal): unknown field/;
-
-/** The verdict, whose messages name the version that is needed if the node doesn't know a job's `sla.cancelAfter` or `signal`. */
+/** The verdict, whose messages name the version that is needed if the node doesn't know a job's `sla.cancelAfter`. */
 export function withVersionAdvice(verdict: Verdict): Verdict {
   const { message, error } = verdict;
-  if (!UNKNOWN_OPTION.test(message ?? error?.message ?? "")) return verdict;
+  if (!(message ?? error?.message)?.includes("sla.cancelAfter: unknown field")) return verdict;
   const advice = ". It needs version 0.10.0 on all nodes";
   return {
     ...verdict,

@@ -67,7 +67,7 @@ function whyTwo(
   const cure = asked.namespaces !== undefined && namespaces !== undefined
     ? "An API key with namespaces has its unique keys by queue, so name the same queue in all of them"
     : "API keys with namespaces don't share unique keys with other senders. So send all of them to " +
-      "one queue with API keys that have namespaces, or from jobs and schedules that such keys have created";
+      "one queue with API keys that have namespaces";
   return `signals for the unique key "${
     shownUniqueKey(asked)
   }" now go to two jobs of ${spec.name}, and each gets only a part of them: the one that gets this ` +

@@ -24,14 +24,8 @@ import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState, KeySignals } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
-import { RELAYED_KEPT_MIN_MS } from "../../../actors/job/submitting/relay.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { isPassingOn, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
-import {
-  firstOvertaken,
-  relayedAtMsOf,
-  whyOvertaken,
-} from "../../../actors/job/waits/overtaken_signals.ts";
 import { MAILBOX_CHARS_MAX } from "../../../actors/job/waits/signals.ts";
 import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
@@ -47,7 +41,6 @@ import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { Refused } from "../../refused.ts";
 import { whyNotReadSoon } from "../held_up_signals.ts";
-import { logInJob } from "../job_log.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
@@ -113,7 +106,7 @@ export function signalKey(
   });
 }
 
-/** How long the receipt of a signal that came in a request is kept, ms. */
+/** How long the receipt of a signal is kept, ms. */
 export function signalKeptMs({ retention }: JobSpec): number {
   return Math.max(retention.completedMs, RECEIPT_KEPT_MIN_MS);
 }
@@ -156,7 +149,7 @@ class SignalsOfKey implements Rounds {
     if (requests.length === 0) return;
     const { holder } = found;
     if (holder === null || job === null || !holds({ holder, job }, deps.clock.wallMs())) {
-      return await this.#begin(found, requests[0]!, job?.keySignals);
+      return await this.#begin(found, requests[0]!);
     }
     const why = whyNoSignals({ holder, job }, { hash: this.hash, spec });
     if (why !== undefined) {
@@ -178,11 +171,10 @@ class SignalsOfKey implements Rounds {
     const [first] = requests as [Request];
     const receipts = new Set<ActorId | undefined>();
     let chars = 0;
-    const end = requests.findIndex(({ deps, spec, signal, receipt }) => {
+    const end = requests.findIndex(({ spec, signal, receipt }) => {
       const isRepeated = receipt !== undefined && receipts.has(receipt);
       receipts.add(receipt);
       const isAlike = spec.name === first.spec.name &&
-        deps.areAccepted === first.deps.areAccepted &&
         spec.namespaces?.join() === first.spec.namespaces?.join();
       return (chars += signal.body.length) > MAILBOX_CHARS_MAX || isRepeated || !isAlike;
     });
@@ -229,13 +221,12 @@ class SignalsOfKey implements Rounds {
       signals: requests.map((request) => ({
         ...contentOf(request),
         receipt: receiptOf(request, { jobId, nowMs }),
-        relayedAtMs: relayedAtMsOf(request.spec),
       })),
       since: job.keySignals?.count ?? 0,
       submission: encodeBody(spec, nowMs),
       submittedAtMs: nowMs,
       onBehalfOf: whoseIs(spec),
-    }, { needsRoom: !deps.areAccepted });
+    }, { needsRoom: true });
     if (asked.kind !== "replied") return unreplied(asked.kind);
     const { reply } = asked;
     if (reply.kind === "refused" && reply.reason === "mailbox-full") {
@@ -244,7 +235,6 @@ class SignalsOfKey implements Rounds {
     if (reply.kind === "refused" && reply.reason === "being-cancelled") return reply.reason;
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
-    if (reply.overtaken !== undefined) await logOvertaken(jobId, requests[reply.overtaken]!);
     const warning = whyNotReadSoon(record, clock.wallMs());
     const outcome = { kind: "merged", how: "kept", record, ...(warning && { warning }) } as const;
     const isFirst = job.keySignals === undefined;
@@ -252,29 +242,20 @@ class SignalsOfKey implements Rounds {
     this.#answer(reply.taken! - Number(isFirst), outcome);
   }
 
-  /** Has the key admit a new job with this signal. `before`: what the key's last job has got. */
+  /** Has the key admit a new job with this signal. */
   async #begin(
     found: SharedKeyState,
     request: Request,
-    before: KeySignals | undefined,
   ): Promise<"busy" | void> {
-    const { deps, spec, receipt } = request;
+    const { deps, spec } = request;
     const { system, clock, queues, feed } = deps;
     const nowMs = clock.wallMs();
-    // A relay's `ids` repeat themselves.
-    const name = sha256(`${deps.ids.next(nowMs)} ${receipt} ${found.read.instead} ${nowMs}`, "hex");
+    const name = sha256(deps.ids.next(nowMs), "hex");
     const jobId = actorId(`${this.hash}@${name.slice(0, 20)}`);
     const receipts = [receiptOf(request, { jobId, nowMs })].filter((one) => one !== undefined);
     const mailbox = [{ ...contentOf(request), atMs: nowMs, byKey: true } as const];
     const submission = encodeBody(spec, nowMs);
-    const isOvertaken = firstOvertaken([{ relayedAtMs: relayedAtMsOf(spec) }], before) === 0;
-    const keySignals: KeySignals = {
-      count: 0,
-      recent: "",
-      submission,
-      submittedAtMs: nowMs,
-      ...(isOvertaken && { hasOvertaken: true }),
-    };
+    const keySignals: KeySignals = { count: 0, recent: "", submission, submittedAtMs: nowMs };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [{ ...spec, payload: spec.payload + request.signal.body }],
       create: async () => {
@@ -298,7 +279,6 @@ class SignalsOfKey implements Rounds {
     const job = withFirstSignals(newJob(spec, asked.atMs), { mailbox, keySignals });
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
-    if (isOvertaken) await logOvertaken(jobId, request);
     this.#answerFirst({ kind: "accepted", record: recordOfState(job, place, { nowMs, queues }) });
   }
 
@@ -313,10 +293,6 @@ class SignalsOfKey implements Rounds {
   #answer(count: number, outcome: SubmitOutcome): void {
     for (const { answer } of this.waiting.splice(0, count)) answer.resolve(outcome);
   }
-}
-
-function logOvertaken(id: ActorId, { deps, spec, signal }: Request): Promise<void> {
-  return logInJob(deps, id, whyOvertaken(signal.name, spec));
 }
 
 function whoseIs({ namespaces }: JobSpec): { readonly namespaces?: readonly string[] } {
@@ -347,11 +323,11 @@ function contentOf({ deps, signal: { name, body } }: Request) {
 }
 
 function receiptOf(
-  { deps, spec, receipt: id, fingerprint }: Request,
+  { spec, receipt: id, fingerprint }: Request,
   { jobId, nowMs }: { readonly jobId: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
   if (id === undefined) return undefined;
-  const keptMs = Math.max(signalKeptMs(spec), deps.areAccepted ? RELAYED_KEPT_MIN_MS : 0);
+  const keptMs = signalKeptMs(spec);
   return draftOfReceipt({ jobId, fingerprint }, { id, nowMs, keptMs, queue: spec.queue });
 }
 

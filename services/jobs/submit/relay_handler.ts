@@ -1,7 +1,7 @@
 /**
  * RelayHandler: makes the job that a relay was sent for: the handler `orrery.submit` (actors/job/submitting/relay.ts).
  *
- * Invariant: submit.RH1. A relay may be repeated at any point: what it has made already it knows by its id, and an item or a signal by its receipt.
+ * Invariant: submit.RH1. A relay may be repeated at any point: what it has made already it knows by its id, and an item by its receipt.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
@@ -13,20 +13,15 @@ import { joinKey, joinKeys } from "../../../actors/order/join_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import { Refused } from "../../refused.ts";
 import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { OrderedSubmissions } from "./ordered_submissions.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
-import { hasSignal, type SignalRule } from "../../../actors/unique/spec.ts";
 
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
-
-/** The error of a relay that is not tried again. */
-const REFUSED = "SubmissionRefused";
 
 /** How many warnings a node remembers, so that a job with many items doesn't get a line for each. */
 const LOGGED_MAX = 200;
@@ -39,10 +34,6 @@ export function relayHandler(
   const logged = new Set<string>();
   const make = async (errand: RelayTask) => {
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
-    const { gate } = errand;
-    if (hasSignal(gate)) {
-      return await signalRelayed(deps, { ...errand, gate }, { submissions, logged });
-    }
     const earlier = await readIfMade(deps, errand);
     if (earlier !== undefined) {
       // The try that made it may have ended before it took its place.
@@ -61,10 +52,7 @@ export function relayHandler(
     if (neighbours === undefined) return await make(errand);
     const key = keyIdOf(errand.spec);
     await joinKey(deps, key, neighbours.before); // (order.BI1)
-    const result = await make(errand).catch(async (error) => {
-      if (error?.name === REFUSED) await joinKey(deps, key, neighbours.after);
-      throw error;
-    });
+    const result = await make(errand);
     await joinKey(deps, key, neighbours.after);
     return result;
   };
@@ -100,43 +88,6 @@ async function logWarning(
   await system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines });
   if (logged.size >= LOGGED_MAX) logged.clear();
   logged.add(key);
-}
-
-/** The signal's idempotency key tells a repetition (submit.RH1). A full mailbox throws, so the relay is tried again. */
-async function signalRelayed(
-  deps: SubmissionDeps,
-  { id, gate, spec }: RelayTask & { readonly gate: SignalRule },
-  { submissions, logged }: {
-    readonly submissions: OrderedSubmissions;
-    readonly logged: Set<string>;
-  },
-): Promise<{ readonly id: string; readonly made: boolean }> {
-  const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
-  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "gated", gate } })
-    .catch(async (error) => {
-      if (!(error instanceof Refused && error.reason === "too-many-waiting") || logged.has(id)) {
-        throw error;
-      }
-      const line = `${new Date(deps.clock.wallMs()).toISOString()} the signal ` +
-        `${gate.signal.name} for ${spec.name} waits, and so do this job's later signals and ` +
-        `items, also for other keys. The job ${id} keeps trying to send it. ${error.message}`;
-      await deps.system.append({ id: spec.submittedBy!, stream: LOG_STREAM, lines: [line] });
-      if (logged.size >= LOGGED_MAX) logged.clear();
-      logged.add(id);
-      throw error;
-    });
-  if ("record" in outcome) {
-    // A repetition is the relay's own, and no news to the sender.
-    if (outcome.kind !== "replayed") await logWarning(deps, outcome, { spec, logged });
-    return { id: outcome.record.id, made: outcome.kind === "accepted" };
-  }
-  const text = `the signal ${gate.signal.name} for ${spec.name} was not sent: ` +
-    `${"why" in outcome ? outcome.why : `its unique key has ${outcome.id}`}`;
-  const line = `${
-    new Date(deps.clock.wallMs()).toISOString()
-  } ${text}. To send it later, retry the job ${id}`;
-  await deps.system.append({ id: spec.submittedBy!, stream: LOG_STREAM, lines: [line] });
-  throw Object.assign(new Error(text), { name: REFUSED, retryable: false });
 }
 
 /** (submit.RH1) */

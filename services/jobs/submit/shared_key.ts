@@ -22,6 +22,7 @@ import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { passOnSignals } from "../../../actors/unique/successor_driver.ts";
 import { admitted } from "./room.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
@@ -140,13 +141,24 @@ export async function askForKey(
   return first?.kind === "busy" ? first : await ask();
 }
 
-/** The latest job of a unique key, while it is unfinished or holds the key. Rejects with `Fault`. */
+/**
+ * The latest job of a unique key, while it is unfinished or holds the key. For a job that is passing on its signals, that
+ * is its successor. Rejects with `Fault`.
+ */
 export async function jobOfUniqueKey(
   { system, clock }: SharedKeyDeps,
   key: string,
 ): Promise<Snapshot | undefined> {
   const hash = sharedKeyHash({ mode: "unique", key });
-  const { holder, job } = await storedKey(system, { hash, onBehalfOf: {} });
+  const read = () => storedKey(system, { hash, onBehalfOf: {} });
+  let { holder, job } = await read();
+  // A job of signals that has ended may have given the key to its successor between the two reads.
+  let ended: string | undefined;
+  while (holder?.takesSignals && isOver(job ?? undefined) && holder.jobId !== ended) {
+    ended = holder.jobId;
+    await passOnSignals(system, actorId(ended), clock.wallMs());
+    ({ holder, job } = await read());
+  }
   if (job === null || holder?.untilMs === RELEASED_UNTIL_MS) return undefined;
   return !isOver(job) || holds({ holder, job: decodeJob(job) }, clock.wallMs()) ? job : undefined;
 }

@@ -1,11 +1,11 @@
 /**
- * SignalCases: submissions that signal the job of a unique key, from clients and from handlers.
+ * SignalCases: submissions that signal the job of a unique key, which only clients can make.
  * @module
  */
 import assert from "node:assert/strict";
 import type { Balancer } from "./balancer.ts";
 import { type Program, until } from "./program.ts";
-import { type Action, AWKWARD, FAIL_FIRST, type Job, type Scene, step } from "./scene.ts";
+import { type Action, AWKWARD, type Job, type Scene, step } from "./scene.ts";
 
 const WAIT: Action = { op: "wait", kind: "signal", signal: "add" };
 
@@ -116,19 +116,13 @@ export const SIGNAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual(unread.toSorted((one, other) => one - other), numbers);
   },
 
-  async "signal to a key: a handler sends each once and in order, across replays and retries"(
-    scene,
-  ) {
+  async "signal to a key: a handler is told to use a client in a step"(scene) {
     await scene.worker();
-    const send = (body: unknown) => ({ op: "submit", ...signalTo(scene, scene.queue, body) });
-    const sleep = { op: "wait", kind: "sleep", ms: 1 };
-    await scene.ends(
-      await scene.script([send(AWKWARD), sleep, send(2), FAIL_FIRST, send(2), send(4)]),
-    );
-    assert.deepEqual(await received(scene, 4), [AWKWARD, 2, 2, 4]);
-    await scene.ends(await scene.script([step("both", send(5), send(6)), sleep, FAIL_FIRST]));
-    assert.deepEqual(await received(scene, 6), [AWKWARD, 2, 2, 4, 5, 6]);
-    const mixed = await scene.script([send(7), step("one", send(8)), sleep]);
-    assert.match((await scene.ends(mixed, "failed")).error!.message, /could change their order/);
+    const send = { op: "submit", ...signalTo(scene, scene.queue, 1) };
+    for (const action of [send, step("one", send)]) {
+      const id = await scene.script([action], { retry: { attempts: 1 } });
+      assert.match((await scene.ends(id, "failed")).error!.message, /a client inside a step/);
+    }
+    assert.equal((await scene.jobs()).length, 2);
   },
 };

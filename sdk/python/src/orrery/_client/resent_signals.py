@@ -10,6 +10,5 @@ def warn_of_resent_signal() -> None:
         when = "is suspended" if attempt.is_suspended else "wakes"
         attempt.explain_once(
             f"a client's signal is sent again each time that this job {when}, because it is sent"
-            " outside of steps. Send it in a step, or with ctx.submit, or give it an"
-            " idempotency_key"
+            " outside of steps. Send it in a step, or give it an idempotency_key"
         )

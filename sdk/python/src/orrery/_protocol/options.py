@@ -138,7 +138,6 @@ class JobOptions(JobSettings, total=False):
     delivery: Delivery
     retention: Retention
     unique: Unique
-    signal: Signal
     metadata: Metadata
     max_postponements: int
     collect: Collect | Literal[False]
@@ -148,6 +147,7 @@ class JobOptions(JobSettings, total=False):
 class SubmitOptions(JobOptions, total=False):
     """The fields of `POST /job`, in snake case."""
 
+    signal: Signal
     debounce: Debounce
     throttle: Throttle
     keep_place: bool
@@ -290,6 +290,11 @@ def with_caller(request: dict[str, Any]) -> dict[str, Any]:
 
 def child_text(request: Mapping[str, Any], revision: int) -> str:
     """The request of a job that an attempt submits or calls."""
+    if request.get("signal") is not None:
+        raise UnsendableError(
+            "signal: only a client can signal the job of a key. Send the signal with a client"
+            " inside a step, and pass the step's idempotency key: see docs/python/actors.md"
+        )
     if revision < 3 and "metadata" in request:
         raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
     return for_revision(

@@ -1,6 +1,5 @@
 """The first version of the nodes that know each option in a handler's declaration."""
 
-import re
 from collections.abc import Iterable
 from typing import Any, Final
 
@@ -28,7 +27,7 @@ def version_for(fields: Iterable[str]) -> str:
 
 
 def add_version_advice(verdict: dict[str, Any]) -> None:
-    """Names the version that is needed, if the node doesn't know `cancel_after` or `signal`."""
+    """Names the version that is needed, if the node doesn't know a job's `cancel_after`."""
     told = verdict.get("error") or verdict
-    if re.search(r"(sla\.cancelAfter|(^|; )signal): unknown field", told.get("message", "")):
-        told["message"] += ". It needs version 0.10.0 on all nodes"
+    if "sla.cancelAfter: unknown field" in told.get("message", ""):
+        told["message"] += f". It needs version {version_for(['sla.cancelAfter'])} on all nodes"
