@@ -9,11 +9,13 @@
 /** @import * as api from "../api_types.ts" */
 
 /**
- * `start`: for its due time, its flow or a slot. `retry`: for its backoff, and for a slot unless that follows by
- * itself. `ended`: the same, or it had ended until somebody retried it. `unknown`: no other row explains that time.
- * @typedef {"slot" | "delay" | "flow" | "start" | "retry" | "ended" | "unknown"} Cause
+ * `start`: for its due time, its flow or a slot. `postponed`: for its new due time and a slot. `retry`: for its backoff,
+ * and for a slot unless that follows by itself. `ended`: the same, or it had ended until somebody retried it.
+ * `unknown`: no other row explains that time.
+ * @typedef {"slot" | "delay" | "flow" | "start" | "postponed" | "retry" | "ended" | "unknown"} Cause
  */
 /** @typedef {{cause: Cause, fromMs: number, toMs: number | null}} Idle `toMs` is null while it lasts */
+/** @typedef {Pick<Idle, "fromMs" | "toMs">} Span */
 /** @typedef {Pick<api.JobTimeline, "entries" | "run" | "continuedAt">} History */
 
 /** Shorter ones that have ended are the ordinary cost of a start, and would only hide the other rows. */
@@ -33,7 +35,8 @@ export function idleTimesOf(job, history, nowMs) {
     ...history.entries.flatMap(afterTimer),
   ];
   known.push(...beforeLastReplay(job, known));
-  return merged([...known, ...unexplained(job, history, known)])
+  const waits = apart(known, workOf(job, history));
+  return [...waits, ...unexplained(job, history, waits)].sort(byStart)
     .filter(({ fromMs, toMs }) => toMs === null || toMs - fromMs >= IDLE_MS_MIN);
 }
 
@@ -104,7 +107,7 @@ function betweenAttempts(job, { entries }, nowMs) {
     }
     if (pause !== "Postponed") return untilDue({ cause: "retry", ...times }, job, nowMs);
     return next !== finishedAt && isDueTimeLost(job, times.toMs)
-      ? [{ cause: "start", ...times }]
+      ? [{ cause: "postponed", ...times }]
       : untilDue({ cause: "delay", ...times }, job, nowMs);
   });
 }
@@ -137,9 +140,13 @@ function afterTimer(entry) {
  * @param {readonly Idle[]} known
  * @returns {Idle[]}
  */
-function beforeLastReplay({ hasWaited, state, runAt, startedAt }, known) {
+function beforeLastReplay({ hasWaited, state, runAt, startedAt, attempts }, known) {
   const fromMs = Date.parse(runAt);
-  const toMs = state === "pending" ? null : msOf(startedAt) ?? fromMs;
+  // An attempt that is lost or interrupted leaves the due time as it was.
+  const first = attempts.find((one) =>
+    Date.parse(one.startedAt) >= fromMs && Date.parse(one.finishedAt) > fromMs
+  );
+  const toMs = msOf(first?.startedAt) ?? (state === "pending" ? null : msOf(startedAt) ?? fromMs);
   if (!hasWaited || toMs !== null && toMs <= fromMs) return [];
   const isKnown = known.some((one) => one.fromMs <= fromMs && fromMs < (one.toMs ?? Infinity));
   return isKnown ? [] : [{ cause: "slot", fromMs, toMs }];
@@ -166,7 +173,7 @@ function unexplained(job, { entries }, known) {
       .map((one) => ({ fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) })),
     ...state === "running" && startedAt ? [{ fromMs: Date.parse(startedAt), toMs: null }] : [],
     ...known,
-  ].sort((one, other) => one.fromMs - other.fromMs);
+  ].sort(byStart);
   /** @type {Idle[]} */
   const gaps = [];
   let lastMs = msOf(firstStartedAt) ?? spans[0]?.fromMs;
@@ -178,13 +185,52 @@ function unexplained(job, { entries }, known) {
 }
 
 /**
- * Timers that ran side by side have waited for the same slot.
- * @param {readonly Idle[]} all
+ * The times in which the job is known to have had a slot.
+ * @param {api.Job} job
+ * @param {History} history
+ * @returns {Span[]}
  */
-function merged(all) {
-  return all.toSorted((one, other) => one.fromMs - other.fromMs).filter((one, at, sorted) =>
-    one.cause !== sorted[at - 1]?.cause || one.toMs !== sorted[at - 1].toMs
+function workOf({ attempts, state, startedAt }, { entries }) {
+  const steps = entries.filter(({ kind, endedAt }) => kind === "step" && endedAt !== null);
+  return [
+    ...attempts,
+    ...steps.map(({ startedAt, endedAt }) => ({ startedAt, finishedAt: endedAt })),
+    ...state === "running" ? [{ startedAt, finishedAt: null }] : [],
+  ].flatMap(({ startedAt, finishedAt }) =>
+    startedAt ? { fromMs: Date.parse(startedAt), toMs: msOf(finishedAt) } : []
   );
+}
+
+/**
+ * What is left of these if no time counts twice: a job doesn't wait while it works, and timers that ran side by side
+ * have waited for the same slot.
+ * @param {readonly Idle[]} all
+ * @param {readonly Span[]} work
+ */
+function apart(all, work) {
+  /** @type {Idle[]} */
+  const kept = [];
+  for (const idle of all.toSorted(byStart)) {
+    const endMs = idle.toMs ?? Infinity;
+    const taken = [...work, ...kept].filter((one) =>
+      one.fromMs < endMs && (one.toMs ?? Infinity) > Math.max(idle.fromMs, one.fromMs)
+    );
+    let { fromMs } = idle;
+    for (const one of taken.sort(byStart)) {
+      if (one.fromMs > fromMs) kept.push({ ...idle, fromMs, toMs: one.fromMs });
+      fromMs = Math.max(fromMs, one.toMs ?? Infinity);
+    }
+    if (fromMs < endMs) kept.push({ ...idle, fromMs });
+  }
+  return kept;
+}
+
+/**
+ * @param {Span} one
+ * @param {Span} other
+ */
+function byStart(one, other) {
+  return one.fromMs - other.fromMs;
 }
 
 /** @param {string | null | undefined} iso */

@@ -22,6 +22,10 @@ const CAUSES = {
     "to start",
     "The job waited until it was due and had a slot. When it became due is not recorded.",
   ],
+  postponed: [
+    "after postponing",
+    "The job was postponed, and waited until it was due and had a slot. When it became due is not recorded.",
+  ],
   retry: [
     "for a retry",
     "The job waited for its next attempt. Unless a wait for a slot follows, this includes that wait.",

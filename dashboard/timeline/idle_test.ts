@@ -100,7 +100,7 @@ Deno.test("a job that waits without a time limit doesn't tell when it was due", 
   const last = attempt(5, 5, "interrupted", "Waiting");
   assert.deepEqual(idle({ ...waits, first: 5, attempts: [last] }, history), ["start 0-5"]);
   const attempts = [attempt(0, 1, "interrupted", "Postponed"), last];
-  assert.deepEqual(idle({ ...waits, first: 0, attempts }, history), ["start 1-5"]);
+  assert.deepEqual(idle({ ...waits, first: 0, attempts }, history), ["postponed 1-5"]);
 });
 
 Deno.test("the time in which a job may have lain failed isn't called a wait", () => {
@@ -110,4 +110,28 @@ Deno.test("the time in which a job may have lain failed isn't called a wait", ()
   assert.deepEqual(idle({ ...job, maxAttempts: 4 }), ["ended 1-60", "retry 61-63"]);
   const cancelled = [attempt(0, 1, "cancelled"), attempt(63, 64)];
   assert.deepEqual(idle({ ...job, attempts: cancelled }), ["ended 1-63"]);
+});
+
+Deno.test("a job doesn't wait for a slot during an attempt that was lost or interrupted", () => {
+  const history = { entries: [entry("sleep", 0, 2, { until: at(1) })] };
+  const lost = attempt(2, 17, "lost");
+  const job = { due: 1, first: 0, last: 18, hasWaited: true, attempts: [lost] };
+  const waits = ["slot 1-2", "slot 17-18"];
+  assert.deepEqual(idle({ ...job, end: 22, attempts: [lost, attempt(18, 22)] }, history), waits);
+  assert.deepEqual(idle({ ...job, state: "running" }, history), waits);
+  assert.deepEqual(idle({ ...job, last: 2, state: "pending" }, history), ["slot 1-2", "slot 17-"]);
+  const stopped = [attempt(2, 17, "interrupted", "Shutdown")];
+  assert.deepEqual(idle({ ...job, state: "running", attempts: stopped }, history), waits);
+  const signalled = { entries: [entry("signal", 0, 2)] };
+  assert.deepEqual(idle({ ...job, due: 2, state: "running" }, signalled), ["slot 17-18"]);
+});
+
+Deno.test("no wait shares its time with a step, an attempt or another wait", () => {
+  const entries = [
+    entry("step", 0, 7),
+    entry("sleep", 0, 9, { until: at(5) }),
+    entry("sleep", 0, 12, { until: at(8) }),
+  ];
+  const job = { due: 8, first: 0, last: 11, end: 13, hasWaited: true, attempts: [attempt(11, 13)] };
+  assert.deepEqual(idle(job, { entries }), ["slot 7-9", "slot 9-11"]);
 });

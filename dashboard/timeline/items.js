@@ -158,7 +158,7 @@ function attemptItems(
       kind: "Attempt",
       name: hasWaits ? `${number}, last replay` : String(number),
       state: pause || outcome,
-      activity: /** @type {const} */ ("working"),
+      activity: activityOf(one),
       brief: worker ? `on worker ${shortWorkerId(worker)}` : `on node ${node ?? "–"}`,
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
@@ -168,6 +168,15 @@ function attemptItems(
     };
     // The wait has a row of its own.
   }).filter(({ state }) => !(hasWaits && state === "waiting"));
+}
+
+/**
+ * A lost attempt ends when its loss is noticed, so it isn't known how long it has worked.
+ * @param {{outcome: string}} attempt
+ * @returns {"unknown" | "working"}
+ */
+export function activityOf({ outcome }) {
+  return outcome === "lost" ? "unknown" : "working";
 }
 
 /**
@@ -191,12 +200,14 @@ function entryItem(entry, context) {
   const isFailed = state === "failed";
   // Only the wait is abandoned: its children may go on.
   const isLeft = state === "abandoned" && ["call", "each"].includes(kind);
+  // As for a child, only the undo's own job tells whether it has started.
+  const isUndoing = kind === "undo" && state === "running";
   return {
     id: `${kind} ${turn} ${entry.try} ${name}`,
     source: entry,
     kind: KINDS[kind],
     name: name + (turn > 1 ? ` #${turn}` : "") + (entry.try > 1 ? `, try ${entry.try}` : ""),
-    state: isLeft ? "not awaited" : state,
+    state: isLeft ? "not awaited" : isUndoing ? "waiting" : state,
     activity: kind === "step" ? "working" : "waiting",
     brief: hasResult ? briefOf(result) : "",
     fromMs: msOf(startedAt),

@@ -7,7 +7,7 @@ import { link } from "../parts/dom.js";
 import { span } from "../parts/format.js";
 import { stateOf } from "../parts/job_waits.js";
 import { msOf } from "./idle.js";
-import { errorLine } from "./items.js";
+import { activityOf, errorLine } from "./items.js";
 import { beginningOf, tookMs } from "./job_pages.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -78,10 +78,12 @@ function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, s
     const fromMs = Math.max(sinceMs, Date.parse(firstStartedAt));
     return [{ activity: "unknown", fromMs, toMs: msOf(finishedAt) }];
   }
-  const running = state === "running" && startedAt ? [{ startedAt, finishedAt: null }] : [];
+  const running = state === "running" && startedAt
+    ? [{ startedAt, finishedAt: null, outcome: state }]
+    : [];
   return [...attempts, ...running].filter((one) => Date.parse(one.startedAt) >= sinceMs).map((
     one,
   ) => (
-    { activity: "working", fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) }
+    { activity: activityOf(one), fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) }
   ));
 }
