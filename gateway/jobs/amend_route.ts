@@ -12,6 +12,7 @@ import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax } from "../limits.ts";
 import { jobId } from "../schemas/fields.ts";
 import { given } from "../schemas/validate.ts";
+import { standInError } from "../observe/stand_ins.ts";
 import { jobShape, payloadText, templateProblem } from "./job_request.ts";
 import { jobJson, jobResponseSchema } from "./job_view.ts";
 import { eventLogExemption } from "./remote_control.ts";
@@ -74,12 +75,16 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
         ? undefined
         : payloadText(body.payload, valueBytesMax);
       if (typeof payload === "object") return templateProblem(payload.errors);
+      const texts = { status: exactText(body.status), checkpoint: exactText(body.checkpoint) };
+      const hidden = Object.entries(texts).flatMap(([path, text]) =>
+        standInError(path, text ?? "") ?? []
+      );
+      if (hidden.length > 0) return templateProblem(hidden);
       const outcome = await jobs.amend(
         id,
         given({
           payload,
-          status: exactText(body.status),
-          checkpoint: exactText(body.checkpoint),
+          ...texts,
           log: body.log,
           retention: body.retention &&
             given({ completedMs: body.retention.completed, failedMs: body.retention.failed }),

@@ -8,8 +8,8 @@
 import { MESSAGE, RESULT, VALUE, VALUE_IF_SET } from "./stand_ins.ts";
 import { EACH, type Fields, MARKED, plain, type RouteViews } from "./view.ts";
 
-/** Such as `TypeError`, `app.errors.Declined`, `Net::Timeout` and `*url.Error`. A handler can put a sentence there. */
-const CLASS_NAME = /^\*?[\p{L}_$][\p{L}\d_$]*(?:(?:\.|::|\\)[\p{L}_$][\p{L}\d_$]*)*$/u;
+/** Such as `TypeError`, `app.errors.Declined`, `Net::Timeout` and `*url.Error`. A handler can put a value there. */
+const CLASS_NAME = /^(?!.*\d{4})\*?[A-Za-z_$][\w$]*(?:(?:\.|::|\\)[A-Za-z_$][\w$]*)*$/;
 
 /** An error: its class, and those of its causes. */
 export const ERROR: Fields = {

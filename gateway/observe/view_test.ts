@@ -26,10 +26,13 @@ Deno.test("a view of a record keeps every name, and a marked one says that value
 
 Deno.test("an error's name is shown only if it looks like that of a class", () => {
   const message = "(message hidden)";
-  for (const name of ["Error", "app.errors.Declined", "Net::Timeout", "*url.Error", "App\\Größe"]) {
+  for (
+    const name of ["Error", "app.errors.Declined", "Net::Timeout", "*url.Error", "App\\Http404"]
+  ) {
     assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name, message });
   }
-  for (const name of ["No card", "Error: no", "ann@example.com", "4111111111111111", "Error\n"]) {
+  const words = ["ann.lee1984", "Müller", "田中太郎", "DE89370400440532013000", "4111111111111111"];
+  for (const name of ["No card", "Error: no", "ann@example.com", "Error\n", ...words]) {
     assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name: "(name hidden)", message });
   }
 });

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -249,7 +248,7 @@ func (c *Client) read(res response, out any) error {
 	if out == nil || len(res.body) == 0 {
 		return nil
 	}
-	if err := json.Unmarshal(res.body, out); err != nil {
+	if err := decodeGuarded(res.body, out); err != nil {
 		return fmt.Errorf("orrery: can't read the response from %s: %w", c.url.Redacted(), err)
 	}
 	return nil

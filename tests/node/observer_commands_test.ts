@@ -161,18 +161,28 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
     const { job } = await support!.schedules.get("nightly");
     await assert.rejects(boss!.schedules.put("copy", { every: "1h", job: job as never }), refusal);
     // The import of 0.9.0 copies these fields, among others.
-    const { name, payload, retry } = await support!.job("stuck").get();
-    await assert.rejects(boss!.submit(name, payload, { retry: retry as never }), refusal);
+    const serialized = (value: unknown) => JSON.parse(JSON.stringify(value));
+    const { name, payload, retry } = serialized(await support!.job("stuck").get());
+    await assert.rejects(boss!.submit(name, payload, { retry }), refusal);
     const standIn = { status: 400, message: /read with the scope observe, so it has a stand-in/ };
-    const { result } = await support!.job("paid").get();
+    const paid = await support!.job("paid").get();
     const { signals: [unread] } = await support!.job("order").timeline();
-    const copies = [payload, result, job!.payload, unread!.body, { ...payload as object, n: 1 }];
+    const copies = [payload, serialized(paid).result, unread, { ...payload, n: 1 }];
     for (const copy of copies) await assert.rejects(boss!.submit(name, copy), standIn);
-    assert.throws(() => (payload as { card: string }).card, {
-      status: 403,
-      message: /card is hidden/,
-    });
-    assert.match(Deno.inspect(payload), /hidden from the scope observe/);
+    const { error } = await support!.job("declined").get();
+    const hidden = [
+      [paid, "payload result checkpoint status metadata uniqueKey"],
+      [job, "payload metadata"],
+      [unread, "body"],
+      [error, "code details stack"],
+    ] as const;
+    for (const [holder, fields] of hidden) {
+      for (const field of fields.split(" ")) {
+        const message = new RegExp(`the field ${field} is hidden`);
+        assert.throws(() => Reflect.get(holder!, field), { status: 403, message });
+      }
+    }
+    assert.match(Deno.inspect(paid), /state: "completed"/);
     const copy = { name, payload };
     const signalled = { name, unique: { key: "k" }, signal: { name: "note", body: payload } };
     const requests = [
@@ -180,6 +190,8 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
       ["POST", "/flow", { jobs: [{ key: "a", job: copy }] }],
       ["PUT", "/schedule/copy", { every: "1h", job: copy }],
       ["PATCH", "/job/stuck", { payload }],
+      ["POST", "/job/stuck/amend", { checkpoint: payload }],
+      ["POST", "/job/stuck/amend", { status: payload }],
       ["POST", "/job/declined/retry", { payload }],
       ["POST", "/job/order/signal/note", payload],
     ] as const;

@@ -1,29 +1,35 @@
 /**
- * HiddenValues: keeps a program with the scope `observe` from taking the fields of a hidden value for absent ones.
+ * HiddenValues: keeps a program with the scope `observe` from taking a stand-in for a value, or a hidden field for an
+ * absent one.
  * @module
  */
 import { valuesRefusal } from "./failures.ts";
 
-const STAND_IN = "(hidden from the scope observe)";
-/** What promises, `JSON.stringify` and frameworks look for in any object. */
-const PROBED = /^(then$|toJSON$|\$\$|__|@@)/;
+const OF_JOBS = "result checkpoint status metadata uniqueKey collected stream traceContext";
+const OF_ERRORS = "code details stack";
 
-/** `value`, which was read from `text`. Its stand-ins still print and serialize, but reading a field of one throws. */
+/** `value`, which was read from `text`. It still prints and serializes, but reading a hidden field throws. */
 export function withGuardedStandIns(value: unknown, text: string): unknown {
-  return text.includes(STAND_IN) ? guarded(value) : value;
-}
-
-function guarded(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value) && value[0] === STAND_IN) return new Proxy(value, { get });
-  const fields = value as Record<string, unknown>;
-  for (const name of Object.keys(fields)) fields[name] = guarded(fields[name]);
+  if (/\((message )?hidden/.test(text)) guard(value);
   return value;
 }
 
-function get(standIn: object, name: string | symbol): unknown {
-  if (typeof name === "symbol" || name in standIn || PROBED.test(name)) {
-    return Reflect.get(standIn, name);
+function guard(value: unknown): void {
+  if (typeof value !== "object" || value === null) return;
+  Object.values(value).forEach(guard);
+  if (Array.isArray(value)) return;
+  const sent: Record<string, unknown> = { ...value };
+  const hidden = Object.keys(sent).filter((name) =>
+    (sent[name] as unknown[] | null)?.[0] === "(hidden from the scope observe)"
+  );
+  if (sent["valuesHidden"] && sent["payload"]) hidden.push(...OF_JOBS.split(" "));
+  if (sent["message"] === "(message hidden)") hidden.push(...OF_ERRORS.split(" "));
+  for (const name of hidden) {
+    Object.defineProperty(value, name, {
+      get() {
+        throw valuesRefusal(`the field ${name} is`);
+      },
+    });
   }
-  throw valuesRefusal(`the value with the field ${name} is`);
+  if (hidden.length > 0) Object.defineProperty(value, "toJSON", { value: () => sent });
 }
