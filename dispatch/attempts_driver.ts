@@ -20,10 +20,11 @@
  *   dispatch.X9. A cooldown that an attempt asks for begins at once, and so before its slot is free.
  * @module
  */
+import { cancelInMs } from "../actors/job/deadlines/cancel_time.ts";
 import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
 import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
 import { reportIfBug } from "../runtime/caught_bug.ts";
-import type { Clock } from "../runtime/clock.ts";
+import type { Clock, Timer } from "../runtime/clock.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { QUARANTINE_MS, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
@@ -203,6 +204,8 @@ interface Attempt {
   readonly isPaced: boolean;
   /** It has ended, and still has room in the memory budget. */
   holdsRoom: boolean;
+  /** Stops it at its job's deadline, also while the job can't be reached. A worker has its own. */
+  deadlineTimer: Timer | undefined;
 }
 
 /** The addressee of an attempt's messages. */
@@ -285,6 +288,7 @@ export class Attempts implements AttemptReports {
       largeChars: 0,
       isPaced: execution.supervisor !== undefined && (inputChars > 0 || !!order.hadLargeInput),
       holdsRoom: false,
+      deadlineTimer: undefined,
     };
     execution.slots.began();
     this.#attempts.set(key.token, attempt);
@@ -293,6 +297,11 @@ export class Attempts implements AttemptReports {
       const isCounted = hasHistory && execution.histories !== undefined;
       this.#options.histories
         .began(key.jobId, { token: key.token, lane, inputChars, hasHistory: isCounted });
+    }
+    if (order.cancelAtMs !== undefined && execution.supervisor === undefined) {
+      const isLate = this.#options.clock.wallMs() > order.cancelAtMs;
+      if (isLate) return this.ended(key, { kind: "cancelled" });
+      this.#abortAfter(attempt, order.cancelAtMs);
     }
     if (hasHistory) return void this.#runWithSteps(attempt, order);
     const valueBytesMax = this.#options.valueBytesMax();
@@ -400,6 +409,7 @@ export class Attempts implements AttemptReports {
     const cooldown = this.#coolDown(attempt, outcome); // (dispatch.X9)
     const { execution, lane } = attempt;
     attempt.state = "ended";
+    attempt.deadlineTimer?.cancel();
     if (attempt.isAtMostOnce) this.#remember(key, "ended");
     this.#unacknowledged++;
     const resultChars = outcome.kind === "ok" ? largeChars(outcome.result) : 0;
@@ -648,6 +658,14 @@ export class Attempts implements AttemptReports {
   #revision(): AttemptOrder["revision"] {
     const revision = this.#options.revision();
     return revision === FIRST_REVISION ? undefined : revision;
+  }
+
+  /** A timer can fire early: it has a longest delay, and the clock may be set back. */
+  #abortAfter(attempt: Attempt, cancelAtMs: number): void {
+    const { clock } = this.#options;
+    const leftMs = cancelInMs(cancelAtMs, clock.wallMs());
+    if (leftMs <= 0) return this.#abort(attempt, "deadline");
+    attempt.deadlineTimer = clock.after(leftMs, () => this.#abortAfter(attempt, cancelAtMs));
   }
 
   #abort({ key, state, execution }: Attempt, reason: "cancelled" | "deadline" | "drain"): void {

@@ -90,6 +90,9 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.signals-unread":
       "A job has ended with [signals for its key](unique-jobs.md#signal-the-job-of-a-key) that " +
       "no other job gets.",
+    "job.completed-late":
+      "A job completed after its [`sla.cancelAfter`](api.md#cancelling-a-late-job) had run out. " +
+      "Logged once for each handler.",
     "job.deadline-exceeded":
       "A job was [cancelled by its `sla.cancelAfter`](api.md#cancelling-a-late-job). Logged at " +
       "most once a minute for each handler.",

@@ -11,7 +11,7 @@ import { holdBesideRelays } from "../order/beside_relays.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
-import { keepCancelTime } from "./deadlines/cancel_after.ts";
+import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
 import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { logPlaceWarning, noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
@@ -44,6 +44,7 @@ const STAGES: readonly Stage[] = [
   keepCancelTime,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the error on.
   noteLongerDeadline,
+  noteLateCompletion,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
   noteLapse,

@@ -47,7 +47,8 @@ import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
 import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
-import { DEADLINE_ERROR_NAME } from "./deadlines/cancel_after.ts";
+import { cancelLate, DEADLINE_ERROR_NAME, isPastCancelTime } from "./deadlines/cancel_after.ts";
+import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
@@ -145,6 +146,10 @@ export function ended(
   if (running === null || running.token !== message.token) return unchanged(job);
   const nowMs = Math.max(context.nowMs, running.startedAtMs);
   const { outcome } = message;
+  if (outcome.kind === "cancelled" && isPastCancelTime(job, context.nowMs)) {
+    // The attempt's own timer was faster than the job's deadline actor.
+    return ended(cancelLate(job, context).state, message, context, terms);
+  }
   const holds = outcome.kind === "error" && isMismatch(outcome.error) &&
     !terms.failsOnMismatch(outcome.error, job);
   const cleared = job.suspicion && hasRunToItsEnd(outcome) ? unsuspected(job) : job;
@@ -306,8 +311,10 @@ function conclude(given: Ending, outcome: AttemptOutcome): JobStep {
   }
   if (ending.running.cancelling) return cancelled(ending, outcome);
   switch (outcome.kind) {
-    case "cancelled":
-      return cancelled(ending, outcome);
+    case "cancelled": {
+      const atMs = cancelAtMs(ending.job);
+      return atMs === null ? cancelled(ending, outcome) : stoppedEarly(ending, atMs);
+    }
     case "error":
       return ending.holds ? held(ending, outcome) : attemptFailed(ending, "error", outcome);
     case "timeout":
@@ -413,6 +420,24 @@ function cancelled(ending: Ending, outcome: Exclude<AttemptOutcome, { kind: "ok"
     default:
       return unreachable(outcome);
   }
+}
+
+/** The attempt's own timer was ahead of this node's clock, so the job waits for its time `atMs` (job.CA1, job.J8). */
+function stoppedEarly(ending: Ending, atMs: number): JobStep {
+  const error = {
+    name: INTERRUPTED_ERROR_NAME,
+    message: "the attempt was stopped for the job's sla.cancelAfter by a clock that is ahead",
+  };
+  if (ending.job.spec.delivery === "at-most-once") {
+    return interrupted(ending, { kind: "interrupted", error });
+  }
+  return transitionTo(ending.job, {
+    ...OVER,
+    ...recorded(ending, "interrupted", error),
+    ...laneAfter(ending),
+    state: "scheduled",
+    runAtMs: atMs + 1,
+  }, ending);
 }
 
 function timedOut(ending: Ending, outcome: End<"timeout">): JobStep {

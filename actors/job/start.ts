@@ -22,6 +22,7 @@ import type { SubmissionScope } from "./submitting/submission.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "./step.ts";
 import type { ExecutorPlace, RefusedRetries, RunEffect } from "./messages.ts";
 import { hasList } from "./collect/list.ts";
+import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { isHeld } from "./failure/hold.ts";
 import { laneOf } from "./stored/indexing.ts";
 import { budgetOf, hasHandlerRules } from "./retry_policy.ts";
@@ -173,7 +174,7 @@ export function orderOf(
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (hasList(spec)) order.isList = true;
-  if (spec.sla.cancelAfterMs !== undefined) order.hasDeadline = true;
+  if (spec.sla.cancelAfterMs !== undefined) order.cancelAtMs = cancelAtMs(job) ?? undefined;
   if (spec.traceContext !== undefined) order.traceContext = spec.traceContext;
   if (spec.metadata !== undefined) order.metadata = spec.metadata;
   if (spec.tags.length > 0) order.tags = spec.tags;

@@ -21,6 +21,7 @@
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
  */
+import { countsAsFailed } from "../job/deadlines/cancel_time.ts";
 import { isBlockedBy } from "../job/blockers.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
@@ -69,7 +70,7 @@ export type HolderJob =
     JobState,
     "state" | "createdAtMs" | "startedAtMs" | "finishedAtMs" | "attempts"
   >
-  & Partial<Pick<JobState, "runAtMs" | "waiting" | "waits" | "keySignals">>;
+  & Partial<Pick<JobState, "runAtMs" | "waiting" | "waits" | "keySignals" | "cancelledBy">>;
 
 /** A key as read. `job` is null when it is missing, and so had ended; both are null for a new key. */
 export interface KeyLookup {
@@ -115,7 +116,8 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
   const { holder } = found;
   const windowTo = (untilMs: number | null) => ({ untilMs, keptToMs: untilMs ?? nowMs });
   const newWindow = windowTo(windowEndMs(gate, { nowMs, runAtMs }));
-  const holdsFailed = gate.ifFailed && job?.state === "failed" && nowMs < (holder?.untilMs ?? 0);
+  const holdsFailed = gate.ifFailed && job !== null && countsAsFailed(job) &&
+    nowMs < (holder?.untilMs ?? 0);
   if (holder === null || job === null || !(holds(found, nowMs) || holdsFailed)) {
     return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow } };
   }

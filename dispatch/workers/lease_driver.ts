@@ -15,6 +15,7 @@
  * leases of any other answer that their worker hasn't read yet, so that it can give the attempts back as never begun.
  * @module
  */
+import { cancelInMs } from "../../actors/job/deadlines/cancel_time.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { refusedWaits, suspension } from "../../actors/job/attempt/suspension.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -219,6 +220,7 @@ export class Lease implements Execution {
       const earlyMs = order.notBeforeMs - nowMs;
       if (earlyMs > 0) return void clock.after(earlyMs, () => this.run(order));
       if (this.isKnownLost) return this.end(NOT_RECEIVED);
+      if (nowMs > (order.cancelAtMs ?? Infinity)) return this.end({ kind: "cancelled" });
     }
     const isTakeover = this.state === "taking-over";
     // Steps are not kept, and a takeover is no late start, for metrics and traces.
@@ -461,13 +463,16 @@ export class Lease implements Execution {
     { hasSteps, journal }: { hasSteps: boolean; journal: AttemptOrder["journal"] },
   ): HandedAttempt {
     const { order, token, terms: { queue } } = this;
-    const handed = handedAttemptOf(order, {
+    let handed = handedAttemptOf(order, {
       token,
       queue,
       handler: this.#handler,
       hasSteps,
       journal,
     });
+    if (order.cancelAtMs !== undefined) {
+      handed = { ...handed, cancelInMs: cancelInMs(order.cancelAtMs, this.startedAtMs) };
+    }
     return this.#mayRestartTimeout ? { ...handed, mayRestartTimeout: true } : handed;
   }
 
@@ -531,9 +536,9 @@ export class Lease implements Execution {
     key: WorkerKey,
     answer: OnVerdict,
   ): void {
-    if (outcome.kind === "cancelled" && this.stop?.reason !== "cancelled") {
-      return answer(NOT_CANCELLED);
-    }
+    // With a deadline, the worker has its own timer, and the job checks the time.
+    const mayBeCancelled = this.stop?.reason === "cancelled" || this.order.cancelAtMs !== undefined;
+    if (outcome.kind === "cancelled" && !mayBeCancelled) return answer(NOT_CANCELLED);
     this.#reportedEnd = outcome.kind;
     if (outcome.kind === "ok") this.terms.trial?.heard(true);
     this.whenEnded(answer);

@@ -71,7 +71,8 @@ export interface HandedAttempt {
   readonly timeoutMs: number | undefined;
   /** That timeout isn't the job's own, and this node lets each result of a step begin it anew. */
   readonly mayRestartTimeout?: true | undefined;
-  readonly hasDeadline?: true | undefined;
+  /** The time that its job's `sla.cancelAfter` leaves it. A span, because the worker's clock may differ. */
+  readonly cancelInMs?: number | undefined;
   readonly checkpoint: string | undefined;
   readonly checkpointFinal: true | undefined;
   readonly checkpointNote: string | undefined;
@@ -122,7 +123,6 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     fence: order.fence,
     scheduledForMs: order.scheduledForMs,
     timeoutMs: order.timeoutMs ?? handler?.timeoutMs,
-    hasDeadline: order.hasDeadline,
     checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,

@@ -65,7 +65,7 @@ export const workAnswerSchema = z.object({
     fence: z.int(),
     scheduledForMs: z.number(),
     timeoutMs: z.int().optional(),
-    hasDeadline: z.literal(true).optional(),
+    cancelInMs: z.int().optional(),
     mayRestartTimeout: z.literal(true).optional(),
     checkpoint: jsonText.optional(),
     checkpointFinal: z.literal(true).optional(),

@@ -134,6 +134,18 @@ export function fanOutOf(
   };
 }
 
+/** For a fan-out that began with another `maxFailures` than the code's `wanted`, if its failures have reached either. */
+export function keptLimitWarning(
+  name: string,
+  { failed, maxFailures: kept }: FanOutResult,
+  wanted: number | undefined,
+): string | undefined {
+  if (kept === wanted || failed < Math.min(kept ?? Infinity, wanted ?? Infinity)) return undefined;
+  return `the fan-out ${JSON.stringify(name)} has kept the maxFailures with which it began ` +
+    `(${kept ?? "none"}), although the code now has another (${wanted ?? "none"}). ` +
+    "Only fan-outs that begin with the new code get its value";
+}
+
 function skippedOutcome(index: number): ChildOutcome {
   const message = `item ${index} was skipped, because its fan-out had reached maxFailures`;
   const error = { name: SKIPPED_ERROR_NAME, message };

@@ -32,11 +32,11 @@ import {
   type ValueLimit,
 } from "../attempt/json.ts";
 import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
-import { withKey } from "../../actors/job/attempt/keys.ts";
+import { withKey, withoutKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
 import type { Backoff } from "../steps/parts.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
-import { fanOutOf, sendItems } from "./fan_out.ts";
+import { fanOutOf, keptLimitWarning, sendItems } from "./fan_out.ts";
 import { formerText } from "./former_text.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
 import { never, Watched } from "./watched.ts";
@@ -172,6 +172,8 @@ export class WaitFunctions {
           if (error !== undefined) throw storedError(error);
           steps.errors.childCompleted();
           const ended = result === undefined ? NO_ITEMS : JSON.parse(result);
+          const warning = keptLimitWarning(withoutKey(name), ended, maxFailures);
+          if (warning !== undefined) this.#parts.warn(warning);
           return fanOutOf({ ...(limit && { skipped: 0 }), ...ended }, { ask, parse });
         },
       };

@@ -91,6 +91,9 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		ctx, cancel = a.withTimeout(ctx, handler)
 		defer cancel()
 	}
+	if a.CancelInMs > 0 {
+		defer time.AfterFunc(time.Duration(a.CancelInMs)*time.Millisecond, func() { a.stop(errPastDeadline) }).Stop()
+	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
 	a.isStrict, a.received = a.worker.isStrict(handler), receivedAtStart(a.assignment)
 	a.noteStatus(a.InitialStatus, nil, true)

@@ -9,11 +9,21 @@ import (
 )
 
 func TestDeadlineIsNamedInTheCauseAndInTheLog(t *testing.T) {
+	stopAtDeadline(t, "deadline", 3_600_000)
+}
+
+func TestDeadlineStopsAnAttemptWithoutAnOrder(t *testing.T) {
+	stopAtDeadline(t, "", 20)
+}
+
+func stopAtDeadline(t *testing.T, order string, cancelInMs int64) {
 	node, lines := newFakeNode(t), make(logLines, 10)
 	causes, mayEnd := make(chan error, 1), make(chan struct{})
 	defer close(mayEnd)
-	node.stop = func(string) string { return "deadline" }
-	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", HasDeadline: true}
+	if order != "" {
+		node.stop = func(string) string { return order }
+	}
+	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", CancelInMs: cancelInMs}
 	node.start(WorkerOptions{
 		Logger:   slog.New(slog.NewTextHandler(lines, nil)),
 		OnFailed: func(context.Context, error) { t.Error("OnFailed was called") },

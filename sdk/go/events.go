@@ -58,7 +58,7 @@ func (a *attempt) logWarning(message string) {
 
 // warnOfUncalledListener does so once. No worker hears of it when a deadline cancels a job that waits.
 func (a *attempt) warnOfUncalledListener() {
-	if a.HasDeadline && a.worker.listeners.failed != nil && !a.worker.hasToldOfDeadlines.Swap(true) {
+	if a.CancelInMs > 0 && a.worker.listeners.failed != nil && !a.worker.hasToldOfDeadlines.Swap(true) {
 		a.logWarning("orrery: OnFailed isn't called for a job that its SLA.CancelAfter cancels: to hear of those, use a webhook or an alert rule")
 	}
 }

@@ -72,11 +72,21 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 			return nil, childError(outcome.Error, "")
 		}
 		ended, err := readStored[fanOutResult]("the fan-out's result", outcome.Result)
+		a.warnOfKeptLimit(cmp.Or(o.Name, t.Name), ended, o.MaxFailures)
 		return &FanOut[R]{
 			Total: ended.Total, Completed: ended.Total - ended.Failed, Failed: ended.Failed, Skipped: ended.Skipped,
 			revoked: ended.Revoked, batch: ended.Batch, use: s.wait.use,
 		}, err
 	}}
+}
+
+// warnOfKeptLimit does so if a fan-out began with another MaxFailures than the code's, and its failures have reached either.
+func (a *attempt) warnOfKeptLimit(name string, ended fanOutResult, wanted int) {
+	isReached := func(limit int) bool { return limit > 0 && ended.Failed >= limit }
+	if kept := ended.MaxFailures; kept != wanted && (isReached(kept) || isReached(wanted)) {
+		a.warn(fmt.Sprintf("the fan-out %q has kept the MaxFailures with which it began (%d), although the code now has another (%d); "+
+			"0 is no limit. Only fan-outs that begin with the new code get its value", name, kept, wanted))
+	}
 }
 
 // prepareFanOut stores the items of a fan-out if it is new, and then makes it pending.

@@ -70,7 +70,7 @@ type assignment struct {
 	Fence           int64             `json:"fence"`
 	ScheduledForMs  int64             `json:"scheduledForMs"`
 	TimeoutMs       int64             `json:"timeoutMs"`
-	HasDeadline     bool              `json:"hasDeadline"`       // the job has an SLA.CancelAfter
+	CancelInMs      int64             `json:"cancelInMs"`        // the time that its SLA.CancelAfter leaves it; 0 without one
 	MayRestart      bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
 	Checkpoint      string            `json:"checkpoint"`
 	CheckpointFinal bool              `json:"checkpointFinal"`
@@ -208,6 +208,8 @@ type fanOutResult struct {
 	Failed  int    `json:"failed"`
 	Skipped int    `json:"skipped"`
 	Revoked int    `json:"revoked"`
+
+	MaxFailures int `json:"maxFailures"` // the one with which it began; 0 for none
 }
 
 type itemOutcome struct {

@@ -51,7 +51,7 @@ Deno.test("a running attempt is told that its deadline stops it", async () => {
   await add("a", "own");
   const atMs = endOf(await add("b", "greet"));
   const attempt = only(await worker.poll());
-  assert.equal(attempt.hasDeadline, true);
+  assert.ok(attempt.cancelInMs! > 0);
   while (nowMs() < atMs + 1_500) await worker.beat([attempt]), await pass(1_000);
   assert.deepEqual(await worker.beat([attempt]), [
     { token: attempt.token, reason: "cancelled", deadline: true },

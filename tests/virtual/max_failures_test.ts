@@ -282,3 +282,19 @@ Deno.test("the doctor names a completed job until its skipped items have run", a
     assert.doesNotMatch(await findings(), /maxFailures/, line);
   }
 });
+
+Deno.test("a fan-out that has kept another maxFailures than its code's says so once, if that mattered", async () => {
+  const cases = [[undefined, 1, 1], [2, undefined, 1], [1, 3, 1], [2, 2, 0], [3, 4, 0]] as const;
+  for (const [maxFailures, later, warnings] of cases) {
+    const node = fanOutNode("wAB", { maxFailures });
+    node.terms.after = (ctx) => ctx.sleep("1s");
+    await node.start();
+    await node.pass("1s");
+    node.terms.options = { concurrency: 1, maxFailures: later };
+    await (await node.child(0)).signal("go");
+    await node.pass("5s");
+    assert.equal((await node.job.get()).state, "completed");
+    const log = JSON.stringify(await node.job.logs());
+    assert.equal(log.split("has kept the maxFailures").length - 1, warnings, log);
+  }
+});

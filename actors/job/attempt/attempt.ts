@@ -110,8 +110,8 @@ export interface AttemptOrder {
   readonly isList?: true | undefined;
   /** The job's own time-out, ms; null: the handler's, if it has one. */
   readonly timeoutMs: number | null;
-  /** The job has an `sla.cancelAfter`. */
-  readonly hasDeadline?: true | undefined;
+  /** The attempt is stopped after this time, because of its job's `sla.cancelAfter` (ms, wall clock). */
+  readonly cancelAtMs?: number | undefined;
   /** The handler must not be called before this time (ms, wall clock). */
   readonly notBeforeMs: number;
   /** From when its start counts as late (ms, wall clock); absent: from `notBeforeMs`. */

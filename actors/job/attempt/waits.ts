@@ -211,6 +211,8 @@ export interface FanOutResult {
   readonly skipped?: number | undefined;
   /** So many of those have a child, which never started, and a stored outcome. The others are the last items. Absent: 0. */
   readonly revoked?: number | undefined;
+  /** The one with which it began, which the handler's present code may not have. */
+  readonly maxFailures?: number | undefined;
 }
 
 /** The error of an item that `maxFailures` has kept from running. */

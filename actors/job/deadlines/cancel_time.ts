@@ -23,12 +23,24 @@ export function cancelAtMs(job: JobState): number | null {
   return follows ? null : cancelFromMs + cancelAfterMs;
 }
 
+/** How long it is from `nowMs` until that time, `atMs`, has passed. */
+export function cancelInMs(atMs: number, nowMs: number): number {
+  return Math.ceil(atMs + 1 - nowMs);
+}
+
 /** When a job can first run that gets the time `runAtMs` at `nowMs`. */
 export function firstChanceMs({ runAtMs }: Pick<JobState, "runAtMs">, nowMs: number): number {
   return Math.max(runAtMs, nowMs);
 }
 
 /** Tells whether the job is cancelled, and its deadline was the cause. */
-export function isCancelledByDeadline({ state, cancelledBy }: JobState): boolean {
+export function isCancelledByDeadline({ state, cancelledBy }: JobEnd): boolean {
   return state === "cancelled" && cancelledBy === BY_DEADLINE;
 }
+
+/** Tells whether rules for failed jobs apply to the job. A deadline is a way of giving up, so it switches off none. */
+export function countsAsFailed(job: JobEnd): boolean {
+  return job.state === "failed" || isCancelledByDeadline(job);
+}
+
+type JobEnd = Pick<JobState, "state" | "cancelledBy">;

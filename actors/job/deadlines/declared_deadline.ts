@@ -11,7 +11,7 @@ import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobChange, type JobStep, withLogLine, withNodeWarning, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
-import { isCancelledByDeadline } from "./cancel_time.ts";
+import { firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
 
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
@@ -56,9 +56,13 @@ export function takeDeclaredDeadline(
   if (cancelAfterMs === undefined) return step;
   const sla = { ...spec.sla, cancelAfterMs };
   const taken = withBody(withState(step, { ...step.state, spec: { ...spec, sla } }));
+  const cancelAtMs = firstChanceMs(step.state, context.nowMs) + cancelAfterMs;
+  const effects = taken.effects.map((one) =>
+    one.kind === "run" ? { ...one, order: { ...one.order, cancelAtMs } } : one
+  );
   const line = `${new Date(context.nowMs).toISOString()} the job was accepted without the ` +
     `sla.cancelAfter that ${spec.name} declares, so its ${
       writtenDuration(cancelAfterMs)
     } count from now`;
-  return withLogLine(taken, line);
+  return withLogLine({ ...taken, effects }, line);
 }

@@ -302,7 +302,7 @@ function endFanOut(change: WaitsChange, wait: OpenWait, fanOut: FanOut): void {
     batch: fanOut.repair?.to ?? batchOf(wait.child!),
     total,
     failed: fanOut.failed + skipped,
-    ...(maxFailures !== undefined && { skipped }),
+    ...(maxFailures !== undefined && { skipped, maxFailures }),
     ...(fanOut.revoked !== undefined && { revoked: fanOut.revoked }),
   };
   const rest = hasChildless && { firstSkipped: { created, page, pageStart }, delayMs };

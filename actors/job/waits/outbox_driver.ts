@@ -6,6 +6,7 @@
  * another child will bring the next items. So whatever fails in between, the fan-out goes on later.
  * @module
  */
+import { countsAsFailed } from "../deadlines/cancel_time.ts";
 import type { MessageOutcome } from "../../../runtime/actor/envelope.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -124,7 +125,7 @@ export class ChildNewsDriver {
     const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
     const awaited = childrenOf(before?.waits).find((one) => one.id === id);
     if (awaited === undefined) return;
-    if (child && (staysFinished(child, awaited) || keepsFailed && child.state === "failed")) { // (waits.W12)
+    if (child && (staysFinished(child, awaited) || keepsFailed && countsAsFailed(child))) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)]);
     }
     const isUnstarted = child?.state === "cancelled" && child.startedAtMs === null;

@@ -357,8 +357,9 @@ def test_workers_with_one_list_begin_at_all_of_its_addresses() -> None:
         orrery.Worker([idle], url=[])
 
 
+@pytest.mark.parametrize("by_order", [True, False])
 def test_a_handler_that_works_on_past_its_deadline_is_logged(
-    node: Node, caplog: pytest.LogCaptureFixture
+    node: Node, caplog: pytest.LogCaptureFixture, by_order: bool
 ) -> None:
     may_end, reasons = threading.Event(), []
 
@@ -368,7 +369,8 @@ def test_a_handler_that_works_on_past_its_deadline_is_logged(
 
     @orrery.handler(name="block", grace="10ms")
     def block(ctx: orrery.Context, _: None) -> None:
-        node.stop_orders = [{"token": "block-0", "reason": "cancelled", "deadline": True}]
+        if by_order:
+            node.stop_orders = [{"token": "block-0", "reason": "cancelled", "deadline": True}]
         may_end.wait(PATIENCE_SECONDS)
         try:
             ctx.raise_if_stopped()
@@ -376,7 +378,7 @@ def test_a_handler_that_works_on_past_its_deadline_is_logged(
             reasons.append(str(stop))
 
     node.add("block", 1)
-    node.due[0]["hasDeadline"] = True
+    node.due[0]["cancelInMs"] = 3_600_000 if by_order else 500
     with orrery.Worker([block], url=node.url, lease=LEASE, middleware=[Listener()]):
         assert eventually(lambda: any(report["kind"] == "cancelled" for report in node.reports))
         may_end.set()

@@ -5027,8 +5027,7 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
-                /** @constant */
-                readonly hasDeadline?: true;
+                readonly cancelInMs?: number;
                 /** @constant */
                 readonly mayRestartTimeout?: true;
                 /** @description JSON text. */
@@ -5731,8 +5730,7 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
-                /** @constant */
-                readonly hasDeadline?: true;
+                readonly cancelInMs?: number;
                 /** @constant */
                 readonly mayRestartTimeout?: true;
                 /** @description JSON text. */

@@ -136,10 +136,14 @@ export class Attempts {
     this.#warnOfQueue(attempt, handler?.description.queue);
     const onStray = (reason: unknown) =>
       events.problem("it left a rejected promise unhandled", reason, attempt);
+    const { token, cancelInMs } = attempt;
+    const deadline = cancelInMs === undefined ? undefined : (this.#parts.clock ?? CLOCK)
+      .after(cancelInMs, () => this.obey({ token, reason: "cancelled", deadline: true }));
     this.#runner.start(withList(orderOf(attempt), { collect: declaredRule(handler?.definition) }), {
       run: (ctx, payload) => call.run(ctx, payload),
       around: (begin) => inSentryScope(attempt, () => owningRejections(onStray, begin)),
       ended(outcome, ending) {
+        deadline?.cancel();
         const finishing = call.end(outcome, ending);
         if (finishing !== undefined) events.follow(finishing, "its middleware", attempt);
         events.left(call);

@@ -139,7 +139,10 @@ export class Events {
 
   #tellOfCancellation({ attempt, ending = {}, isPastDeadline }: HandlerCall, end: End): void {
     const warn = (what: string) => this.#settings.log("warn", `${jobOf(attempt)} ${what}`);
-    if (attempt.hasDeadline && this.#listeners.failed.length > 0 && !this.#hasToldOfDeadlines) {
+    if (
+      attempt.cancelInMs !== undefined && this.#listeners.failed.length > 0 &&
+      !this.#hasToldOfDeadlines
+    ) {
       this.#hasToldOfDeadlines = true;
       warn(
         'has an sla.cancelAfter. No listener of "failed" is called for a job that it cancels: to ' +

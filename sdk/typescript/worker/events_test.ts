@@ -3,9 +3,16 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createWorker, defineJob } from "../worker.ts";
 
-Deno.test("a worker logs a job that its deadline has cancelled, and a handler that works on", async () => {
+Deno.test("a worker logs a job that its deadline has cancelled, and a handler that works on", () =>
+  stopsAtDeadline({ byOrder: true }));
+
+Deno.test("a worker stops an attempt at its job's deadline without an order", () =>
+  stopsAtDeadline({ byOrder: false }));
+
+async function stopsAtDeadline({ byOrder }: { byOrder: boolean }): Promise<void> {
+  const cancelInMs = byOrder ? 2 ** 32 : 20;
   const job = { token: "t", jobId: "a", name: "work", queue: "default", payload: "null" };
-  const due = [{ ...job, attempt: 1, fence: 1, scheduledForMs: 0, hasDeadline: true }];
+  const due = [{ ...job, attempt: 1, fence: 1, scheduledForMs: 0, cancelInMs }];
   let signal: AbortSignal | undefined;
   await using node = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -15,7 +22,9 @@ Deno.test("a worker logs a job that its deadline has cancelled, and a handler th
       return Response.json({
         attempts: poll?.free ? due.splice(0) : [],
         verdicts: reports.map(() => ({ verdict: "ok" })),
-        stop: heartbeat && signal ? [{ token: "t", reason: "cancelled", deadline: true }] : [],
+        stop: heartbeat && signal && byOrder
+          ? [{ token: "t", reason: "cancelled", deadline: true }]
+          : [],
         heartbeatMs: 100,
         waitedMs: 0,
       });
@@ -50,4 +59,4 @@ Deno.test("a worker logs a job that its deadline has cancelled, and a handler th
     /No listener of "failed" is called[^]*because its sla.cancelAfter/,
   );
   assert.ok(!lines.includes("called"));
-});
+}

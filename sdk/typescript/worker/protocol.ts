@@ -66,7 +66,7 @@ export interface Attempt {
   readonly scheduledForMs: number;
   readonly timeoutMs?: number;
   readonly mayRestartTimeout?: true;
-  readonly hasDeadline?: true;
+  readonly cancelInMs?: number;
   readonly checkpoint?: string;
   readonly checkpointFinal?: true;
   readonly checkpointNote?: string;

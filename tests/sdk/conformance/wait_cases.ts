@@ -225,6 +225,20 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
     ]);
   },
 
+  async "maxFailures that the code has got since its fan-out began is warned of"(scene) {
+    const items = [{ do: [{ ...FAIL_FIRST, retryable: false }] }];
+    const id = await scene.script([
+      { ...each(scene, "script", items), attempt: 1 },
+      FAIL_FIRST,
+      each(scene, "script", items, { maxFailures: 1 }),
+      each(scene, "script", items, { as: "new", maxFailures: 1 }),
+    ], { retry: { attempts: 2, base: 10 } });
+    await scene.ends(id);
+    const warnings = (await scene.log(id)).filter((line) => line.includes("with which it began"));
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /ReplayWarning: the fan-out ".*script" has kept the max_?failures/i);
+  },
+
   async "maxFailures skips the children that haven't started"(scene) {
     const queue = `${scene.queue}.unserved`;
     const id = await scene.script([

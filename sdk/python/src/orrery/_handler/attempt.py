@@ -97,6 +97,8 @@ class Attempt:
         self.token: str = data["token"]
         self.deadline = math.inf
         """When it times out or, after it was told to stop, when its grace period ends."""
+        self.cancel_at = math.inf
+        """When the worker stops it for its job's `cancel_after`."""
         self.stop_report: dict[str, Any] | None = None
         self.is_past_deadline = False
         """It was stopped because its job's `cancel_after` has run out."""

@@ -229,6 +229,9 @@ class Session:
 
     def set_deadline(self, attempt: Attempt, deadline: float) -> None:
         attempt.deadline = deadline
+        self._time_by(deadline)
+
+    def _time_by(self, deadline: float) -> None:
         if deadline < self._next_timer:
             self._next_timer = deadline
             self._timer_changed.notify()
@@ -411,7 +414,7 @@ class Session:
                     data["hasDefaultTimeout"] = True
                 attempt = Attempt(self, handler, data, self._hooks, self._defaults)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
-                if "hasDeadline" in data and attempt.hooks.on_failed and not self._knows_deadlines:
+                if "cancelInMs" in data and attempt.hooks.on_failed and not self._knows_deadlines:
                     self._knows_deadlines = True
                     log_uncalled_listeners(attempt)
                 if not may_start:
@@ -419,6 +422,9 @@ class Session:
                     continue
                 if "timeoutMs" in data:
                     self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
+                if "cancelInMs" in data:
+                    attempt.cancel_at = now + data["cancelInMs"] / 1000
+                    self._time_by(attempt.cancel_at)
                 attempts.append(attempt)
             if self._free_slots() > 0:
                 self._can_poll.notify()
@@ -612,7 +618,7 @@ class Session:
                 return
             if reason == "stale":
                 self._forget(token)
-            else:
+            elif attempt.stop_report is None:
                 attempt.stop({"kind": reason})
                 if attempt.is_past_deadline:
                     job_id, name = attempt.data["jobId"], attempt.handler.name
@@ -625,11 +631,14 @@ class Session:
                 for attempt in list(self._running.values()):
                     if attempt.deadline <= now:
                         attempt.reach_deadline()
+                    if attempt.cancel_at <= now:
+                        attempt.cancel_at = math.inf
+                        self._obey(attempt.token, "deadline")
                     attempt.watch_steps()
                     if (tries := attempt.starts.take_for_heartbeat()) is not None:
                         begun[attempt.token] = [self._outbox.next_seq(), tries]
                 self._tell(begun=begun)
-                deadlines = [attempt.deadline for attempt in self._running.values()]
+                deadlines = [min(one.deadline, one.cancel_at) for one in self._running.values()]
                 pause = min(_TICK_SECONDS if self._running else 2, self._lease_seconds / 8)
                 self._next_timer = min([now + pause, *deadlines])
                 self._timer_changed.wait(self._next_timer - now)

@@ -338,6 +338,7 @@ class AsyncContext(BaseContext):
                 max_failures,
                 options,
                 lambda outcome: AsyncFanOut(job, outcome, self._ask),
+                self._attempt.warn,
             ),
         )
 

@@ -201,6 +201,7 @@ def call_each(
     max_failures: int | None,
     options: ChildOptions,
     value_of: Callable[[Mapping[str, Any]], Any],
+    warn: Callable[[str], None],
 ) -> WaitCall:
     if type(concurrency) is not int or not 1 <= concurrency <= _CONCURRENCY_MAX:
         raise ValueError(f"concurrency must be a whole number from 1 to {_CONCURRENCY_MAX}")
@@ -216,8 +217,21 @@ def call_each(
     terms = {"request": request, "concurrency": concurrency}
     if max_failures is not None:
         terms["maxFailures"] = max_failures
-    check = Check(hash_of(handler))
-    return WaitCall("each", handler if name is None else name, check, terms, value_of)
+    title = handler if name is None else name
+
+    def checked_value_of(outcome: Mapping[str, Any]) -> Any:
+        ended = json.loads(outcome.get("result", "{}"))
+        kept, failed = ended.get("maxFailures"), ended.get("failed", 0)
+        if kept != max_failures and any(one and failed >= one for one in (kept, max_failures)):
+            warn(
+                f'the fan-out "{title}" has kept the max_failures with which it began'
+                f" ({kept or 'none'}), although the code now has another"
+                f" ({max_failures or 'none'}). Only fan-outs that begin with the new code get its"
+                " value"
+            )
+        return value_of(outcome)
+
+    return WaitCall("each", title, Check(hash_of(handler)), terms, checked_value_of)
 
 
 class Items:

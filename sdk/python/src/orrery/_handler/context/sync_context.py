@@ -428,6 +428,7 @@ class Context(BaseContext):
                 max_failures,
                 options,
                 lambda outcome: FanOut(job, outcome, self._ask),
+                self._attempt.warn,
             ),
         )
         if pending._wait.is_new:
