@@ -4,8 +4,10 @@ import { Redis } from "../../runtime/deps.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { openStore } from "../../runtime/store/open_driver.ts";
 import type { OpenStoreOptions } from "../../runtime/store/open_request.ts";
+import { linkCheckOf } from "../../runtime/store/link_check.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { slotOf } from "../../runtime/store/redis/group_mapping.ts";
+import { SCRIPTS } from "../../runtime/store/redis/scripts.ts";
 import { countedEpochs } from "../../runtime/store/testing/counted_epochs.ts";
 import {
   ALIVE_MS,
@@ -225,6 +227,31 @@ async function dumpOf(client: Redis): Promise<string> {
   const [, dir] = await client.config("GET", "dir") as string[];
   return `${dir}/dump.rdb`;
 }
+
+Deno.test(
+  "redis: a missing right stops a commit, a sweep and a link check before their first write",
+  { ignore },
+  () =>
+    onOwnRedis(async ({ store, client }) => {
+      await own(store);
+      const named = (SCRIPTS.apply + SCRIPTS.sweep).matchAll(/(?:call|writeKeyed)\('([A-Z]+)'/g);
+      const commands = new Set(Array.from(named, ([, name]) => name!));
+      // Only the prelude names it, for sessions.
+      commands.delete("TIME");
+      const changes = async () => /changes_since_last_save:\d+/.exec(await client.info())![0];
+      const before = await changes();
+      for (const command of commands) {
+        await client.acl("SETUSER", "default", `-${command}`);
+        const isRefusal = isFault("mismatch", new RegExp(`commits need: ${command}$`));
+        await assert.rejects(store.apply([insert("a")]), isRefusal);
+        await assert.rejects(store.apply(linkCheckOf(SHARDS)), isRefusal);
+        await assert.rejects(store.sweep({ nowMs: 1, limit: 1 }), isRefusal);
+        await client.acl("SETUSER", "default", "+@all");
+      }
+      assert.equal(await changes(), before);
+      assert.deepEqual(await store.apply([insert("a")]), [{ kind: "applied" }]);
+    }),
+);
 
 function untilSaved(client: Redis, how: string): Promise<true> {
   const state = new RegExp(`rdb_bgsave_in_progress:0[^]*rdb_last_bgsave_status:${how}`);

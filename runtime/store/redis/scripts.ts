@@ -27,6 +27,7 @@ import NAMES from "./lua/names.lua" with { type: "text" };
 import OWNERSHIP_READ from "./lua/ownership_read.lua" with { type: "text" };
 import LAYOUT from "./lua/prelude.lua" with { type: "text" };
 import PROBE from "./lua/probe.lua" with { type: "text" };
+import RIGHTS from "./lua/rights.lua" with { type: "text" };
 import SESSIONS from "./lua/sessions.lua" with { type: "text" };
 import SHORT_LANE from "./lua/short_lane.lua" with { type: "text" };
 import SWEEP from "./lua/sweep.lua" with { type: "text" };
@@ -35,7 +36,8 @@ import TIMES_WRITE from "./lua/times_write.lua" with { type: "text" };
 
 const PRELUDE = LIBRARIES + LAYOUT;
 /** Functions that keep the index, for scripts that change actors. */
-const INDEXING = TIMES + KEYED + INDEX + TIMES_WRITE + LABELS_WRITE + INDEX_WRITE + CREATED;
+const INDEXING = RIGHTS + TIMES + KEYED + INDEX + TIMES_WRITE + LABELS_WRITE + INDEX_WRITE +
+  CREATED;
 
 /** The scripts by name; each takes one key, the group's prefix. */
 export const SCRIPTS = {
