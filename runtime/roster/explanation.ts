@@ -64,6 +64,7 @@ export function explain(one: ListedNode, { reason, by }: Exclusion): string {
     case "clock":
       return `${skewText(one.notes?.skewMs ?? 0)}: synchronize it with NTP`;
     case "store":
+      if (one.notes.storeError) return storeFaultText("commits", one.notes.storeError);
       return one.notes.storeFault
         ? withPauses(one.notes, storeFaultText(one.notes.storeFault))
         : `it can't reach the store: ${
@@ -97,7 +98,11 @@ export function causeOf(one: ListedNode, { reason, by }: Exclusion): string | un
 }
 
 /** Why a node keeps away from a store that answers its renewals; undefined: its checks haven't told yet. */
-export function storeFaultText(fault: StoreFault | undefined): string {
+export function storeFaultText(fault: StoreFault | undefined, error?: string): string {
+  if (error !== undefined) {
+    return "the store refuses its commits, or did lately, so compare the rights of its user in " +
+      `store.url with the other nodes': ${error}`;
+  }
   if (fault === undefined) return "calls to the store have failed, and the link isn't checked yet";
   return fault === "small-only"
     ? `only small messages pass between it and the store, or did lately: ${CHECK_MTU}`

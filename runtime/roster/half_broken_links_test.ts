@@ -159,6 +159,55 @@ Deno.test("commits that fail for all exclude nobody, also if only one node has a
   }
 });
 
+Deno.test("a node whose commits are refused is out, with the store's error (roster.SC7)", async () => {
+  const scene = await setup();
+  const { cluster, last } = scene;
+  last.storeFaults = ({ op }) => op === "apply" ? { fault: "mismatch" } : {};
+  cluster.create(last, "refused").catch(() => {});
+  await assertOut(scene, {
+    advice: /^the store refuses its commits.*rights.*: store\.apply: injected$/,
+    cure: () => last.storeFaults = () => ({}),
+  });
+});
+
+Deno.test("a node is out if its work is refused, although its checks' commits pass (roster.SC7)", async () => {
+  const { cluster, last, pass, state } = await setup();
+  let isWork = false;
+  last.storeFaults = ({ op }) => {
+    if (op !== "apply" || !isWork) return {};
+    isWork = false;
+    return { fault: "mismatch" };
+  };
+  const refuse = async (times: number) => {
+    for (let at = 0; at < times; at++) {
+      isWork = true;
+      cluster.create(last, `refused-${times}-${at}`).catch(() => {});
+      await pass(300);
+    }
+  };
+  await refuse(1);
+  await pass(30_000);
+  assert.deepEqual(await state(), [ALL, [0, 0, 0]]);
+  await refuse(50);
+  assert.deepEqual(await state(), [["a1", "b1"], [0, 0, 1]]);
+});
+
+Deno.test("a refusal that all share, and a full store, exclude no node (roster.SC7, roster.L6)", async () => {
+  for (const fault of ["mismatch", "full"] as const) {
+    const { cluster, nodes, last, pass, state } = await setup();
+    for (const node of fault === "full" ? [last] : nodes) {
+      node.storeFaults = ({ op }) => op === "apply" ? { fault } : {};
+    }
+    for (let at = 0; at < 60; at++) {
+      cluster.create(last, `refused-${at}`).catch(() => {});
+      await pass(1_000);
+    }
+    for (const node of nodes) node.storeFaults = () => ({});
+    await pass(45_000);
+    assert.deepEqual(await state(), [ALL, [0, 0, 0]], fault);
+  }
+});
+
 Deno.test("commits that wait behind a node's large jobs don't exclude it (roster.SC4)", async () => {
   const { cluster, last, pass, state } = await setup();
   last.storeFaults = ({ op }) => op === "apply" ? LOST : {};

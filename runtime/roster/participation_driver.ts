@@ -238,7 +238,8 @@ export class Participation implements SessionHooks {
       if (!storeChecks.isBroken) await storeChecks.renewed();
     }
     if (!this.#storeLoss?.staysOut) return;
-    throw new Fault("store.renew", "timeout", { message: storeFaultText(storeChecks.fault) });
+    const message = storeFaultText(storeChecks.fault, storeChecks.error);
+    throw new Fault("store.renew", "timeout", { message });
   }
 
   #storeAnswered(storeNowMs: number, askedMs: number): void {

@@ -139,6 +139,7 @@ export class RosterView {
       smallOnly: smallOnly.length > 0 ? smallOnly : undefined,
       addressFault: silent.length + unreachable.length > 0 ? this.#addressFault : undefined,
       storeFault: this.storeChecks.fault,
+      storeError: this.storeChecks.error,
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.

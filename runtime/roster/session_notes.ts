@@ -46,6 +46,8 @@ export interface Notes extends Description {
   readonly addressFault?: string | undefined;
   /** What fails although the store answers its renewals (store_checks_driver.ts). */
   readonly storeFault?: StoreFault | undefined;
+  /** The store's error, if it refuses the commits. */
+  readonly storeError?: string | undefined;
   /** Absent before 0.7.0. */
   readonly delays?: Delays | undefined;
   /** It is far slower than its peers, or was lately (slowness.ts). */

@@ -15,7 +15,7 @@ Deno.test("each late call tells its own sizes, also when calls overlap and end o
     late: (sizes) => heard.push(sizes),
     failed: (error) => heard.push(error),
   });
-  const write = linkCheckOf(4);
+  const write = linkCheckOf(4).find((one) => one.kind === "append")!;
   const actor = { head: "head", body: "a body" } as Snapshot;
   const commit = Promise.withResolvers(), load = Promise.withResolvers();
   await calls.watch(Promise.resolve([]), [write]);

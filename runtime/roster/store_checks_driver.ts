@@ -9,6 +9,8 @@
  * broken until its checks have passed for a probation. roster.SC4. Commits that wait behind a large job break no link.
  * roster.SC5. While renewals fail too, a small and a large echo only tell why: on Redis, a new connection's first scripts are large.
  * roster.SC6. Calls that wait for a lock in the store, or behind one that does, break no link.
+ * roster.SC7. A commit that is refused until an operator acts, as for a missing right, counts like one without an answer.
+ * It also fails the next check, whose own commit may need fewer rights.
  * @module
  */
 import { fallBackTo, reportIfBug } from "../caught_bug.ts";
@@ -29,6 +31,14 @@ const FAILURES_MIN = 2;
 const RECENT_MS = 10_000;
 /** A check that has passed vouches for the store for so long, ms. */
 const VOUCHES_MS = 5_000;
+/** So much of the store's error goes into the session. */
+const ERROR_CHARS_MAX = 300;
+
+/** What a check has found. `error`: the store has refused a commit with it. */
+interface Finding {
+  readonly fault: StoreFault;
+  readonly error?: string;
+}
 
 export interface StoreChecksOptions {
   readonly clock: Clock;
@@ -45,7 +55,9 @@ export class StoreChecks {
   #isDue = false;
   #checking: Promise<void> | undefined;
   #failures = 0;
-  #fault: StoreFault | undefined;
+  #found: Finding | undefined;
+  /** Of a commit since the last check (roster.SC7). */
+  #refusal: Fault | undefined;
   #probationMs = 0;
   #brokenUntilMs = -Infinity;
   #checkedMs = -Infinity;
@@ -88,7 +100,12 @@ export class StoreChecks {
   /** What its checks have found, from the first that fails until the link is trusted again. */
   get fault(): StoreFault | undefined {
     if (this.#outage?.sizes.isInDoubt(this.#options.clock.monotonicMs())) return "small-only";
-    return this.#failures > 0 || this.isBroken ? this.#fault : undefined;
+    return this.#failures > 0 || this.isBroken ? this.#found?.fault : undefined;
+  }
+
+  /** The store's error, if that {@link fault} is a refusal. */
+  get error(): string | undefined {
+    return this.fault === "commits" ? this.#found?.error : undefined;
   }
 
   /** Several checks in a row have failed, and the latest too. */
@@ -124,7 +141,8 @@ export class StoreChecks {
   }
 
   #callFailed(error: unknown): void {
-    if (!isUnanswered(error)) return;
+    if (isRefusedCommit(error)) this.#refusal = error;
+    else if (!isUnanswered(error)) return;
     this.#failedMs = this.#options.clock.monotonicMs();
     if (error instanceof LockFault) this.#lockedMs = this.#failedMs;
     if (this.#outage && this.#failedMs >= this.#outage.nextMs) void this.#explain(this.#outage);
@@ -147,20 +165,22 @@ export class StoreChecks {
     const { clock } = this.#options;
     this.#isDue = false;
     this.#checkedMs = clock.monotonicMs();
-    const fault = await this.#probe();
+    const found = await this.#probe();
     const nowMs = clock.monotonicMs();
-    if (fault === undefined) {
+    if (found === undefined) {
       if (this.isFailing) this.#brokenUntilMs = nowMs + this.#probationMs;
       this.#failures = 0;
       this.#passedMs = nowMs;
       return;
     }
     this.#failedMs = nowMs;
-    if (fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.SC4)
-    if (nowMs - this.#lockedMs < RECENT_MS) return; // (roster.SC6)
+    if (found.error === undefined) {
+      if (found.fault === "commits" && nowMs - this.#largeJobMs < RECENT_MS) return; // (roster.SC4)
+      if (nowMs - this.#lockedMs < RECENT_MS) return; // (roster.SC6)
+    }
     const wasBroken = this.isBroken;
     this.#failures++;
-    this.#fault = fault;
+    this.#found = found;
     if (!this.isBroken) return;
     if (!wasBroken) {
       this.#probationMs = nextProbationMs(this.#probationMs, nowMs - this.#brokenUntilMs);
@@ -168,15 +188,25 @@ export class StoreChecks {
     this.#brokenUntilMs = nowMs + this.#probationMs;
   }
 
-  async #probe(): Promise<StoreFault | undefined> {
+  async #probe(): Promise<Finding | undefined> {
     const { clock, store, shards } = this.#options;
-    if (await fails(store.echo?.("x".repeat(LARGE_PROBE_BYTES)))) return "small-only";
-    const commit = store.apply([linkCheckOf(shards)]).catch((error) => {
+    if (await fails(store.echo?.("x".repeat(LARGE_PROBE_BYTES)))) return { fault: "small-only" };
+    const commit = store.apply(linkCheckOf(shards)).catch((error) => {
       if (error instanceof LockFault) this.#lockedMs = clock.monotonicMs();
+      if (isRefusedCommit(error)) this.#refusal = error;
       throw error;
     });
-    if (await fails(commit)) return "commits";
+    const hasFailed = await fails(commit);
+    const error = this.#refusal?.message.slice(0, ERROR_CHARS_MAX);
+    this.#refusal = undefined;
+    if (error !== undefined) return { fault: "commits", error };
+    if (hasFailed) return { fault: "commits" };
   }
+}
+
+/** (roster.SC7) */
+function isRefusedCommit(error: unknown): error is Fault {
+  return error instanceof Fault && error.op === "store.apply" && error.code === "mismatch";
 }
 
 /** A store that is full, or only reads, has answered. */

@@ -9,6 +9,7 @@
  * a node helps only when the others have had time to come back (cluster.OW2).
  * roster.L4. A node whose checks fail has lost the store too, however well its renewals pass, if a peer's checks pass or
  * no peer answers. It then lets its session lapse. roster.L5. A node that has lost the store returns only after a check.
+ * roster.L6. A probation keeps a node out, but puts none out: after a fault that all have shared, all are on probation.
  * @module
  */
 import type { Clock, Timer } from "../clock.ts";
@@ -67,16 +68,22 @@ export class StoreLoss {
     if (this.#hasGap) this.#steadySinceMs = clock.monotonicMs();
     this.#renewedMs = clock.monotonicMs();
     if (view.others.length > 0) void view.storeChecks.renewed();
-    if (view.storeChecks.isBroken && this.#isAsking) return;
+    if (this.#isUnfit && this.#isAsking) return;
     this.#timer?.cancel();
     this.#isAsking = false;
-    if (view.storeChecks.isBroken) return this.#askLater(0);
+    if (this.#isUnfit) return this.#askLater(0);
     // Two timers: after a pause of this process, the store and the peers get time to answer.
     this.#timer = clock.after(SESSION_TTL_MS, () => this.#askLater());
   }
 
   close(): void {
     this.#timer?.cancel();
+  }
+
+  /** (roster.L6) */
+  get #isUnfit(): boolean {
+    const { storeChecks } = this.#options.view;
+    return storeChecks.isFailing || storeChecks.isBroken && this.staysOut;
   }
 
   get #hasGap(): boolean {
@@ -107,10 +114,10 @@ export class StoreLoss {
   }
 
   async #ask(peer: ListedNode): Promise<void> {
-    const { peers, contact, view } = this.#options;
+    const { peers, contact } = this.#options;
     const renewedMs = this.#renewedMs;
     if (!await peers.renewThrough(peer, contact())) return;
-    if (renewedMs !== this.#renewedMs && !view.storeChecks.isBroken) return;
+    if (renewedMs !== this.#renewedMs && !this.#isUnfit) return;
     this.#helper = peer;
     this.#lost();
   }

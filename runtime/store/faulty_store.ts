@@ -23,10 +23,11 @@ export interface FaultPlan {
   /** How long its answer takes, ms. With a time-out: how long the caller waits for it. */
   readonly replyDelayMs?: number;
   readonly fault?:
-    /** Refused, nothing applied: unreachable, no space, reads only. */
+    /** Refused, nothing applied: unreachable, no space, reads only, a missing right. */
     | "unavailable"
     | "full"
     | "read-only"
+    | "mismatch"
     /** Refused after a wait for a lock, nothing applied. */
     | "locked"
     /** Timed out; the call was lost. */

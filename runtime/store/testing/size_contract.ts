@@ -22,10 +22,13 @@ export function sizeContract(check: Check): void {
   check("echo() returns a large text, and a link check changes nothing", async (store) => {
     const text = "x".repeat(LARGE_PROBE_BYTES);
     assert.equal(await store.echo?.(text) ?? text, text);
-    const write = linkCheckOf(SHARDS);
+    const writes = linkCheckOf(SHARDS);
+    const write = writes.find((one) => one.kind === "append")!;
+    const kinds = async () => (await store.apply(writes)).map(({ kind }) => kind);
+    assert.ok(!(await kinds()).includes("applied"));
     await own(store);
-    const [outcome] = await store.apply([write]);
-    assert.notEqual(outcome?.kind, "applied");
+    assert.deepEqual(await kinds(), ["fenced", "fenced", "fenced"]);
+    assert.deepEqual(await store.load([write.id]), [undefined]);
     assert.deepEqual(await store.journal({ ...write, after: 0, limit: 1 }), []);
   });
 
