@@ -47,7 +47,9 @@ const CONTROL =
   "Every node streams the changes from all nodes. Besides `job` events there are `reset` " +
   "(events were missed), `cut` (the client read too slowly), and `bye` (the stream is " +
   "ending). Reconnect with Last-Event-ID.";
-const OTHER_BOOT = "the node has restarted, or the event id is from another node";
+const OTHER_BOOT =
+  "the node has restarted, or the event id is from another node, so events may be missing; " +
+  "those that follow may repeat what you have seen, or be older: tell them apart by jobId and version";
 const GAP = "the events are no longer buffered, or never reached this node";
 /** Other parameters are passed over: browsers and proxies are given some to keep answers apart. */
 export const eventsQuery = z.object({

@@ -51,7 +51,7 @@ Deno.test("GET /events tells a reset after a restart, then all that is held", as
   await ask("POST /job", { body: { name: "mail" } });
   const reader = new StreamReader(await fetch("GET /events", last("boot1:4")));
   const text = await reader.until("boot2:1");
-  assert.match(text, /event: reset[^]*restarted[^]*id: boot2:1\n/);
+  assert.match(text, /event: reset[^]*restarted.*may repeat[^]*id: boot2:1\n/);
   await reader.stop();
 });
 
