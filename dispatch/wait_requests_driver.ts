@@ -65,10 +65,10 @@ export class WaitRequests {
       case "emit":
         return await this.#emit(request);
       case "undo": {
-        const { name, turn, try: tries = 1, child } = request;
+        const { name, turn, try: tries = 1, child, dropped } = request;
         invariant(child !== undefined, "the node reads an undo before it reaches the job");
         return refusalIn(
-          await ask({ kind: "undoable", token, step: [name, turn, tries], child }),
+          await ask({ kind: "undoable", token, step: [name, turn, tries], child, dropped }),
         ) ?? {};
       }
       case "outcomes": {

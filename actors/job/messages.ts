@@ -145,6 +145,8 @@ type JobOrder =
     readonly token: string;
     readonly step: StepTry;
     readonly child: Submission;
+    /** As in `StepUndo`. */
+    readonly dropped?: true | undefined;
   }
   /** The job in this line of the journal of undos is to begin; `history` comes with the first one. */
   | {

@@ -46,7 +46,7 @@ export function isWaitRequest(value: unknown): value is WaitRequest {
   }
   if (request.kind === "undo") {
     return isKey(request) && isWhole(request.try ?? 1, 1, JOURNAL_LINES_MAX) &&
-      isChildCall(request);
+      (request.dropped ?? true) === true && isChildCall(request);
   }
   if (!isWhole(request.page, 0, FAN_OUT_PAGES_MAX)) return false;
   if (request.kind === "outcomes") {

@@ -349,7 +349,13 @@ const reportSchema = z.discriminatedUnion(
       runMs,
       agoMs,
     }),
-    report("undo", { name: stepName, turn: counter(1), try: counter(1).optional(), ...childShape }),
+    report("undo", {
+      name: stepName,
+      turn: counter(1),
+      try: counter(1).optional(),
+      dropped: z.literal(true).optional(),
+      ...childShape,
+    }),
     report("cursor", { name: stepName, turn: counter(1), value: jsonText(CURSOR_CHARS_MAX.each) }),
     report("emit", {
       first: counter(1),

@@ -17,6 +17,7 @@ import {
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import {
   BACKOFF,
+  DROPPED_UNDO_REVISION,
   HOLD_REVISION,
   MAX_FAILURES_REVISION,
   ORDER_REVISION,
@@ -290,6 +291,10 @@ export class Attempt implements StepHost, CheckpointHost {
     });
   }
 
+  get replacesUndos(): boolean {
+    return (this.#facts.revision ?? 1) >= DROPPED_UNDO_REVISION;
+  }
+
   get checkpoints(): Checkpoints {
     const { sink, bigint } = this.#parts;
     return this.#checkpoints ??= new Checkpoints(this.#facts, { host: this, sink, bigint });
@@ -426,6 +431,7 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: sink.wait,
       hold: this.hold,
       mayUse: (feature) => this.mayUse(feature),
+      judgeSaving: (step) => this.steps.judgeSaving(step, "a cursor"),
     });
     return this.#currentSteps.of(scope);
   }

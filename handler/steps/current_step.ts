@@ -28,6 +28,8 @@ export interface CurrentStepParts {
   readonly hold: (error: ReplayMismatchError) => void;
   /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
   readonly mayUse: (feature: string) => boolean;
+  /** Throws if the step was told to stop, and may no longer save a cursor. */
+  readonly judgeSaving: (scope: StepScope) => void;
 }
 
 export class CurrentSteps {
@@ -82,6 +84,7 @@ export class CurrentSteps {
     }
     const bounds = { charsMax: CURSOR_CHARS_MAX.each, what, digits: bigint === true };
     const value = encodeJson(cursor, bounds);
+    this.#parts.judgeSaving(scope);
     const { refusal } = await ask({ kind: "cursor", name, turn, value });
     if (refusal) throw new StepRefusedError(`${what} was refused: ${refusal.message}`);
     this.#cursors.set(useOf(scope), value);

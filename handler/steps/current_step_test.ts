@@ -14,6 +14,7 @@ function keyOf({ job = "order-1", name = "charge", turn = 1, tries = 1 } = {}): 
     ask: () => assert.fail("the node was asked"),
     hold: (error) => assert.fail(error),
     mayUse: () => true,
+    judgeSaving: () => {},
   });
   return steps.of(new StepScope({ owner: {}, outer: undefined, name, turn, tries })).idempotencyKey;
 }

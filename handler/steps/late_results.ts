@@ -6,38 +6,62 @@
  * Chunks are only a hint, because a payment may emit its progress, so an option decides.
  *
  * Invariant: handler.LR1. With `dropLateResults`, a late result isn't stored if its step, or a step inside it, has
- * emitted.
+ * emitted. Neither is a cursor or a checkpoint that such a step saves after its signal has aborted.
  * @module
  */
 import { JSON } from "../attempt/primordials.ts";
+import type { StepParts } from "./parts.ts";
 import type { StepScope } from "./scope.ts";
 
-/** `line` is for the job's log. There is none if the program has asked for the result to be stored. */
-type LateResult =
-  | { readonly isStored: true; readonly line?: string }
-  | { readonly isStored: false; readonly line: string };
-
-export function judgeLateResult(
-  { name, hasChunks, inner }: StepScope,
+/** For a late result that is stored. There is no line if the program has asked for that. */
+export function lineOfStored(
+  { name, hasChunks }: StepScope,
   dropLateResults: boolean | undefined,
-): LateResult {
-  if (!hasChunks) return { isStored: true, line: lateResultStored(name) };
-  if (dropLateResults === undefined) return { isStored: true, line: halfAnswerStored(name) };
-  if (!dropLateResults) return { isStored: true };
-  return { isStored: false, line: lateResultDropped(name, inner.length > 0) }; // (handler.LR1)
+): string | undefined {
+  if (!hasChunks) return lateResultStored(name);
+  if (dropLateResults === false) return undefined;
+  return `${toldToStop(name, "returned")}. Its result may be half an answer, but it is stored, ` +
+    `so a retry doesn't run the step again. To drop such results, ${SET_THE_OPTION}`;
 }
 
-function halfAnswerStored(step: string): string {
-  return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
-    "Its result may be half an answer, but it is stored, so a retry doesn't run the step again. " +
-    "To drop such results, set dropLateResults to true, on the worker or in the node's " +
-    "`handlers`. To keep them without this warning, set it to false";
+/** It promises no repetition, because the handler may catch the error, or a checkpoint may skip the step. */
+export function lineOfDropped(
+  { name, inner }: StepScope,
+  { hasUndo, replacesUndos }: Record<"hasUndo" | "replacesUndos", boolean>,
+): string {
+  const undo = replacesUndos
+    ? ". If the step returns again, only its latest result is undone"
+    : ". Until all nodes have version 0.10.0, this result is undone as well as a later one";
+  return `${toldToStop(name, "returned")}. Its result may be half an answer, so dropLateResults ` +
+    "drops it, and this try of the step fails" +
+    (inner.length > 0 ? ", but the steps inside it that are stored stay" : "") +
+    (hasUndo ? undo : "");
 }
 
-function lateResultDropped(step: string, hasInner: boolean): string {
-  return `the step ${JSON.stringify(step)} has emitted, and returned after it was told to stop. ` +
-    "Its result may be half an answer, so dropLateResults drops it, and a retry runs the step again" +
-    (hasInner ? ", but not those steps inside it that are stored" : "");
+/** Comes before the step saves `what`. Throws the reason for the stop if that is refused (handler.LR1). */
+export function judgeSaving(
+  scope: StepScope,
+  what: "a cursor" | "a checkpoint",
+  { signal, lost, dropLateResults }: Pick<StepParts, "signal" | "lost" | "dropLateResults">,
+): void {
+  const emitter = scope.withOuter.find((one) => one.hasChunks);
+  const abort = emitter?.abortOf(signal());
+  if (emitter === undefined || abort === undefined || dropLateResults === false) return;
+  if (!emitter.hasSavedLate) {
+    const fate = dropLateResults
+      ? "so dropLateResults refuses it"
+      : `but it is stored, so a retry goes on from it. To refuse it, ${SET_THE_OPTION}`;
+    lost(`${toldToStop(emitter.name, `saves ${what}`)}. That may be half an answer, ${fate}`);
+  }
+  emitter.hasSavedLate = true;
+  if (dropLateResults) throw abort.reason;
+}
+
+const SET_THE_OPTION = "set dropLateResults to true, on the worker or in the node's `handlers`. " +
+  "To do without this warning, set it to false";
+
+function toldToStop(step: string, deed: string): string {
+  return `the step ${JSON.stringify(step)} has emitted, and ${deed} after it was told to stop`;
 }
 
 function lateResultStored(step: string): string {

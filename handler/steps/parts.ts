@@ -45,6 +45,8 @@ export interface StepHost
   readonly hasRevision: boolean;
   readonly hasHoldRevision: boolean;
   readonly hasOrderRevision: boolean;
+  /** All nodes replace the undo of a dropped result by the step's next one. */
+  readonly replacesUndos: boolean;
   readonly status: StatusReports;
   readonly guard: ReplayGuard;
   readonly emitter: Emitter;

@@ -46,7 +46,7 @@ import {
   type StoredStep,
   type StoredTry,
 } from "./step_history.ts";
-import { judgeLateResult } from "./late_results.ts";
+import { judgeSaving, lineOfDropped, lineOfStored } from "./late_results.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
@@ -584,11 +584,17 @@ export class Steps {
     return running;
   }
 
+  /** Comes before a step saves `what`. Throws if that is refused. */
+  judgeSaving(scope: StepScope, what: Parameters<typeof judgeSaving>[1]): void {
+    judgeSaving(scope, what, this.#parts);
+  }
+
   /** Calls the step's function, and stores what undoes it (handler.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { bigint, lost } = this.#parts;
+    const { bigint, lost, dropLateResults, host: { replacesUndos } } = this.#parts;
     const value = await outsideOfSection(() => scope.run(fn));
     const abort = scope.abortOf(this.#parts.signal());
+    const isDropped = abort !== undefined && scope.hasChunks && dropLateResults === true;
     this.#parts.host.begun?.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
@@ -602,18 +608,17 @@ export class Steps {
     } finally {
       // A step whose result can't be stored has had its effect all the same.
       const given = () => result === undefined ? value : parseOwnJson(result, bigint);
-      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given });
+      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given, isDropped });
+    }
+    if (isDropped) { // (handler.LR1)
+      lost(lineOfDropped(scope, { hasUndo: undo !== undefined, replacesUndos }));
+      throw scope.hasFailed ? scope.failure : abort.reason;
     }
     if (!scope.hasFailed) {
-      if (abort === undefined) return result;
-      const late = judgeLateResult(scope, this.#parts.dropLateResults);
-      if (!late.isStored) {
-        lost(late.line);
-        throw abort.reason;
-      }
+      const line = abort && lineOfStored(scope, dropLateResults);
       // After the timeout of a step around it, the attempt may end while this result is on its way to the node.
-      if (late.line !== undefined && scope.failure !== undefined) lost(late.line);
-      else scope.lateWarning = late.line;
+      if (line !== undefined && scope.failure !== undefined) lost(line);
+      else scope.lateWarning = line;
       return result;
     }
     if (scope.failure instanceof StepTimeoutError && undo === undefined) {
@@ -628,7 +633,11 @@ export class Steps {
   async #storeUndo(
     { name, turn, tries }: StepScope,
     { request, payloadOf }: NonNullable<StepRules["undo"]>,
-    { result, given }: { readonly result: string | undefined; readonly given: () => unknown },
+    { result, given, isDropped }: {
+      readonly result: string | undefined;
+      readonly given: () => unknown;
+      readonly isDropped: boolean;
+    },
   ): Promise<void> {
     const { host } = this.#parts;
     try {
@@ -637,7 +646,8 @@ export class Steps {
         host,
         { what: "its payload", digits: true },
       );
-      await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload });
+      const mark = isDropped && host.replacesUndos && { dropped: true } as const;
+      await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload, ...mark });
     } catch (error) {
       await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);
     }

@@ -88,3 +88,40 @@ Deno.test("only its option decides whether a step that has emitted keeps a late 
     assert.deepEqual([await job.result(), await job.emitted()], [text, [attempt]]);
   }
 });
+
+for (const [drops, undone] of [[true, ["whole"]], [undefined, ["whole", "half"]]] as const) {
+  Deno.test(`a step that timed out is undone as ${undone}, with dropLateResults: ${drops}`, async () => {
+    const refunds: unknown[] = [];
+    const refund = defineJob({ name: "refund", run: (_ctx, text) => void refunds.push(text) });
+    let [tries, fails] = [0, true];
+    const answer = defineJob({
+      name: "answer",
+      async run(ctx) {
+        await ctx.step("reply", async () => {
+          const { signal } = ctx.currentStep();
+          await ctx.emit("text");
+          if (++tries > 1) return "whole";
+          await new Promise((stop) => signal.addEventListener("abort", stop));
+          return "half";
+        }, { undo: "refund", timeout: "1m", retry: { attempts: 2 } });
+        await ctx.step("publish", () => {
+          if (fails) throw Object.assign(new Error("refused"), { retryable: false });
+        });
+      },
+    });
+    const config = { handlers: { dropLateResults: drops } };
+    const node = createTestNode({ handlers: [answer, refund], config });
+    await node.client.submit(answer);
+    await node.pass("1h");
+    assert.deepEqual(refunds.splice(0), undone);
+
+    // A job that has completed has its undos only in its journal.
+    [tries, fails] = [0, false];
+    const job = await node.client.submit(answer);
+    await node.pass("1h");
+    fails = true;
+    await job.retry({ fromStep: "publish" });
+    await node.pass("1h");
+    assert.deepEqual(refunds.toSorted(), undone.toSorted());
+  });
+}

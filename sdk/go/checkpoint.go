@@ -35,7 +35,7 @@ func newCheckpoints(a *assignment) checkpoints {
 }
 
 // Checkpoint stores a value for later attempts, and returns once it is durable. It still works
-// during the grace period after ctx has ended.
+// during the grace period after ctx has ended, unless [WorkerOptions].DropLateResults refuses it.
 //
 // Give keys to the steps and waits of a loop that goes on from its checkpoint. Without, a strict handler's
 // job is held. For others, Orrery has to guess which round a result belongs to, and logs a ReplayWarning.
@@ -79,7 +79,7 @@ func (a *attempt) whyNoCheckpoint(step *runningStep) error {
 			return a.abandon(step)
 		}
 	}
-	return nil
+	return a.judgeSaving(step, "checkpoint")
 }
 
 // replaceCheckpoint is called like storeCheckpoint.

@@ -78,6 +78,9 @@ func (h *StepHandle) SaveCursor(value any) error {
 	if err := a.checkResumable(step, "cursor"); err != nil {
 		return err
 	}
+	if err := a.judgeSaving(step, "cursor"); err != nil {
+		return err
+	}
 	return a.storeCursor(step, text)
 }
 

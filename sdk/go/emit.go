@@ -48,6 +48,10 @@ type tryOutput struct {
 	hasReturned bool  // its function has
 	hasChunks   bool  // it has emitted, or a step inside it has, perhaps in an earlier attempt
 	isLate      bool  // its function has returned a result after its context had ended, and the log is yet to say so
+	isDropped   bool  // DropLateResults has dropped that result
+
+	ctx          context.Context // the one that its function gets
+	hasSavedLate bool            // the log says that it has saved a cursor or a checkpoint after ctx had ended
 }
 
 type tryOutputKey struct{}
@@ -83,7 +87,7 @@ func (a *attempt) emit(try *tryOutput, text string, invalid error) error {
 // callEmitting calls the step's function with a context for [Emit]. A try that has lost a chunk fails, whatever
 // the function returns.
 func (a *attempt) callEmitting(ctx context.Context, step *runningStep) (string, error) {
-	try := &tryOutput{step: step}
+	try := &tryOutput{step: step, ctx: ctx}
 	a.mu.Lock()
 	step.output = try
 	a.mu.Unlock()

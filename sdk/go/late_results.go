@@ -15,6 +15,8 @@ import (
 // With neither field, its result is stored with a warning.
 type lateResults struct{ drop, keep bool }
 
+const setTheOption = "set the worker's DropLateResults. To do without this warning, set NoDropLateResults"
+
 const ifIncomplete = "If the result may be incomplete, use orrery retry with --from-step, and let the step return ctx.Err() as its error"
 
 // noteChunks tells the running tries of the step, which may be nil, and of those around it that they have emitted.
@@ -25,14 +27,45 @@ func noteChunks(step *runningStep) {
 	}
 }
 
-// judgeResult is called when the step's function has returned a result. It returns the error with which the try
-// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result without chunks.
-func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun bool) error {
+// whyStopped returns the cause with which the context of a try has ended, or nil.
+func whyStopped(ctx context.Context) error {
 	cause := context.Cause(ctx)
 	// A connection with the same deadline may have ended just before the context's timer fired.
 	if deadline, ok := ctx.Deadline(); cause == nil && ok && !time.Now().Before(deadline) {
-		cause = context.DeadlineExceeded
+		return context.DeadlineExceeded
 	}
+	return cause
+}
+
+// judgeSaving is called before the step, which may be nil, saves a cursor or a checkpoint. It returns the error with
+// which that is refused, or nil. The caller holds a.mu.
+func (a *attempt) judgeSaving(step *runningStep, what string) error {
+	for step != nil && !step.output.hasChunks {
+		step = step.outer
+	}
+	if step == nil || a.worker.late.keep {
+		return nil
+	}
+	cause := whyStopped(step.output.ctx)
+	if cause == nil {
+		return nil
+	}
+	fate := "so DropLateResults refuses it"
+	if !a.worker.late.drop {
+		cause, fate = nil, "but it is stored, so a retry goes on from it. To refuse it, "+setTheOption
+	}
+	if !step.output.hasSavedLate {
+		step.output.hasSavedLate = true
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and saves a %s after it was told to stop. "+
+			"That may be half an answer, %s", step.name, what, fate))
+	}
+	return cause
+}
+
+// judgeResult is called when the step's function has returned a result. It returns the error with which the try
+// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result without chunks.
+func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun bool) error {
+	cause := whyStopped(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	step.output.isLate = cause != nil && (step.output.hasChunks || !isOverrun)
@@ -40,13 +73,22 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 		return nil
 	}
 	line := fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
-		"Its result may be half an answer, so DropLateResults drops it, and a retry runs the step again", step.name)
+		"Its result may be half an answer, so DropLateResults drops it, and this try of the step fails", step.name)
 	if len(step.inner) > 0 {
-		line += ", but not those steps inside it that are stored"
+		line += ", but the steps inside it that are stored stay"
+	}
+	step.output.isDropped = true
+	if step.undo != nil && a.replacesUndos() {
+		line += ". If the step returns again, only its latest result is undone"
+	} else if step.undo != nil {
+		line += ". Until all nodes have version 0.10.0, this result is undone as well as a later one"
 	}
 	a.worker.queueLogLine(a, line)
 	return cause
 }
+
+// replacesUndos is true if all nodes replace the undo of a dropped result by the step's next one.
+func (a *attempt) replacesUndos() bool { return a.Revision >= droppedUndoRevision }
 
 // logLateResult is called when the step's result is stored. The caller holds a.mu.
 func (a *attempt) logLateResult(step *runningStep) {
@@ -55,7 +97,7 @@ func (a *attempt) logLateResult(step *runningStep) {
 	case step.output.hasChunks:
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
 			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. To drop such results, "+
-			"set the worker's DropLateResults. To keep them without this warning, set NoDropLateResults", step.name))
+			setTheOption, step.name))
 	default:
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q returned after it was told to stop, and its result is stored, "+
 			"so a retry doesn't run it again. "+ifIncomplete, step.name))

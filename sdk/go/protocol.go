@@ -16,6 +16,7 @@ const (
 	orderRevision                           = 5           // the order of steps and waits, and the status of a step; likewise
 	streamRevision, streamRelease           = 6, "0.9.0"  // what steps emit; likewise
 	maxFailuresRevision, maxFailuresRelease = 7, "0.10.0" // a fan-out that stops early; likewise
+	droppedUndoRevision                     = 7           // the undo of a dropped result; likewise
 )
 
 type workRequest struct {
@@ -285,6 +286,7 @@ type reportBody struct {
 	Submitted    []any         `json:"submitted,omitempty"`
 	Inner        []stepKey     `json:"inner,omitempty"`
 	Nested       bool          `json:"nested,omitempty"`
+	Dropped      bool          `json:"dropped,omitempty"`
 	Call         *call         `json:"call,omitempty"`
 	Error        *ErrorReport  `json:"error,omitempty"`
 	Retryable    *bool         `json:"retryable,omitempty"`

@@ -23,6 +23,9 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 		ctx, cancel = context.WithDeadlineCause(ctx, deadline, ErrStepTimeout)
 		defer cancel()
 	}
+	a.mu.Lock()
+	step.output.ctx = ctx
+	a.mu.Unlock()
 	if step.undo != nil {
 		defer a.warnAtStop(ctx, step)()
 	}

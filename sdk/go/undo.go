@@ -131,6 +131,7 @@ func (a *attempt) storeUndo(step *runningStep, result string) error {
 	}
 	_, err := a.askForWait(reportBody{
 		Kind: "undo", Name: step.name, Turn: step.turn, Try: a.reportedTry(step), Request: request, Payload: payload,
+		Dropped: step.output.isDropped && a.replacesUndos(),
 	})
 	return err
 }

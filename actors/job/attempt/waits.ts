@@ -25,6 +25,8 @@ export const ORDER_REVISION = 5;
 export const STREAM_REVISION = 6;
 /** The one in which a fan-out can have `maxFailures`. Likewise. */
 export const MAX_FAILURES_REVISION = 7;
+/** The same one also takes the undo of a dropped result. */
+export const DROPPED_UNDO_REVISION = 7;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
@@ -180,6 +182,8 @@ export type WaitRequest =
     readonly name: string;
     readonly turn: number;
     readonly try?: number | undefined;
+    /** As in `StepUndo`. */
+    readonly dropped?: true | undefined;
   } & ChildCall;
 
 /** How a wait ended: with a result (JSON text), with an error, or with neither, when its time came. */

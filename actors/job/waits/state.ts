@@ -217,6 +217,8 @@ export interface StepUndo {
   readonly line: number;
   /** For a call: the number of its outcome, which has the job and its payload. */
   readonly outcome?: number | undefined;
+  /** `dropLateResults` has dropped the try's result, so the step's next undo takes the place of this one. */
+  readonly dropped?: true | undefined;
   /** A rerun has taken its step or call out of the history. What that did still holds. */
   readonly superseded?: true | undefined;
   /** For such a call: the job, with its payload. Its `outcome` is 0. */
@@ -224,6 +226,12 @@ export interface StepUndo {
   readonly state: "ready" | "running" | "completed" | "failed";
   /** Set when it begins. */
   readonly jobId?: ActorId | undefined;
+}
+
+/** A line of the journal of undos. */
+export interface UndoLine extends Submission {
+  /** The earlier lines whose undos no longer count. */
+  readonly replaces?: readonly number[] | undefined;
 }
 
 /** What the history has from the first step on that is undone. */

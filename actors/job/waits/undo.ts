@@ -10,6 +10,7 @@
  * Invariants: waits.U1. One runs at a time, after the job's own children have ended, and one that fails doesn't stop the
  * rest. waits.U2. Until all have ended, the job is kept, can't be retried, and its parent isn't told of its end.
  * waits.U3. A retry runs every undone step again, and is refused if it would pass over work that came after one.
+ * waits.U4. The undo of a dropped result counts only until its step has a later one.
  * Not here: reading the journals (undo_driver.ts).
  * @module
  */
@@ -35,13 +36,17 @@ import {
   type JobWaits,
   type OpenWait,
   type StepUndo,
+  type UndoLine,
   undoStream,
 } from "./state.ts";
 
-/** `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same job. */
+/**
+ * `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same
+ * job, or the earlier result was dropped (waits.U4).
+ */
 export function storeUndo(
   job: JobState,
-  { token, step: [name, turn, tries], child }: Extract<JobMessage, { kind: "undoable" }>,
+  { token, step: [name, turn, tries], child, dropped }: Extract<JobMessage, { kind: "undoable" }>,
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, "the attempt is no longer the current one");
@@ -51,20 +56,29 @@ export function storeUndo(
   const others = rerun?.filter((one) => one[0] !== name || one[1] !== turn || one[2] !== tries);
   if (others?.length !== rerun?.length) change.set({ rerun: others });
   const check = fnv1a(child.job.payload);
-  const same = undos.find((one) => one.name === name && one.turn === turn && one.check === check);
-  if (same?.superseded) {
-    const again = { ...same, try: tries, superseded: undefined };
-    change.set({ undos: [...undos.filter((one) => one !== same), again] });
+  const own = undos.filter((one) => one.name === name && one.turn === turn);
+  // A try that has timed out may return after the next one.
+  if (dropped && own.some((one) => !one.superseded && one.try > tries)) return change.step();
+  const same = own.find((one) => one.check === check);
+  const isDropped = (one: StepUndo) => one.dropped && !one.superseded;
+  const replaced = own.some(isDropped) ? own.filter((one) => isDropped(one) || one === same) : [];
+  if (same !== undefined && replaced.length === 0) {
+    if (same.superseded) {
+      const again = { ...same, try: tries, superseded: undefined, dropped: undefined };
+      change.set({ undos: [...undos.filter((one) => one !== same), again] });
+    }
+    return change.step();
   }
-  if (same !== undefined) return change.step();
   if (undoLines >= JOURNAL_LINES_MAX) {
     const refusal = `a job can have ${JOURNAL_LINES_MAX} steps with undo at most`;
     return unchanged(job, { kind: "done", refusal });
   }
   const line = undoLines + 1;
-  const undo: StepUndo = { name, turn, try: tries, check, line, state: "ready" };
-  change.set({ undos: [...undos, undo], undoLines: line });
-  change.writeCounted(undoStream(job), JSON.stringify(child));
+  const mark = dropped && replaced.every(isDropped) && { dropped };
+  const undo: StepUndo = { name, turn, try: tries, check, line, state: "ready", ...mark };
+  change.set({ undos: [...undos.filter((one) => !replaced.includes(one)), undo], undoLines: line });
+  const replaces = replaced.length === 0 ? undefined : replaced.map((one) => one.line);
+  change.writeCounted(undoStream(job), JSON.stringify({ ...child, replaces } satisfies UndoLine));
   return change.step();
 }
 

@@ -24,6 +24,7 @@ import {
   type EndedWait,
   type JobWaits,
   type StepUndo,
+  type UndoLine,
   type UndoneHistory,
   undoStream,
 } from "./state.ts";
@@ -55,7 +56,9 @@ async function readJob(
   if (undo.outcome === undefined) {
     const query = { id, stream: undoStream(job), after: undo.line - 1, limit: 1 };
     const [stored] = await system.journal(query);
-    return stored && JSON.parse(stored.text);
+    if (stored === undefined) return undefined;
+    const { replaces: _, ...child }: UndoLine = JSON.parse(stored.text);
+    return child;
   }
   // At least the outcomes before it come before it.
   for await (const line of linesOf(system, { id, run: job.run, after: undo.outcome - 1 })) {

@@ -104,6 +104,30 @@ def test_a_timeout_ends_a_try_and_a_late_result_counts(is_async: bool) -> None:
     assert (job.attempt, undone, log.count('"book" was told to stop')) == (1, [True], 1)
 
 
+def test_a_step_that_runs_again_after_a_dropped_result_has_the_latest_undo() -> None:
+    texts = ["whole", "half"]
+    undone: list[Any] = []
+
+    @orrery.handler("test", grace="1m")
+    def answer(ctx: orrery.Context, _: None) -> None:
+        def reply() -> str:
+            ctx.emit("text")
+            if len(texts) == 2:
+                with contextlib.suppress(orrery.Stopped):
+                    ctx.pause(600)
+            return texts.pop()
+
+        timeout = "200ms" if len(texts) == 2 else "1h"
+        ctx.step("reply", reply, timeout=timeout, undo="refund")
+        decline()
+
+    with TestNode(eager=True, raise_failures=False, drop_late_results=True) as node:
+        node.stand_in("refund", undone.append)
+        node.client.submit(answer, None)
+        node.advance("1h")
+    assert undone == ["whole"]
+
+
 @pytest.mark.parametrize(("ignored", "state"), [([], "failed"), ([orrery.Stopped], "completed")])
 def test_the_jobs_timeout_uses_up_a_try(ignored: Any, state: str) -> None:
     tries = []

@@ -5351,6 +5351,8 @@ export interface components {
             readonly name: string;
             readonly turn: number;
             readonly try?: number;
+            /** @constant */
+            readonly dropped?: true;
             readonly request: string;
             readonly payload: string;
         } | {

@@ -11,7 +11,12 @@ import { companionId } from "../../../actors/job/submitting/ids.ts";
 import { submittedName } from "../../../actors/job/submitting/names_driver.ts";
 import type { Submission } from "../../../actors/job/submitting/submission.ts";
 import { undoOfCall } from "../../../actors/job/waits/change.ts";
-import { NO_WAITS, type StepUndo, undoStream } from "../../../actors/job/waits/state.ts";
+import {
+  NO_WAITS,
+  type StepUndo,
+  type UndoLine,
+  undoStream,
+} from "../../../actors/job/waits/state.ts";
 import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 
@@ -42,10 +47,12 @@ export async function readPastUndos(
     return isReady ? [{ undo: undoOfCall(wait, wait.number), at }] : [];
   });
   const findStep = stepFinder(past);
+  const replaced = new Set<number>();
   let at = 0;
   const stored = undoLines ? readJournal(system, { id, stream: undoStream(job) }) : [];
   for await (const { n: line, text } of stored) {
-    const child: Submission = JSON.parse(text);
+    const child: UndoLine = JSON.parse(text);
+    for (const earlier of child.replaces ?? []) replaced.add(earlier); // (waits.U4)
     const step = findStep(child);
     // Those from before a retry have run, and had other ids.
     if (step === undefined && undoRounds !== undefined) continue;
@@ -54,7 +61,8 @@ export async function readPastUndos(
     at = stepAt;
     placed.push({ undo: { ...use, check: fnv1a(child.job.payload), line, state: "ready" }, at });
   }
-  return placed.sort((one, other) => one.at - other.at).map(({ undo }) => undo);
+  return placed.sort((one, other) => one.at - other.at).map(({ undo }) => undo)
+    .filter(({ line }) => !replaced.has(line));
 }
 
 type FoundStep = Pick<StepUndo, "name" | "turn" | "try"> & Pick<Placed, "at">;

@@ -106,6 +106,25 @@ function keeping(
   };
 }
 
+/** A step that has emitted saves "half" after a cancellation. `isKept`: its retry finds that. */
+async function assertSaving(scene: Scene, isKept: boolean, line?: RegExp): Promise<void> {
+  for (const [op, reading] of [["cursor", "current"], ["checkpoint", "context"]] as const) {
+    const save = caught({ op, value: "half" });
+    const fail = { op: "fail", name: "Flaky", message: "try again" };
+    const first = [emit("text"), caught(UNTIL_STOPPED), save, save, fail];
+    const actions = first.map((action) => ({ ...action, attempt: 1 }));
+    const id = await scene.script([step("answer", ...actions, { op: reading })]);
+    await read(scene, id, 1);
+    await scene.api("DELETE", `/job/${id}`);
+    await scene.ends(id, "cancelled");
+    await scene.api("POST", `/job/${id}/retry`);
+    const { result } = await scene.ends(id);
+    assert.equal(JSON.stringify(result).includes('"half"'), isKept, JSON.stringify(result));
+    const lines = (await scene.log(id)).filter((one) => one.includes(`saves a ${op} after it was`));
+    assert.deepEqual(lines.map((one) => line?.test(one)), line ? [true] : [], `${lines}`);
+  }
+}
+
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   ...keeping("without the option", { defaults: "0.10" }, WARNED),
   ...keeping("with the option declined", { defaults: "0.10", dropLateResults: false }),
@@ -131,8 +150,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual((await scene.ends(inner)).result, [WHOLE]);
     assert.deepEqual((await scene.ends(around)).result, [[[], "whole"]]);
     for (const id of [own, inner, around]) await assertLogged(scene, id, DROPPED);
-    await assertLogged(scene, own, /runs the step again$/);
-    await assertLogged(scene, around, /again, but not those steps inside it that are stored$/);
+    await assertLogged(scene, own, /this try of the step fails$/);
+    await assertLogged(scene, around, /fails, but the steps inside it that are stored stay$/);
     for (const id of [inner, around]) assert.deepEqual(await kept(scene, id), ["text"]);
     assert.deepEqual((await scene.ends(silent)).result, [["caught", "whole"]]);
     await assertLogged(scene, silent, STORED);
@@ -176,6 +195,45 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       () => worker.said(id, { descendants: true }).some(({ text }) => text === "undo"),
       () => "the undo",
     );
+  },
+
+  async "late: a step that runs again after a dropped result has one undo, the latest"(scene) {
+    await scene.worker(DROPPING);
+    const answer = (attempt: number, payload: string, ...actions: Action[]) => {
+      const undo = { name: scene.name("echo"), queue: scene.queue, payload };
+      return { ...step("answer", emit("text"), ...actions), undo, attempt };
+    };
+    const fail = { op: "fail", name: "Refused", message: "for good", retryable: false };
+    const first = { ...answer(1, "half", caught(UNTIL_STOPPED)), timeoutMs: 2_000 };
+    const id = await scene.script([first, answer(2, "whole"), fail]);
+    await scene.ends(id, "failed");
+    const undos = async () => {
+      const { entries } = await scene.api<{ entries: Record<string, string>[] }>(
+        "GET",
+        `/job/${id}/timeline`,
+      );
+      return entries.filter(({ kind }) => kind === "undo");
+    };
+    await until(async () => (await undos())[0]?.["state"] === "completed", () => "the undo");
+    const [latest, ...others] = await undos();
+    assert.deepEqual(others, []);
+    assert.deepEqual((await scene.ends(latest!["childId"]!)).result, "whole");
+    await assertLogged(scene, id, /only its latest result is undone$/);
+  },
+
+  async "late: with the option, a late cursor or checkpoint is refused"(scene) {
+    await scene.worker(DROPPING);
+    await assertSaving(scene, false, /half an answer, so drop_?late_?results refuses it$/i);
+  },
+
+  async "late: without the option, the log warns of a late cursor or checkpoint"(scene) {
+    await scene.worker();
+    await assertSaving(scene, true, /half an answer, but it is stored.*drop_?late_?results/i);
+  },
+
+  async "late: with the option declined, a late cursor or checkpoint is stored"(scene) {
+    await scene.worker({ dropLateResults: false });
+    await assertSaving(scene, true);
   },
 
   async "late: with the option, the attempt's timeout leaves no half answer"(scene) {

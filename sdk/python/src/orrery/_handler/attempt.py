@@ -40,6 +40,7 @@ from .lists import with_list
 from .replay.checkpoints import Checkpoints
 from .replay.guard import ReplayGuard, Work
 from .replay.step_errors import StepErrors
+from .replay.step_runs import StepRuns
 from .replay.steps import Steps
 from .replay.submit_calls import SubmitCalls
 from .replay.waits import REVISION, Waits
@@ -198,6 +199,10 @@ class Attempt:
     @property
     def step_errors(self) -> StepErrors:
         return self.steps.errors
+
+    @property
+    def step_runs(self) -> StepRuns:
+        return self.steps.runs
 
     @property
     def checkpoints(self) -> Checkpoints:

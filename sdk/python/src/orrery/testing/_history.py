@@ -146,6 +146,14 @@ class History(Generic[J]):
         line = {**report, "submitted": restored}
         self._lines.insert(report.get("position", len(self._lines)), line)
 
+    def store_undo(self, report: Mapping[str, Any]) -> None:
+        """It takes the place of the undo of the step's dropped result."""
+        replaced = {"name": report["name"], "turn": report["turn"], "dropped": True}
+        self.undos = [one for one in self.undos if not replaced.items() <= one.items()]
+        undo = {key: report[key] for key in ("name", "turn", "request", "payload")}
+        if undo not in self.undos:
+            self.undos.append(undo | replaced if report.get("dropped") else undo)
+
     def note_completed_child(self, wait: OpenWait[J], result: str) -> None:
         if "undo" in wait.terms and self.open.get(wait.id) is wait:
             self.is_plain = False

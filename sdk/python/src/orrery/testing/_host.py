@@ -169,9 +169,7 @@ class Host:
             case "undo":
                 _check_child(report, self._jobs.handlers)
                 history.is_plain = False
-                undo = {key: report[key] for key in ("name", "turn", "request", "payload")}
-                if undo not in history.undos:
-                    history.undos.append(undo)
+                history.store_undo(report)
             case "submit" | "outcomes":
                 return answer_to(job, report)
             case "wait":

@@ -22,6 +22,7 @@ from ..guesses.warnings import SUBMISSION_AFTER_CHECKPOINT, checkpoint_given_up
 from ..step_history import current_step
 from .attempt_state import AttemptState
 from .rules import broken_by_checkpoint
+from .step_runs import StepRuns
 from .waits import Waits
 
 _SKIPPED_SLEEP = (
@@ -33,6 +34,8 @@ _SKIPPED_SLEEP = (
 class _Attempt(AttemptState, Protocol):
     @property
     def waits(self) -> Waits: ...
+    @property
+    def step_runs(self) -> StepRuns: ...
 
 
 class Checkpoints:
@@ -112,6 +115,8 @@ class Checkpoints:
             attempt.enforce(broken_by_checkpoint(attempt, step), step)
             if attempt.must_halt:
                 return None
+            if step is not None:
+                attempt.step_runs.judge_saving(step, "a checkpoint")
             if loops is not None and _differ(text, self._in_force):
                 position = attempt.waits.settled_length
                 if finding := loops.changed(position, is_in_step=step is not None):

@@ -23,6 +23,9 @@ IF_INCOMPLETE = (
     "If the result may be incomplete, use orrery retry with --from-step, and end the step with"
     " ctx.raise_if_stopped()"
 )
+SET_THE_OPTION = (
+    "give the worker drop_late_results=True. To do without this warning, set it to False"
+)
 _SECONDS_TO_STOP = 0.1
 """What a function that obeys its timeout may need for that."""
 
@@ -106,6 +109,23 @@ class StepRuns:
                 " this warning, put the timeout inside the step"
             )
 
+    def judge_saving(self, step: Step, what: str) -> None:
+        """Comes before the step saves `what`. Raises the reason for the stop if that is refused."""
+        drops = self._attempt.drops_late_results
+        emitter = next((one for one in step.outwards() if one.has_chunks), None)
+        if emitter is None or drops is False or (stop := self._stop_of(emitter)) is None:
+            return
+        if not emitter.has_saved_late:
+            emitter.has_saved_late = True
+            stored = f"but it is stored, so a retry goes on from it. To refuse it, {SET_THE_OPTION}"
+            self._attempt.explain(
+                f'the step "{emitter.name}" has emitted, and saves {what} after it was told to'
+                " stop. That may be half an answer, "
+                + ("so drop_late_results refuses it" if drops else stored)
+            )
+        if drops:
+            raise stop
+
     def log(self, line: str, error: Exception | None = None) -> None:
         """Writes to the application's log."""
         job_id, name = self._attempt.data["jobId"], self._attempt.handler.name
@@ -127,6 +147,7 @@ class StepRuns:
         with attempt.lock:
             self.has_begun = True
             step.has_chunks, step.is_given_up, step.stop = False, False, None
+            step.has_saved_late = False
             self.cut_off.add(step)
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)

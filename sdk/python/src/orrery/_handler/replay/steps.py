@@ -40,13 +40,15 @@ from .patches import Patches
 from .rules import broken_by_use
 from .running_steps import RunningSteps
 from .step_errors import StepErrors
-from .step_runs import IF_INCOMPLETE, StepRuns
+from .step_runs import IF_INCOMPLETE, SET_THE_OPTION, StepRuns
 from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
 
 _RERUN_MAX = 1000
 _IN_PLACE_MS_MAX = 5_000
+_DROPPED_UNDO_REVISION = 7
+"""From it on, nodes replace the undo of a dropped result by the step's next one."""
 
 
 class _Attempt(AttemptState, Protocol):
@@ -473,17 +475,26 @@ class Steps:
 
     def _drop_late(self, step: Step, result: object) -> None:
         """A library may end a stream without an error when it is stopped, with half an answer."""
-        self._attempt.explain(
+        replaces_undos = self._attempt.revision >= _DROPPED_UNDO_REVISION
+        line = (
             f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
-            " result may be half an answer, so drop_late_results drops it, and a retry runs the"
-            " step again"
-            + (", but not those steps inside it that are stored" if step.inner else "")
+            " result may be half an answer, so drop_late_results drops it, and this try of the"
+            " step fails" + (", but the steps inside it that are stored stay" if step.inner else "")
         )
+        if step.undo is not None:
+            line += (
+                ". If the step returns again, only its latest result is undone"
+                if replaces_undos
+                else ". Until all nodes have version 0.10.0, this result is undone as well as a"
+                " later one"
+            )
+        self._attempt.explain(line)
         if step.undo is not None:
             text = None
             with suppress(UnsendableError):
                 text = to_text(result, "the result")
-            self._store_undo_alone(self._undo_report(step, result, text))
+            undo = self._undo_report(step, result, text)
+            self._store_undo_alone(undo | {"dropped": True} if undo and replaces_undos else undo)
 
     def _explain_late(self, step: Step) -> None:
         """It may be the result of a payment, or the text that a stop button wants to keep."""
@@ -496,8 +507,7 @@ class Steps:
             self._attempt.explain(
                 f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
                 " result may be half an answer, but it is stored, so a retry doesn't run the step"
-                " again. To drop such results, give the worker drop_late_results=True. To"
-                " keep them without this warning, set it to False"
+                f" again. To drop such results, {SET_THE_OPTION}"
             )
 
     def _store_undo_alone(self, undo: dict[str, Any] | None) -> None:
