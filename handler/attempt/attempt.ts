@@ -431,7 +431,7 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: sink.wait,
       hold: this.hold,
       mayUse: (feature) => this.mayUse(feature),
-      judgeSaving: (step) => this.steps.judgeSaving(step, "a cursor"),
+      judgeSaving: (step) => this.steps.judgeSaving(step, "saves a cursor"),
     });
     return this.#currentSteps.of(scope);
   }

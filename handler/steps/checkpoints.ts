@@ -149,7 +149,7 @@ export class Checkpoints {
       host.hold(skippedSubmission("checkpoint"));
     }
     if (scope?.failure !== undefined) throw scope.failure;
-    if (isInStep) host.steps.judgeSaving(scope, "a checkpoint");
+    if (isInStep) host.steps.judgeSaving(scope, "saves a checkpoint");
     // The handler may have caught the error of the step that it would pass.
     if (host.isHeld && !isInStep) return await never();
     const finding = !this.#isFinal && text !== this.#written &&

@@ -6,7 +6,7 @@
  * Chunks are only a hint, because a payment may emit its progress, so an option decides.
  *
  * Invariant: handler.LR1. With `dropLateResults`, a late result isn't stored if its step, or a step inside it, has
- * emitted. Neither is a cursor or a checkpoint that such a step saves after its signal has aborted.
+ * emitted. Neither are the cursors, checkpoints and submissions of such a step after its signal has aborted.
  * @module
  */
 import { JSON } from "../attempt/primordials.ts";
@@ -38,10 +38,10 @@ export function lineOfDropped(
     (hasUndo ? undo : "");
 }
 
-/** Comes before the step saves `what`. Throws the reason for the stop if that is refused (handler.LR1). */
+/** Comes before the step does that. Throws the reason for the stop if that is refused (handler.LR1). */
 export function judgeSaving(
   scope: StepScope,
-  what: "a cursor" | "a checkpoint",
+  deed: "saves a cursor" | "saves a checkpoint" | "submits a job",
   { signal, lost, dropLateResults }: Pick<StepParts, "signal" | "lost" | "dropLateResults">,
 ): void {
   const emitter = scope.withOuter.find((one) => one.hasChunks);
@@ -50,8 +50,8 @@ export function judgeSaving(
   if (!emitter.hasSavedLate) {
     const fate = dropLateResults
       ? "so dropLateResults refuses it"
-      : `but it is stored, so a retry goes on from it. To refuse it, ${SET_THE_OPTION}`;
-    lost(`${toldToStop(emitter.name, `saves ${what}`)}. That may be half an answer, ${fate}`);
+      : `but it is accepted. To refuse it, ${SET_THE_OPTION}`;
+    lost(`${toldToStop(emitter.name, deed)}. That may be half an answer, ${fate}`);
   }
   emitter.hasSavedLate = true;
   if (dropLateResults) throw abort.reason;

@@ -65,7 +65,7 @@ export class StepScope {
   hasChunks = false;
   /** Its function has returned after its signal had aborted, and the job's log gets this once the result is stored. */
   lateWarning: string | undefined;
-  /** The job's log says that it has saved a cursor or a checkpoint after its signal had aborted. */
+  /** The job's log says that it has saved or submitted something after its signal had aborted. */
   hasSavedLate = false;
   /** It has read where an earlier try stopped. */
   resumes = false;

@@ -232,6 +232,11 @@ export class Steps {
   submit(asked: SubmitCall): Promise<string> {
     const { scope } = this;
     if (scope?.failure !== undefined) return Promise.reject(scope.failure);
+    try {
+      if (scope !== undefined) this.judgeSaving(scope, "submits a job");
+    } catch (reason) {
+      return Promise.reject(reason);
+    }
     const { submit, host: { checkpoints: { submissions, maySkip } } } = this.#parts;
     const repeated = maySkip && asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
     if (repeated !== undefined) {
@@ -584,9 +589,9 @@ export class Steps {
     return running;
   }
 
-  /** Comes before a step saves `what`. Throws if that is refused. */
-  judgeSaving(scope: StepScope, what: Parameters<typeof judgeSaving>[1]): void {
-    judgeSaving(scope, what, this.#parts);
+  /** Throws if the step was told to stop, and may no longer do that. */
+  judgeSaving(scope: StepScope, deed: Parameters<typeof judgeSaving>[1]): void {
+    judgeSaving(scope, deed, this.#parts);
   }
 
   /** Calls the step's function, and stores what undoes it (handler.ST2). */

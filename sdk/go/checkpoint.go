@@ -79,7 +79,7 @@ func (a *attempt) whyNoCheckpoint(step *runningStep) error {
 			return a.abandon(step)
 		}
 	}
-	return a.judgeSaving(step, "checkpoint")
+	return a.judgeSaving(step, "saves a checkpoint")
 }
 
 // replaceCheckpoint is called like storeCheckpoint.

@@ -78,7 +78,7 @@ func (h *StepHandle) SaveCursor(value any) error {
 	if err := a.checkResumable(step, "cursor"); err != nil {
 		return err
 	}
-	if err := a.judgeSaving(step, "cursor"); err != nil {
+	if err := a.judgeSaving(step, "saves a cursor"); err != nil {
 		return err
 	}
 	return a.storeCursor(step, text)

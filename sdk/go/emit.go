@@ -51,7 +51,7 @@ type tryOutput struct {
 	isDropped   bool  // DropLateResults has dropped that result
 
 	ctx          context.Context // the one that its function gets
-	hasSavedLate bool            // the log says that it has saved a cursor or a checkpoint after ctx had ended
+	hasSavedLate bool            // the log says that it has saved or submitted something after ctx had ended
 }
 
 type tryOutputKey struct{}

@@ -37,10 +37,10 @@ func whyStopped(ctx context.Context) error {
 	return cause
 }
 
-// judgeSaving is called before the step, which may be nil, saves a cursor or a checkpoint. It returns the error with
+// judgeSaving is called before the step, which may be nil, saves or submits something. It returns the error with
 // which that is refused, or nil. The caller holds a.mu.
-func (a *attempt) judgeSaving(step *runningStep, what string) error {
-	for step != nil && !step.output.hasChunks {
+func (a *attempt) judgeSaving(step *runningStep, deed string) error {
+	for step != nil && (!step.output.hasChunks || step.output.hasReturned) {
 		step = step.outer
 	}
 	if step == nil || a.worker.late.keep {
@@ -52,12 +52,12 @@ func (a *attempt) judgeSaving(step *runningStep, what string) error {
 	}
 	fate := "so DropLateResults refuses it"
 	if !a.worker.late.drop {
-		cause, fate = nil, "but it is stored, so a retry goes on from it. To refuse it, "+setTheOption
+		cause, fate = nil, "but it is accepted. To refuse it, "+setTheOption
 	}
 	if !step.output.hasSavedLate {
 		step.output.hasSavedLate = true
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and saves a %s after it was told to stop. "+
-			"That may be half an answer, %s", step.name, what, fate))
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and %s after it was told to stop. "+
+			"That may be half an answer, %s", step.name, deed, fate))
 	}
 	return cause
 }

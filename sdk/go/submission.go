@@ -61,6 +61,9 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 		return nil, a.beginFailure(brokenRule("the job %q is submitted outside of steps, but this strict handler has read its checkpoint, "+
 			"so a retry could lose that job. Submit it in a step with a Key", job.Name))
 	}
+	if err := a.judgeSaving(step, "submits a job"); err != nil {
+		return nil, err
+	}
 	s := &submission{call: &call{Request: request, Payload: payload}}
 	made := s.call
 	a.placeSubmission(s, step)

@@ -221,6 +221,15 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await assertLogged(scene, id, /only its latest result is undone$/);
   },
 
+  async "late: with the option, a late submission is refused"(scene) {
+    await scene.worker(DROPPING);
+    const submit = { op: "submit", name: scene.name("echo"), queue: scene.queue, payload: "half" };
+    const answer = step("answer", emit("text"), caught(UNTIL_STOPPED), submit);
+    const id = await scene.script([caught({ ...answer, timeoutMs: 2_000 })]);
+    const { result, submitted } = await scene.ends(id);
+    assert.deepEqual([result, submitted], [["caught"], []]);
+  },
+
   async "late: with the option, a late cursor or checkpoint is refused"(scene) {
     await scene.worker(DROPPING);
     await assertSaving(scene, false, /half an answer, so drop_?late_?results refuses it$/i);
@@ -228,7 +237,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "late: without the option, the log warns of a late cursor or checkpoint"(scene) {
     await scene.worker();
-    await assertSaving(scene, true, /half an answer, but it is stored.*drop_?late_?results/i);
+    await assertSaving(scene, true, /half an answer, but it is accepted.*drop_?late_?results/i);
   },
 
   async "late: with the option declined, a late cursor or checkpoint is stored"(scene) {

@@ -101,7 +101,7 @@ class Step:
     stop: BaseException | None = None
     """What had told this try to stop when its function returned."""
     has_saved_late: bool = False
-    """The log says that this try has saved a cursor or a checkpoint after it was told to stop."""
+    """The log says that this try has saved or submitted something after it was told to stop."""
     is_given_up: bool = False
     """Its caller's task was cancelled, and has passed that on, so it won't take the result."""
     cursor: str = "null"

@@ -61,7 +61,7 @@ class _BaseCurrentStep:
         self._attempt.enforce(broken_by_saving(self._step, "its cursor"), self._step)
         if (size := chars(text := to_text(value, "the cursor"))) > _CURSOR_CHARS_MAX:
             raise self._refusal(f"it has {size} characters, but {_CURSOR_CHARS_MAX} fit")
-        self._attempt.steps.runs.judge_saving(self._step, "a cursor")
+        self._attempt.step_runs.judge_saving(self._step, "saves a cursor")
         return text, self._attempt.ask(self._step.cursor_report(text))
 
     def _note_saved(self, text: str, verdict: Verdict) -> None:

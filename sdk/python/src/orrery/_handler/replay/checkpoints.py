@@ -116,7 +116,7 @@ class Checkpoints:
             if attempt.must_halt:
                 return None
             if step is not None:
-                attempt.step_runs.judge_saving(step, "a checkpoint")
+                attempt.step_runs.judge_saving(step, "saves a checkpoint")
             if loops is not None and _differ(text, self._in_force):
                 position = attempt.waits.settled_length
                 if finding := loops.changed(position, is_in_step=step is not None):

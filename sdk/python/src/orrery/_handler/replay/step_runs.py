@@ -109,17 +109,17 @@ class StepRuns:
                 " this warning, put the timeout inside the step"
             )
 
-    def judge_saving(self, step: Step, what: str) -> None:
-        """Comes before the step saves `what`. Raises the reason for the stop if that is refused."""
+    def judge_saving(self, step: Step, deed: str) -> None:
+        """Comes before the step does that. Raises the reason for the stop if that is refused."""
         drops = self._attempt.drops_late_results
         emitter = next((one for one in step.outwards() if one.has_chunks), None)
         if emitter is None or drops is False or (stop := self._stop_of(emitter)) is None:
             return
         if not emitter.has_saved_late:
             emitter.has_saved_late = True
-            stored = f"but it is stored, so a retry goes on from it. To refuse it, {SET_THE_OPTION}"
+            stored = f"but it is accepted. To refuse it, {SET_THE_OPTION}"
             self._attempt.explain(
-                f'the step "{emitter.name}" has emitted, and saves {what} after it was told to'
+                f'the step "{emitter.name}" has emitted, and {deed} after it was told to'
                 " stop. That may be half an answer, "
                 + ("so drop_late_results refuses it" if drops else stored)
             )

@@ -17,11 +17,14 @@ from ..step_history import Step, StepHistory, current_step
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .rules import broken_by_submission
+from .step_runs import StepRuns
 
 
 class _Attempt(AttemptState, Protocol):
     @property
     def checkpoints(self) -> Checkpoints: ...
+    @property
+    def step_runs(self) -> StepRuns: ...
 
 
 class SubmitCalls:
@@ -56,6 +59,8 @@ class SubmitCalls:
             raise
         with attempt.lock:
             attempt.enforce(broken_by_submission(attempt, step), step)
+            if step is not None:
+                attempt.step_runs.judge_saving(step, "submits a job")
             may_skip = attempt.checkpoints.is_guessing
             repeated = self._kept.repeated_by(call) if may_skip else None
             call = repeated or call | self._next_place(step)
