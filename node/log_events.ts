@@ -108,7 +108,10 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "place in its order. Logged once for each handler.",
     "job.key-blocked":
       "A job submits jobs that [inherit its ordered key](queues.md#inherited-keys), and may " +
-      "block it. Logged once for each handler.",
+      "block it, or such a job waits. Logged once for each handler.",
+    "job.items-expired":
+      "A list has started with [items past their `expires`](collect.md#options-of-an-item). " +
+      "Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
     "job.place-lapsed": "A job has waited behind other work, because its workflow or flow has " +
@@ -122,7 +125,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.place-lost":
       "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
     "queue.weight-limited":
-      "With several nodes, a queue with limits or order [may get less than its weight](queues.md#how-queues-take-turns).",
+      "A queue [may get less than its weight](queues.md#how-queues-take-turns), because it has a rate or, with several nodes, other limits or order.",
     "queue.holds-slots":
       "A queue's jobs [hold the slots](queues.md#how-queues-take-turns) that a queue with a higher weight waits for. Logged once for each queue.",
     "schedule.late":

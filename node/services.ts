@@ -109,6 +109,7 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       ids,
       quotas,
       hasHold: (queue) => queues.pauses.timed.hasHold(queue),
+      isOrdered: (queue) => queues.isOrdered(queue),
       newIncarnation: options.newIncarnation,
     }),
     history: new HistoryService({

@@ -12,6 +12,7 @@ import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../ord
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
+import { noteExpiredItems } from "./collect/late_items.ts";
 import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { logPlaceWarning, noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
@@ -22,7 +23,7 @@ import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
 import { warnOfResumedStream } from "./stream/resuming.ts";
-import { logKeyWarning, passOnKey } from "./submitting/inherited_keys.ts";
+import { logKeyWarning, noteBlockedKey, passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
@@ -62,13 +63,15 @@ const STAGES: readonly Stage[] = [
   dropEarlierRun,
   discardChunks,
   settleList,
+  noteExpiredItems,
   routeJob,
   noteSkippedVersions,
   // Alerts, webhooks and flows must hear of the job as all the stages above have left it.
   tellSubscribers,
   // This follows all stages that can create a job.
   passOnKey,
-  // This logs what `passOnKey` has found.
+  noteBlockedKey,
+  // This logs what those two have found.
   logKeyWarning,
   // This follows `passOnKey`, because an inherited key can be an ordered one.
   warnOfReplayedOrder,

@@ -119,9 +119,10 @@ export interface JobSpec {
   readonly concurrencyKey: string | null;
   /**
    * `caller`: it has its key from a job that created it, and takes no place in that key's order. `declined`: its
-   * handler has asked for none (submitting/inherited_keys.ts).
+   * handler has asked for none. `submitter`: it has inherited an ordered key, and takes a place in it
+   * (submitting/inherited_keys.ts).
    */
-  readonly keyOrigin?: "caller" | "declined";
+  readonly keyOrigin?: "caller" | "declined" | "submitter";
   /** The ordered keys whose turn the jobs that wait for it had when it was created, each as `QUEUE KEY`. */
   readonly callersTurns?: readonly string[];
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */

@@ -56,6 +56,11 @@ export function hasAnyLimit(limits: QueueLimits): boolean {
   return everyLimitOf(limits).some(isLimited);
 }
 
+/** Tells whether a queue or any of its keys has a rate. */
+export function hasAnyRate(limits: QueueLimits): boolean {
+  return everyLimitOf(limits).some(({ rate }) => rate !== null);
+}
+
 /** Tells whether the rate of a queue or of any of its keys names its burst. */
 export function hasAnyBurst(limits: QueueLimits): boolean {
   return everyLimitOf(limits).some(({ rate }) => rate?.burst !== undefined);

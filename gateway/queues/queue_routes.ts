@@ -344,10 +344,10 @@ async function weightWarnings(
   sharesSlots: boolean,
   node: QueueParts["node"],
 ): Promise<string[]> {
-  const warning = limitedWeightWarning(settings, { sharesSlots });
-  if (warning === undefined) return [];
+  if ((settings.weight ?? 1) === 1) return [];
   const alive = (await node.nodes()).filter(({ state }) => state === "alive");
-  return alive.length > 1 ? [warning] : [];
+  const warning = limitedWeightWarning(settings, { sharesSlots, isAlone: alive.length <= 1 });
+  return warning === undefined ? [] : [warning];
 }
 
 function view(

@@ -22,7 +22,6 @@ import type { QuotaAccount } from "../../actors/job/quota/quota_counter.ts";
 import { JOB_STATES } from "../../actors/job/state.ts";
 import { SharedReads } from "../../runtime/actor/shared_reads_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
-import type { Clock } from "../../runtime/clock.ts";
 import { Fault, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../runtime/limits.ts";
@@ -36,6 +35,7 @@ import { refusalByHold } from "../jobs/submit/held_queue.ts";
 import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
+import { type FirstPlacesDeps, takeFirstPlaces } from "./first_places.ts";
 import { takenIdWarnings } from "./taken_ids.ts";
 import { readParents } from "./parents.ts";
 import type {
@@ -55,12 +55,11 @@ const LIST_READ_MAX = 10;
 const EARLIER_JOBS_MAX = 100;
 
 /** What the service needs of the node. */
-export interface FlowServiceDeps {
+export interface FlowServiceDeps extends FirstPlacesDeps {
   readonly system: Pick<
     ActorSystem,
     "beginReads" | "create" | "ref" | "read" | "readAll" | "find" | "tallies" | "journal"
   >;
-  readonly clock: Pick<Clock, "wallMs">;
   readonly ids: { next(nowMs: number): ActorId };
   readonly quotas: QuotaAccount;
   /** Tells whether jobs of the queue are being removed. */
@@ -83,7 +82,7 @@ class Flows implements FlowService {
 
   async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const confirm = this.deps.system.beginReads?.();
-    const warnings = await takenIdWarnings(this.#indexes, plan, this.deps.clock.wallMs());
+    const ofIds = await takenIdWarnings(this.#indexes, plan, this.deps.clock.wallMs());
     const outcome = await createWithinQuota(this.deps.quotas, {
       jobs: jobsOfPlan(plan).map(({ job }) => job),
       create: () => this.#create(plan, naming),
@@ -93,7 +92,12 @@ class Flows implements FlowService {
       },
     });
     if (outcome.kind !== "accepted") await confirm?.(); // (submit.U6)
-    return outcome.kind === "accepted" && warnings.length > 0 ? { ...outcome, warnings } : outcome;
+    if (!("record" in outcome)) return outcome;
+    const warnings = [
+      ...outcome.kind === "accepted" ? ofIds : [],
+      ...await takeFirstPlaces(this.deps, plan, outcome.record),
+    ];
+    return warnings.length > 0 ? { ...outcome, warnings } : outcome;
   }
 
   async #create(asked: FlowPlan, naming: Naming): Promise<FlowCreation> {

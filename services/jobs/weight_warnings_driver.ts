@@ -68,7 +68,7 @@ export function warnOfWeights(options: WeightWarningsOptions): void {
   lookLater(queues.all());
 }
 
-/** Weights that can't be kept among several nodes, whether the settings or the other nodes come first. */
+/** Weights that can't be kept, whether the settings or the other nodes come first. */
 class LimitedWeights {
   readonly #warned = new Set<string>();
 
@@ -76,10 +76,10 @@ class LimitedWeights {
 
   look(weighted: readonly QueueSettings[]): void {
     const { nodes, queues, log } = this.options;
-    if (nodes.working().length === 0) return;
+    const isAlone = nodes.working().length === 0;
     for (const queue of weighted.filter(({ name }) => !this.#warned.has(name))) {
       const sharesSlots = queues.namespaceSlotsOf(queue.name).length > 0;
-      const warning = limitedWeightWarning(queue, { sharesSlots });
+      const warning = limitedWeightWarning(queue, { sharesSlots, isAlone });
       if (warning === undefined) continue;
       this.#warned.add(queue.name);
       log("warn", warning, { event: "queue.weight-limited", queue: queue.name });

@@ -27,6 +27,7 @@ export const PLAIN_JOBS = {
 } satisfies Partial<JobServiceDeps>;
 
 export const PLAIN_FLOWS = {
+  isOrdered: () => false,
   quotas: NO_QUOTAS,
   hasHold: () => false,
   newIncarnation: () => undefined,

@@ -9,8 +9,8 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 
 const page = new ManualExamples("recipes/plans.md");
-const [PLANS, MOVE] = ["const submitFor", "function moveJobs"];
-for (const part of [PLANS, MOVE]) page.block(part);
+const PLANS = "const submitFor";
+page.block(PLANS);
 page.assertAllUsed();
 
 /** A job of the handler `work` takes a second, and its payload is noted when it starts. */
@@ -26,16 +26,15 @@ async function start(config: Record<string, unknown> = {}) {
   };
   const slow = () => new Promise<void>((resolve) => world.clock.after(30_000, resolve));
   const crowded: string[] = [];
+  const limited: unknown[] = [];
   const world = makeWorld({
     log: (_level, message, fields) => {
       if (fields?.["event"] === "queue.holds-slots") crowded.push(message);
+      if (fields?.["event"] === "queue.weight-limited") limited.push(fields["queue"]);
     },
     handlers: [{ name: "work", run: work }, { name: "slow", run: slow }, {
       name: "later",
       run: later,
-    }, {
-      name: "flaky",
-      run: () => Promise.reject(new Error("down")),
     }],
     config: { node: { slots: 2 }, ...config },
     startMs: Date.parse("2027-01-10T12:00:00Z"),
@@ -49,6 +48,7 @@ async function start(config: Record<string, unknown> = {}) {
     starts,
     time,
     crowded,
+    limited,
     async wait(seconds: number) {
       const untilMs = world.clock.monotonicMs() + seconds * 1_000;
       while (world.clock.monotonicMs() < untilMs) await world.clock.tick();
@@ -130,7 +130,6 @@ Deno.test("odd weights, strict priority and the 1,001st key are refused with adv
 
 interface Recipe {
   submitFor(tenant: { id: string; plan: string }, name: string, payload: unknown): Promise<Handle>;
-  moveJobs(tenantId: string, from: string, to: string): Promise<string[]>;
 }
 type Handle = { readonly id: string };
 
@@ -138,8 +137,7 @@ async function startRecipe() {
   const node = await start({ node: { slots: 4 } });
   const scope = { client: node.client };
   const { submitFor } = await page.import<Recipe>(PLANS, { scope });
-  const { moveJobs } = await page.import<Recipe>(MOVE, { scope });
-  return { ...node, submitFor, moveJobs };
+  return { ...node, submitFor };
 }
 
 Deno.test("one paid tenant has four starts for each of twenty free ones together", async () => {
@@ -152,43 +150,31 @@ Deno.test("one paid tenant has four starts for each of twenty free ones together
   assert.deepEqual(await next(50), { paid: 40, free: 10 });
 });
 
-Deno.test("a tenant moves with its due and delayed jobs, retries and workflows, and no other does", async () => {
-  const { client, submitFor, moveJobs, next, starts, time } = await startRecipe();
-  const acme = { id: "acme", plan: "free" };
-  const workflow = await submitFor(acme, "later", null);
-  const retry = { attempts: 2, base: "2h", max: "2h" };
-  const failing = await client.submit("flaky", null, {
-    queue: "free",
-    concurrencyKey: "acme",
-    retry,
-  });
-  await time.pass("1s");
-  for (let at = 0; at < 120; at++) await submitFor(acme, "work", "acme");
-  await client.submit("work", "acme", { queue: "free", concurrencyKey: "acme", delay: "1d" });
-  for (let at = 0; at < 3; at++) await submitFor({ id: "other", plan: "free" }, "work", "other");
-  const running = (await client.jobs({ state: "running", concurrencyKey: "acme" })).jobs;
-  const begun = await moveJobs("acme", "free", "paid");
-  assert.deepEqual(begun.toSorted(), [workflow, failing, ...running].map(({ id }) => id).sort());
-  const { state, queue } = await failing.get();
-  assert.deepEqual([state, queue], ["retrying", "paid"]);
-  const left = (await client.jobs({ queue: "free" })).jobs;
-  const waiting = left.filter(({ state }) => state !== "running" && state !== "completed");
-  assert.deepEqual(waiting.map(({ concurrencyKey }) => concurrencyKey), ["other", "other"]);
+Deno.test("after a change of plan, new jobs run in the new one while the earlier ones finish in the old", async () => {
+  const { client, submitFor, next, starts } = await startRecipe();
+  const workflow = await submitFor({ id: "acme", plan: "free" }, "later", null);
+  for (let at = 0; at < 20; at++) await submitFor({ id: "acme", plan: "free" }, "work", "old");
+  await next(2);
+  for (let at = 0; at < 30; at++) await submitFor({ id: "acme", plan: "paid" }, "work", "new");
+  assert.deepEqual(await next(20), { new: 16, old: 4 });
   while (!starts.includes("child")) await next(1);
-  assert.equal(starts.filter((payload) => payload === "acme").length, 120);
+  assert.equal(starts.length, 51);
   const [child] = (await client.jobs({ limit: 1, order: "newest" })).jobs;
-  assert.deepEqual([child?.submittedBy, child?.queue, child?.concurrencyKey], [
-    workflow.id,
-    "paid",
-    "acme",
-  ]);
+  assert.deepEqual([child?.submittedBy, child?.queue], [workflow.id, "free"]);
 });
 
-Deno.test("a tenant isn't moved from or to an ordered queue", async () => {
-  const { client, moveJobs } = await startRecipe();
-  await client.queues.put("paid", { perKey: { ordered: true } });
-  await assert.rejects(moveJobs("acme", "free", "paid"), /paid is ordered/);
-  await assert.rejects(moveJobs("acme", "paid", "free"), /paid is ordered/);
+Deno.test("a weight beside any rate is announced on one node too", async () => {
+  const { client, wait, limited } = await start();
+  const rate = { limit: 20, per: "second" } as const;
+  const rated = { a: { rate }, b: { perKey: { rate } }, c: { keys: { acme: { rate } } } };
+  for (const [name, limits] of Object.entries(rated)) {
+    assert.equal((await client.queues.put(name, limits)).warnings, undefined);
+    const { warnings } = await client.queues.put(name, { weight: 4 });
+    assert.match(warnings!.join(), /a weight and a rate.*burst.*give the other queues/);
+  }
+  assert.equal((await client.queues.put("d", { weight: 4, concurrency: 9 })).warnings, undefined);
+  await wait(10);
+  assert.deepEqual(limited, ["a", "b", "c"]);
 });
 
 for (

@@ -148,7 +148,9 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (limits !== undefined) spec.limits = limits;
   if (metadata !== undefined) spec.metadata = metadata;
   if (traceContext !== undefined) spec.traceContext = traceContext;
-  if (keyOrigin === "caller" || keyOrigin === "declined") spec.keyOrigin = keyOrigin;
+  if (keyOrigin === "caller" || keyOrigin === "declined" || keyOrigin === "submitter") {
+    spec.keyOrigin = keyOrigin;
+  }
   if (callersTurns.length > 0) spec.callersTurns = callersTurns;
   if (uniqueKey !== undefined) spec.uniqueKey = uniqueKey;
   if (callOrder !== undefined) spec.callOrder = callOrder;

@@ -8,10 +8,12 @@
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
  * pause, may block its ordered key, or take no place in its order. The last two also go to the node's log.
- * With its items, it says that their inherited key splits their list.
+ * With its items, it says that their inherited key splits their list. submit.IK4. A job that has only inherited its place
+ * says in both logs that it blocks its key when it waits.
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
+import { isBlockedBy } from "../blockers.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
 import type { HandlerWarning } from "../messages.ts";
@@ -19,6 +21,7 @@ import type { JobSpec } from "../spec.ts";
 import { LOG_STREAM } from "../state.ts";
 import { type JobChange, type JobStep, withNodeWarning, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
+import { isInStepBackoff } from "../waits/step_backoff.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 import type { NodeSettings } from "../../node_settings.ts";
@@ -137,11 +140,49 @@ function keyedJob(
   }
   const heir = { ...spec, concurrencyKey: key };
   const withoutPlace = { ...heir, keyOrigin: "caller" } as const;
-  if (isAwaited) return { spec: withoutPlace }; // (submit.IK2)
-  if (!rules.isOrdered(heir.queue)) return { spec: settings.inherit.ordered ? heir : withoutPlace };
-  return settings.inherit.ordered
-    ? { spec: heir, warning: whyBlocking(heir, creator), event: "job.key-blocked" }
-    : { spec: withoutPlace, warning: whyUnordered(heir), event: "job.key-unordered" };
+  const escaping = whyEscaping(heir, queue, rules);
+  if (isAwaited) return { spec: withoutPlace, warning: escaping }; // (submit.IK2)
+  if (!rules.isOrdered(heir.queue)) {
+    return { spec: settings.inherit.ordered ? heir : withoutPlace, warning: escaping };
+  }
+  if (!settings.inherit.ordered) {
+    return { spec: withoutPlace, warning: whyUnordered(heir), event: "job.key-unordered" };
+  }
+  const withPlace = { ...heir, keyOrigin: "submitter" } as const;
+  return { spec: withPlace, warning: whyBlocking(heir, creator), event: "job.key-blocked" };
+}
+
+/** For a job that inherits its key from one in the queue `from`; undefined: its own queue restrains that key too. */
+function whyEscaping(
+  { queue, concurrencyKey: key }: JobSpec & { readonly concurrencyKey: string },
+  from: string,
+  rules: KeyRules,
+): string | undefined {
+  const restraint = queue === from ? undefined : rules.restraintOf(from, key);
+  if (restraint === undefined) return undefined;
+  const own = rules.restraintOf(queue, key);
+  if (own === restraint || own === "pause") return undefined;
+  return `in the queue ${queue}, so they escape the ${restraint} that its key "${key}" has in the ` +
+    `queue ${from}. To keep them in that queue, name no queue in their handler or the call. ` +
+    `Or give the key a ${restraint} in ${queue} too. If you mean it, name the key in the call`;
+}
+
+/** (submit.IK4) Its submitter couldn't know that it would wait. A retry is no choice of the program. */
+export function noteBlockedKey(step: JobStep, { before, context }: JobChange): JobStep {
+  const job = step.state;
+  const { keyOrigin, concurrencyKey, queue } = job.spec;
+  if (keyOrigin !== "submitter" || job.turn === undefined || before.running === null) return step;
+  const waits = isBlockedBy(job, "waits") || job.state === "scheduled";
+  if (!waits || isInStepBackoff(job)) return step;
+  const text =
+    `this job has inherited the ordered key "${concurrencyKey}" in the queue ${queue}, ` +
+    "and now waits, so the key's later jobs wait until it has ended. If it waits for one of " +
+    `them, it never ends. If such jobs need no order, ${WITHOUT_PLACE}. If you mean it, name ` +
+    "the key in the call that submits them";
+  const warned = withNodeWarning(step, { event: "job.key-blocked", text });
+  if (job.keyWarning !== undefined) return warned;
+  const keyWarning = `${new Date(context.nowMs).toISOString()} ${text}`;
+  return withState(warned, { ...job, keyWarning });
 }
 
 /** For a submitted job that takes no place with its inherited key. */

@@ -1,0 +1,70 @@
+/**
+ * FirstPlaces: gives a new flow's first jobs their places in their ordered keys, before the flow is acknowledged.
+ *
+ * Intuition: the flow does this by itself a moment later. Only a job's first place counts, so both may do it.
+ *
+ * Invariant: flow.FP1. No later submission overtakes a job without parents of an acknowledged flow, or the answer warns.
+ * Not here: upfront flows, whose jobs join when they are released (actors/order/turns.ts).
+ * @module
+ */
+import { FLOW_KIND } from "../../actors/flow/codec.ts";
+import { flowActorId, flowJobId } from "../../actors/flow/ids.ts";
+import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
+import type { FlowPlan } from "../../actors/flow/spec.ts";
+import { decodeJob } from "../../actors/job/codec.ts";
+import { joinKeys } from "../../actors/order/join_driver.ts";
+import type { IsOrdered } from "../../actors/order/turns.ts";
+import { reportIfBug } from "../../runtime/caught_bug.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { FlowRecord } from "./service.ts";
+
+export interface FirstPlacesDeps {
+  readonly system: Pick<ActorSystem, "create" | "ref" | "readAll">;
+  readonly clock: Pick<Clock, "after" | "wallMs">;
+  readonly isOrdered: IsOrdered;
+}
+
+/** It shows no data, so a key that may not read gets it too. */
+export const WITHOUT_PLACES =
+  "some of the flow's first jobs have no place in their ordered keys yet, so jobs that you submit " +
+  "now may overtake them. That happens when about 100 jobs start a flow, or a node doesn't " +
+  "answer. If their order matters, wait until they have started";
+
+/** (flow.FP1) Returns the warnings for the answer. */
+export async function takeFirstPlaces(
+  deps: FirstPlacesDeps,
+  { nodes, jobIds }: FlowPlan,
+  { id, flow }: FlowRecord,
+): Promise<string[]> {
+  if (jobIds !== undefined || flow.state !== "running") return [];
+  const ids = nodes.filter(({ job }, at) =>
+    job.concurrencyKey !== null && deps.isOrdered(job.queue) &&
+    flow.spec.nodes[at]?.edges.length === 0
+  ).map(({ key }) => flowJobId(id, key));
+  if (ids.length === 0) return [];
+  // The flow is stored, so a fault must not look like a refusal.
+  return await haveJoined(deps, id, ids).catch(reportIfBug) ? [] : [WITHOUT_PLACES];
+}
+
+async function haveJoined(
+  deps: FirstPlacesDeps,
+  flowId: string,
+  ids: readonly ActorId[],
+): Promise<boolean> {
+  // The flow answers this when it has created the jobs that can run.
+  await deps.system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(flowId))
+    .ask({ kind: "adopted" });
+  const placed: Snapshot[] = [];
+  for (const stored of await deps.system.readAll(ids.slice(0, ATOMIC_INSERTS_MAX))) {
+    const job = stored && decodeJob(stored);
+    // The later ones must not join before this one.
+    if (job === undefined || job.turn === undefined && job.finishedAtMs === null) break;
+    placed.push(stored!);
+  }
+  await joinKeys(deps, placed);
+  return placed.length === ids.length;
+}

@@ -1,0 +1,136 @@
+/** What gets past an expiry, a key's limit or a cooldown, or holds up an ordered key, is announced at the time. */
+import assert from "node:assert/strict";
+import { commandNode } from "../support/command_node.ts";
+
+const ACME = { concurrencyKey: "acme" };
+const ORDERED = { defaults: "0.10", queues: { default: { perKey: { ordered: true } } } };
+const noop = () => {};
+
+function start(runs: Parameters<typeof commandNode>[0], config: Record<string, unknown> = {}) {
+  const events: string[] = [];
+  const node = commandNode(runs, config, {
+    log(level, _text, fields) {
+      if (level === "warn") events.push(`${fields?.event} ${fields?.["handler"]}`);
+    },
+  });
+  return { ...node, events };
+}
+
+Deno.test("a list that starts with expired items says so, and the node does once", async () => {
+  const { client, pass, log, events } = start({
+    code: { collect: { wait: "1s" }, expires: "1m", run: noop },
+  });
+  const linesAfter = async (gap: string) => {
+    await client.queues.put("default", { paused: true });
+    const list = await client.submit("code", 0);
+    for (const item of [1, 2]) {
+      await pass(gap);
+      await client.submit("code", item);
+    }
+    await client.queues.put("default", { paused: false });
+    await list.result();
+    return await log(list.id);
+  };
+  assert.deepEqual([await linesAfter("20s"), events], [[], []]);
+  for (const gap of ["40s", "50s"]) {
+    assert.match((await linesAfter(gap)).join("\n"), /^this list starts with expired items.*$/);
+  }
+  assert.deepEqual(events, ["job.items-expired code"]);
+});
+
+Deno.test("a job that has only inherited its place says that it blocks its key when it waits", async () => {
+  const { client, pass, log, events } = start({
+    order: (ctx, [name, options]: [string, object]) => ctx.submit(name, null, options),
+    waits: (ctx) => ctx.waitFor("paid"),
+    async sleeps(ctx) {
+      await ctx.sleep("1m");
+      await ctx.sleep("1m");
+    },
+    polls: (ctx) => ctx.postpone("2m"),
+    fails: () => Promise.reject(new Error("down")),
+    retriesStep: (ctx) =>
+      ctx.step("call", () => Promise.reject(new Error("down")), {
+        retry: { attempts: 3, base: "1m", max: "1m" },
+      }),
+    plain: noop,
+  }, ORDERED);
+  let keys = 0;
+  const warningsOf = async (name: string, options: object = {}) => {
+    const order = await client.submit("order", [name, options], { concurrencyKey: `k${keys++}` });
+    await pass("5m");
+    const { jobs } = await client.jobs({ name, limit: 1, order: "newest" });
+    assert.equal(jobs[0]!.submittedBy, order.id);
+    return (await log(jobs[0]!.id)).filter((line) => /inherited the ordered key/.test(line)).length;
+  };
+  for (const name of ["plain", "fails", "retriesStep"]) assert.equal(await warningsOf(name), 0);
+  for (const options of [{ concurrencyKey: "named" }, { inheritKey: false }]) {
+    assert.equal(await warningsOf("sleeps", options), 0);
+  }
+  const blocked = () => events.filter((one) => one.startsWith("job.key-blocked"));
+  assert.deepEqual(blocked(), []);
+  const names = ["waits", "sleeps", "polls"];
+  for (const name of names) assert.equal(await warningsOf(name), 1, name);
+  assert.equal(await warningsOf("waits", { id: "through-a-relay" }), 1);
+  assert.deepEqual(blocked(), names.map((name) => `job.key-blocked ${name}`));
+});
+
+Deno.test("a job says once that its new jobs escape its key's limit in another queue", async () => {
+  const limited = { perKey: { concurrency: 1 } };
+  const { client, pass, log } = start({
+    image: { queue: "images", run: noop },
+    mail: { queue: "mail", run: noop },
+    plain: noop,
+    fansOut: (ctx, name: string) => ctx.callEach(name, [1, 2, 3], { concurrency: 1 }),
+    submits: (ctx, name: string) => ctx.submit(name, null),
+    meansIt: (ctx, name: string) => ctx.call(name, null, ACME),
+  }, { defaults: "0.10", queues: { free: limited, mail: limited } });
+  for (const parent of ["fansOut", "submits", "meansIt"]) {
+    for (const child of ["image", "mail", "plain"]) {
+      const { id } = await client.submit(parent, child, { queue: "free", ...ACME });
+      await pass("5s");
+      const escapes = child === "image" && parent !== "meansIt";
+      const expected = escapes ? /^.* queue images, so they escape the limit .*"acme".*$/ : /^$/;
+      assert.match((await log(id)).join("\n"), expected, `${parent} ${child}`);
+    }
+  }
+});
+
+for (const pause of ["key", "queue"] as const) {
+  Deno.test(`an update warns if it takes a job out of the cooldown of its ${pause}`, async () => {
+    const { client, pass } = start({ refused: (ctx) => ctx.postpone("1h", { pause }) });
+    const warningsOf = async (changes: object) => {
+      const job = await client.submit("noop", null, { ...ACME, delay: "1m" });
+      return (await job.update(changes)).warnings?.join() ?? "";
+    };
+    assert.equal(await warningsOf({ queue: "paid" }), "");
+    await client.submit("refused", null, ACME);
+    await pass("1s");
+    const left = /left the cooldown.*give it a delay/;
+    assert.match(await warningsOf({ queue: "paid" }), left);
+    assert.match(await warningsOf({ concurrencyKey: "zeta" }), pause === "key" ? left : /^$/);
+    for (const changes of [{ priority: 1 }, { queue: "default" }, { queue: "paid", delay: "2h" }]) {
+      assert.equal(await warningsOf(changes), "", JSON.stringify(changes));
+    }
+  });
+}
+
+Deno.test("nothing overtakes the first jobs of an acknowledged flow, or its answer warns", async () => {
+  const ran: unknown[] = [];
+  const run = (_: unknown, payload: unknown) => void ran.push(payload);
+  const { client, pass } = start({ plain: run, item: { collect: { wait: "1s" }, run } }, ORDERED);
+  const flowOf = (payloads: number[]) => ({
+    jobs: payloads.map((payload) => ({
+      key: `job-${payload}`,
+      job: { name: "plain", payload, ...ACME },
+    })),
+  });
+  await client.submit("item", 1, ACME);
+  assert.equal((await client.flows.submit(flowOf([3, 2]))).warnings, undefined);
+  await client.submit("item", 4, ACME);
+  await client.flows.submit(flowOf([5]));
+  await client.submit("plain", 6, ACME);
+  await pass("1m");
+  assert.deepEqual(ran, [[1], 3, 2, [4], 5, 6]);
+  const wide = await client.flows.submit(flowOf(Array.from({ length: 150 }, (_, at) => at)));
+  assert.match(wide.warnings!.join(), /no place in their ordered keys yet/);
+});
