@@ -228,7 +228,11 @@ function creationResult(
       );
     case "replayed": {
       const headers = { ...located(outcome.record), "idempotency-replayed": "true" };
-      return new Reply(200, shown(outcome.record, warnings), headers);
+      return new Reply(
+        200,
+        shown(outcome.record, [...warnings, ...outcome.warnings ?? []]),
+        headers,
+      );
     }
     case "key-reused":
       return keyReused();
