@@ -33,7 +33,7 @@ export interface WeightWarningsOptions {
   readonly log: Log;
   readonly nodes: Pick<Nodes, "working">;
   readonly queues: Pick<QueueSettingsCache, "all" | "settings" | "namespaceSlotsOf" | "onChange">;
-  readonly versions: Pick<VersionGate, "allows">;
+  readonly versions: Pick<VersionGate, "refusal">;
   readonly slots: Pick<Slots, "isIdle">;
   readonly registry: Pick<WorkerRegistry, "get">;
   readonly isForWorkers: (job: JobKind) => boolean;
@@ -80,7 +80,9 @@ class LimitedWeights {
   look(weighted: readonly QueueSettings[]): void {
     const { nodes, queues, log } = this.options;
     const isAlone = nodes.working().length === 0;
-    if (!isAlone && !this.options.versions.allows("queue-weight")) this.#warnOfOlderNode(weighted);
+    if (this.options.versions.refusal("queue-weight")?.kind === "older") {
+      this.#warnOfOlderNode(weighted);
+    }
     for (const queue of weighted.filter(({ name }) => !this.#warned.has(name))) {
       const sharesSlots = queues.namespaceSlotsOf(queue.name).length > 0;
       const warning = limitedWeightWarning(queue, { sharesSlots, isAlone });

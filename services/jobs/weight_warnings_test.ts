@@ -24,8 +24,8 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
   const [clock, named, others] = [new VirtualClock(), [] as unknown[], [] as unknown[]];
   const log: WeightWarningsOptions["log"] = (_level, _text, fields) =>
     named.push(fields?.["queue"]);
-  let isUpgraded = true;
-  const versions = { allows: () => isUpgraded };
+  let kind = "unknown";
+  const versions = { refusal: () => ({ kind }) };
   const idle = { versions, nodes: { working: () => others }, slots: { isIdle: true } };
   warnOfWeights({ ...idle, clock, log, queues } as unknown as WeightWarningsOptions);
   await clock.pass(60_000);
@@ -37,7 +37,7 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
   await clock.pass(60_000);
   assert.deepEqual(named.slice(3), ["later"]);
   // An older node can erase any stored weight.
-  isUpgraded = false;
+  kind = "older";
   await clock.pass(60_000);
   assert.deepEqual(named.slice(4), ["limited", "ordered", "team.paid", "later"]);
 });
