@@ -12,6 +12,7 @@
 import { continuedReport } from "./attempt/postponement.ts";
 import { stepStream } from "./attempt/step_journal.ts";
 import type { TakenSignal } from "./attempt/attempt.ts";
+import { startSinceRetryOf } from "./first_start.ts";
 import { type BeginTrace, traceparentOf } from "./job_trace.ts";
 import { resetPostponements } from "./postponements.ts";
 import type { JobSpec } from "./spec.ts";
@@ -53,6 +54,7 @@ export function nextRun(
       keys: waits.keys.slice(-KEYS_PASSED_ON_MAX),
       ...(waits.warnedOfFill && { warnedOfFill: true }),
       continuedAtMs: nowMs,
+      firstRunStartedAtMs: startSinceRetryOf(job) ?? last.startedAtMs,
       ...(waits.endedSignals && { endedSignals: waits.endedSignals }),
       ...(waits.reruns && { reruns: waits.reruns }), // (rerun.R1)
     },

@@ -13,8 +13,8 @@ export function firstStartOf(job: JobState): number | null {
 }
 
 /**
- * The same, but after a retry by hand it is the first start since then. A replay has replaced that record of a workflow,
- * so there it is the end of the attempt before.
+ * The same, but continuing as new doesn't reset it, and after a retry by hand it is the first start since then. A replay
+ * has replaced that record of a workflow, so there it is the end of the attempt before.
  */
 export function startSinceRetryOf(job: JobState): number | null {
   const { attempts, running, maxAttempts, spec, waits } = job;
@@ -26,7 +26,9 @@ export function startSinceRetryOf(job: JobState): number | null {
     outcome === "cancelled" && (at + 1 < attempts.length || job.finishedAtMs === null)
   );
   const endedAtMs = attempts[at]?.finishedAtMs;
-  if (firstMs === null || endedAtMs === undefined || endedAtMs < firstMs) return firstMs;
+  if (firstMs === null || endedAtMs === undefined || endedAtMs < firstMs) {
+    return waits?.firstRunStartedAtMs ?? firstMs;
+  }
   const next = attempts[at + 1] ?? running;
   return next && (waits?.begun ? endedAtMs : next.startedAtMs);
 }

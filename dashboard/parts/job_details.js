@@ -21,6 +21,7 @@ const PLACED = [
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
   ...[
     "firstStartedAt",
+    "firstRunStartedAt",
     "latestAttempt",
     "hasWaited",
     "collected",
@@ -51,6 +52,7 @@ export function details(job, start) {
     ],
     ["Expires", when(job.expiresAt)],
     ["Created", when(job.createdAt)],
+    ["First run", when(job.firstRunStartedAt ?? null)],
     ["Started", when(start)],
     ["Last ran", job.startedAt === start ? null : when(job.startedAt)],
     ["Finished", when(job.finishedAt)],

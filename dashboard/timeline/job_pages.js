@@ -74,7 +74,7 @@ export function beginningOf(job) {
   );
   const endedAt = attempts[at]?.finishedAt;
   if (firstStartedAt === null || endedAt === undefined || endedAt < firstStartedAt) {
-    return { startedAt: firstStartedAt, isRetried: false };
+    return { startedAt: job.firstRunStartedAt ?? firstStartedAt, isRetried: false };
   }
   const next = attempts[at + 1]?.startedAt ?? (state === "running" ? job.startedAt : null);
   return { startedAt: next && (job.hasWaited ? endedAt : next), isRetried: true };

@@ -68,4 +68,7 @@ Deno.test("a child's time has its backoffs, but not the time until a retry by ha
   const job = { attempts, retry: { attempts: 3 }, firstStartedAt: at(0), finishedAt: at(62) };
   assert.equal(tookMs({ ...job, maxAttempts: 3 } as never), 62_000);
   assert.equal(tookMs({ ...job, maxAttempts: 4 } as never), 2_000);
+  const continued = { ...job, firstRunStartedAt: at(-8) };
+  assert.equal(tookMs({ ...continued, maxAttempts: 3 } as never), 70_000);
+  assert.equal(tookMs({ ...continued, maxAttempts: 4 } as never), 2_000);
 });

@@ -204,6 +204,10 @@ export const jobResponseSchema = z.strictObject({
     description: "Its first start. Only a retry with `fromStart` and continuing as new reset it. " +
       "It may be null for a job that began before 0.7.0: see its timeline.",
   }),
+  firstRunStartedAt: moment.optional().meta({
+    description: "Only if it has continued as new: the start of its first run, or of its latest " +
+      "retry by hand in an earlier run.",
+  }),
   startedAt: moment.nullable().meta({ description: "The start of its latest attempt or replay." }),
   finishedAt: moment.nullable(),
   hasWaited: z.boolean().optional().meta({
@@ -397,6 +401,7 @@ function remainder(record: JobRecord) {
     keepPlace: spec.keepsPlace,
     expiresAt: isoOrNull(expiresAtMsOf(job)),
     firstStartedAt: isoOrNull(firstStartOf(job)),
+    firstRunStartedAt: isoOrNull(job.waits?.firstRunStartedAtMs ?? null) ?? undefined,
     startedAt: isoOrNull(job.startedAtMs),
     finishedAt: isoOrNull(job.finishedAtMs),
     hasWaited: (job.waits?.begun ?? 0) > 0,

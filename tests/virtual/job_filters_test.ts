@@ -331,3 +331,37 @@ Deno.test("a list finds jobs by the beginning of their ids, and by how long they
   assert.deepEqual(await ids("tookAtLeast=1s&idPrefix=a-2"), ["a-2"]);
   assert.deepEqual(await ids("tookAtLeast=2s&idPrefix=a-2"), []);
 });
+
+Deno.test("the time that a job took includes the runs before it continued as new", async () => {
+  const { ask, pass, submit, workerOf } = await protocolNode();
+  const worker = workerOf("w");
+  const run = async (ms: number, report: Json) => {
+    const attempt = only(await worker.poll());
+    await pass(ms);
+    await worker.report(attempt, report);
+  };
+  const assertTook = async (seconds: number) => {
+    const count = async (least: number) =>
+      (await ask<{ jobs: Json[] }>(`GET /jobs?tookAtLeast=${least}s`)).jobs.length;
+    assert.deepEqual([await count(seconds), await count(seconds + 1)], [1, 0]);
+  };
+  const continued = { kind: "continued", payload: "null" };
+  const failed = { kind: "failed", error: { name: "Error", message: "no" } };
+  await submit({ id: "a", retry: { attempts: 1 } });
+  await pass(5_000);
+  await run(6_000, continued);
+  await assertTook(6);
+  await run(2_000, continued);
+  await run(1_000, failed);
+  await assertTook(9);
+  const { firstRunStartedAt, finishedAt } = await ask<Record<string, string>>("GET /job/a");
+  assert.equal(Math.floor((Date.parse(finishedAt!) - Date.parse(firstRunStartedAt!)) / 1_000), 9);
+  await pass(60_000);
+  await ask("POST /job/a/retry");
+  await run(2_000, continued);
+  await run(1_000, failed);
+  await assertTook(3);
+  await ask("POST /job/a/retry", { fromStart: true });
+  await run(1_000, failed);
+  await assertTook(1);
+});

@@ -347,6 +347,8 @@ export interface JobWaits {
   readonly keyedFailedCalls?: readonly OpenWait[] | undefined;
   /** When the run before this one continued the job as new; absent: it didn't. */
   readonly continuedAtMs?: number | undefined;
+  /** `startSinceRetryOf` the job, as it was at that time. Versions before 0.10.0 don't store it. */
+  readonly firstRunStartedAtMs?: number | undefined;
   /** How many pages of items each fan-out has stored, by its name: stores don't list a job's journals. */
   readonly itemPages?: Readonly<Record<string, number>>;
   /** One of its ended fan-outs has skipped items. The check before a rollback reads this, because it reads no journals. */

@@ -2148,6 +2148,11 @@ export interface components {
             readonly expiresAt: string | null;
             /** @description Its first start. Only a retry with `fromStart` and continuing as new reset it. It may be null for a job that began before 0.7.0: see its timeline. */
             readonly firstStartedAt?: string | null;
+            /**
+             * Format: date-time
+             * @description Only if it has continued as new: the start of its first run, or of its latest retry by hand in an earlier run.
+             */
+            readonly firstRunStartedAt?: string;
             /** @description The start of its latest attempt or replay. */
             readonly startedAt: string | null;
             readonly finishedAt: string | null;
