@@ -215,7 +215,7 @@ async function seesWarnings(tab: Watched, ask: Ask): Promise<void> {
   const { page } = tab;
   await go(tab, "/handlers/order");
   await page.getByRole("table", { name: "Replay warnings" }).getByRole("row")
-    .filter({ hasText: "(text hidden)" }).getByRole("link", { name: "order" }).waitFor();
+    .filter({ hasText: "(message hidden)" }).getByRole("link", { name: "order" }).waitFor();
   // A problem takes minutes to arise.
   const problem = { kind: "blocked", since: new Date().toISOString(), jobId: "stuck" };
   const problems = [{ ...problem, message: PLANTED, advice: PLANTED }];
@@ -223,7 +223,7 @@ async function seesWarnings(tab: Watched, ask: Ask): Promise<void> {
   const json = shownBy(VIEWS.listSchedules!.answer, { schedules, cursor: null });
   await page.route(/schedules\?problems=true/, (route) => route.fulfill({ json }));
   await go(tab, "/");
-  await page.getByText(/^The schedule nightly is blocked. The details are hidden/)
+  await page.getByText(/^The schedule nightly is blocked. \(message hidden\)/)
     .getByRole("link", { name: "Open the job" }).click();
   await page.getByText(/^Waiting: .*paused/).waitFor();
   await page.unrouteAll();
