@@ -5,6 +5,8 @@
  * compared with the latest starts of its queue on this node.
  * @module
  */
+import { DEADLINE_ERROR_NAME } from "../actors/job/deadlines/cancel_after.ts";
+import { EXPIRED_ERROR_NAME } from "../actors/job/deadlines/expiry.ts";
 import type { JobEvent, JobSubscriber } from "../actors/job/events.ts";
 import { lapseOf, queuedMsOf, textOfLapse } from "../actors/job/lapsed_place.ts";
 import type { JobState } from "../actors/job/state.ts";
@@ -46,7 +48,18 @@ export class PlaceWarnings implements JobSubscriber {
       const { before, after } = event;
       if (before.running === null && after.running !== null) this.#started(event);
       else if (before.running !== null && after.running === null) this.#stopped(event);
+      else if (before.finishedAtMs === null && isTooLate(after)) this.#missed(event);
     }
+  }
+
+  /** The job has ended while it waited. */
+  #missed(event: JobEvent): void {
+    const { before: job, atMs } = event;
+    const own = startOf(event);
+    const latest = this.#startsByQueue.get(job.spec.queue) ?? [];
+    if (!latest.some((one) => one.work !== own.work && hasOvertaken(one, own))) return;
+    const text = textOfOvertaken(event.after, atMs - own.dueMs);
+    this.#log(event, { event: "job.overtaken", text });
   }
 
   #started(event: JobEvent): void {
@@ -79,7 +92,7 @@ export class PlaceWarnings implements JobSubscriber {
     if (queuedMs === undefined) return;
     this.#overtaken.delete(id);
     const isPlain = job.place === undefined && job.state === "completed";
-    if (isPlain || job.spec.scheduleId !== undefined) {
+    if (isPlain || isTooLate(job) || job.spec.scheduleId !== undefined) {
       this.#log(event, { event: "job.overtaken", text: textOfOvertaken(job, queuedMs) });
     }
   }
@@ -111,6 +124,11 @@ function startOf(
   };
 }
 
+function isTooLate({ state, error }: JobState): boolean {
+  return state === "cancelled" &&
+    (error?.name === EXPIRED_ERROR_NAME || error?.name === DEADLINE_ERROR_NAME);
+}
+
 function hasOvertaken(one: Start, other: Start): boolean {
   return one.isInPlace && one.dueMs > other.dueMs && one.key === other.key &&
     one.priority === other.priority;
@@ -123,12 +141,14 @@ function textOfKeys({ spec }: JobState): string {
     "submit them without a concurrencyKey, or with the same one";
 }
 
-function textOfOvertaken({ spec }: JobState, queuedMs: number): string {
+function textOfOvertaken(job: JobState, queuedMs: number): string {
+  const { spec } = job;
+  const end = isTooLate(job) ? ` It was then cancelled with ${job.error!.name}.` : "";
   const [what, risk] = spec.scheduleId === undefined
     ? ["this job", ""]
     : [`this run of the schedule ${spec.scheduleId}`, " A schedule can miss its times that way."];
   return `${what} has waited for ${queuedMs} ms in the queue ${spec.queue}, where ` +
-    `jobs.finishStartedFirst let newer jobs of earlier workflows or flows go first.${risk} ` +
-    "If it mustn't wait, give it a priority or a queue of its own. If the order matters, use an " +
+    `jobs.finishStartedFirst let newer jobs of earlier workflows or flows go first.${end}${risk} ` +
+    "If it mustn't wait, give it a higher priority or a queue of its own. If the order matters, use an " +
     "ordered key";
 }

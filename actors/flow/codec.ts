@@ -137,6 +137,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(flow.hasLarge && { hasLarge: true }),
     ...(lastJoin !== undefined && { lastJoin }),
     ...(flow.placeMs !== undefined && { placeMs: flow.placeMs }),
+    ...(flow.priorities && { priorities: flow.priorities }),
     ...(flow.isMade && { isMade: true }),
     ...(flow.tracks && { tracks: flow.tracks }),
     ...(flow.lastLine && { lastLine: flow.lastLine }),

@@ -11,6 +11,7 @@
  * flow.D6. Of all flows with large jobs, `LARGE_RECIPIENTS_MAX` jobs are being cancelled at a time: each is read for it.
  * @module
  */
+import { type PassedPriority, priorityPassedBy } from "../job/passed_priority.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -182,7 +183,7 @@ export class FlowDriver {
     }
     const job = this.options.recentEnds.get(only.jobId);
     if (job === undefined || !isOwn(job, flowAsMaker(flow))) return undefined;
-    const { end, result, error } = remainsOf(job);
+    const { end, result, error, priority } = remainsOf(job);
     if (end === null) return undefined;
     // All children share this text (flow.D4).
     const key = children[0]?.parents[0]?.key;
@@ -192,7 +193,7 @@ export class FlowDriver {
       kind: "looked",
       run,
       ...(resumes && { resumes }),
-      ends: [{ node: only.node, end, ...(job.place && { placeMs: job.place.atMs }) }],
+      ends: [{ node: only.node, end, ...(job.place && { placeMs: job.place.atMs, priority }) }],
       gathered,
     };
   }
@@ -263,10 +264,12 @@ class JobsReader {
       const page = jobs.slice(at, at += this.#pace.count);
       const seen = await this.#read(page.map(([, id]) => id));
       page.forEach(([node], place) => {
-        const { end, absent, placeMs } = seen[place]!;
+        const { end, absent, placeMs, priority } = seen[place]!;
         if (absent !== undefined) {
           ends.push({ node, end: "gone", ...(absent === "taken" && { taken: true }) });
-        } else if (end) ends.push({ node, end, ...(placeMs !== undefined && { placeMs }) });
+        } else if (end) {
+          ends.push({ node, end, ...(placeMs !== undefined && { placeMs, priority }) });
+        }
       });
     }
     return ends;
@@ -334,6 +337,7 @@ interface JobRemains {
   readonly result: string | null;
   readonly error: ParentOutcome["error"];
   readonly placeMs?: number | undefined;
+  readonly priority?: PassedPriority | undefined;
 }
 
 const NOTHING = { result: null, error: null } as const;
@@ -356,6 +360,7 @@ function remainsOf(job: JobState): JobRemains {
     error: job.error,
     result: end === "c" ? job.result : null,
     placeMs: job.place?.atMs,
+    priority: priorityPassedBy(job),
   };
 }
 

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
+import type { PassedPriority } from "../job/passed_priority.ts";
 import type { Place } from "../job/state.ts";
 import type { FlowStateName, JobEnd, NodeEnd, RetryTime } from "./state.ts";
 
@@ -59,6 +60,7 @@ export interface JobReport {
   readonly end?: { readonly status: JobEnd; readonly detail: string; readonly keptToMs: number };
   /** With an end: as in `FlowState`. */
   readonly placeMs?: number;
+  readonly priority?: PassedPriority | undefined;
 }
 
 export interface NodeReport extends JobReport {
@@ -76,6 +78,8 @@ export interface MovedLine {
 
 export interface Release extends NodeJob {
   readonly isEarly?: true;
+  /** What its parents pass on. */
+  readonly priorities?: readonly PassedPriority[];
 }
 
 export interface JobToResume {
@@ -95,6 +99,7 @@ export interface JobEnding {
   readonly taken?: true;
   /** As in `FlowState`. */
   readonly placeMs?: number;
+  readonly priority?: PassedPriority | undefined;
 }
 
 /** A node with its parents' outcomes. */

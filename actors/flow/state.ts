@@ -11,6 +11,7 @@
  * upfront/nodes.ts has the statuses of an upfront flow.
  * @module
  */
+import type { PassedPriorities } from "../job/passed_priority.ts";
 import type { ErrorReport } from "../job/attempt/error.ts";
 import type { JobStateName } from "../job/state.ts";
 import type { Graph } from "./graph.ts";
@@ -64,6 +65,7 @@ export interface FlowState {
   readonly hasLarge?: true;
   /** The time in the place of its later jobs, from the job that has ended last; absent: that had none. */
   readonly placeMs?: number | undefined;
+  readonly priorities?: PassedPriorities | undefined;
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
   /** It is an upfront flow, and all its jobs exist. */

@@ -24,6 +24,7 @@ import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { draftCountOf, draftsOfJob } from "../deadline/job_drafts.ts";
 import { placeAfterEnd, placeInFlow } from "../job/kept_place.ts";
+import { prioritiesAfterEnd, withPassedPriority } from "../job/passed_priority.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
@@ -102,7 +103,7 @@ export class FlowTransition {
   }
 
   /** Takes the known end of an open job (flow.F3), and skips what it forbids to run. */
-  settle({ node, end, taken, placeMs: endedMs }: JobEnding): void {
+  settle({ node, end, taken, placeMs: endedMs, priority }: JobEnding): void {
     if (!this.#isOpen(node)) return;
     if (taken) this.#state = { ...this.#state, taken: [...this.#state.taken ?? [], node] };
     const { state } = this.#state;
@@ -113,6 +114,8 @@ export class FlowTransition {
       nowMs: this.context.nowMs,
     });
     if (placeMs !== this.#state.placeMs) this.#state = { ...this.#state, placeMs };
+    const priorities = prioritiesAfterEnd(this.#state.priorities, node, priority);
+    if (priorities !== this.#state.priorities) this.#state = { ...this.#state, priorities };
   }
 
   /** Takes the result of retrying a node's job. */
@@ -340,8 +343,10 @@ export class FlowTransition {
     const spec = this.#read(this.#state.spec.nodes[node]!.job);
     const fromFire = draftCountOf(spec) > 1 ? this.#specFromFire(node) : undefined;
     const { flowDeadlinesFromFire } = this.settings.schedules;
+    const { graph, priorities } = this.#state;
+    const passed = priorities ? graph.edgesOf(node).map(({ parent }) => priorities[parent]) : [];
     const drafts = this.#drafts(jobId, {
-      ...(flowDeadlinesFromFire && fromFire || spec),
+      ...withPassedPriority(flowDeadlinesFromFire && fromFire || spec, passed),
       ...results,
       observer: this.context.id,
     });
@@ -427,7 +432,8 @@ export class FlowTransition {
       nodes: this.#nodes.text,
     };
     if (!flow.spec.callback) return;
-    const spec = this.#read(flow.spec.callback);
+    const passed = Object.values(flow.priorities ?? {});
+    const spec = withPassedPriority(this.#read(flow.spec.callback), passed);
     const payload = callbackPayload(spec, summaryOf(flow, { id: this.#id, endedAtMs }));
     this.#inserts.push(...this.#drafts(callbackId(this.#id, flow.run), { ...spec, payload }));
   }

@@ -1,11 +1,13 @@
 /**
  * LapsedPlace: tells why a job of a workflow or flow has waited without the place of its work, and logs that.
  *
- * Invariant: place.KP6. A job's log says so once: when it starts after such a wait, or when it creates children that get
- * no place.
+ * Invariant: place.KP6. A job's log says so once: when it starts after such a wait, or when it creates children that miss
+ * its priority for lack of a place.
  * Not here: the node's log (node/place_warnings.ts).
  * @module
  */
+import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { decodeJob } from "./codec.ts";
 import { isShortWait, KEPT_STARTS_MAX } from "./kept_place.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, withLogLine, withState } from "./step.ts";
@@ -18,17 +20,21 @@ const QUEUED_MS_MIN = 100;
 const SHARED_STARTS = `A workflow or flow has ${KEPT_STARTS_MAX} starts in its place, ` +
   `which its jobs share: enough for ${KEPT_STARTS_MAX / 2 - 1} calls in a row, ` +
   `or a fan-out of ${KEPT_STARTS_MAX - 2} items`;
-const ADVICE = "To finish such work one by one, give it fewer and larger jobs, or a priority";
+const ADVICE = "To finish such work one by one, give it fewer and larger jobs";
+const HURRY_ADVICE =
+  "If it must go on at once, give it a higher priority than the other jobs there";
 const BATCH_ADVICE = "Workflows that one job calls share its starts. To give each a place of " +
   "its own, submit them instead, or give their fan-out a low concurrency";
 
 const REASONS = {
-  starts: `it has used its starts. ${SHARED_STARTS}. ${ADVICE}`,
+  starts: `it has used its starts, or had too few for its children. ${SHARED_STARTS}. ${ADVICE}`,
   share: `it has used its part of its caller's starts. ${SHARED_STARTS}. ${BATCH_ADVICE}`,
   caller: `its caller had no starts left for it. ${SHARED_STARTS}. ${ADVICE}. ${BATCH_ADVICE}`,
   flow: `its flow has no place, as with any flow of more than ${KEPT_STARTS_MAX} jobs. ${ADVICE}`,
-  wait: "it had waited for over a minute before that. If it must go on at once, give it a priority",
-  continued: "it has continued as new. If it must go on at once, give it a priority",
+  wait: `it had waited for over a minute before that. ${HURRY_ADVICE}`,
+  continued: `it has continued as new. ${HURRY_ADVICE}`,
+  early: "an attempt had ended before its first call or wait, and only those give a job a place. " +
+    "To keep the place, give the step that can fail a retry of its own, or move it into a call",
 } as const;
 
 export type Lapse = keyof typeof REASONS;
@@ -59,31 +65,48 @@ export function lapseOf(job: JobState, id: string): Lapse | undefined {
 }
 
 export function textOfLapse(lapse: Lapse, { spec }: JobState, queuedMs: number): string {
+  const among = spec.priority === 0 ? "" : `the jobs with priority ${spec.priority} in `;
   return `despite jobs.finishStartedFirst, this job has waited for ${queuedMs} ms at the back of ` +
-    `the queue ${spec.queue}, because ${REASONS[lapse]}`;
+    `${among}the queue ${spec.queue}, because ${REASONS[lapse]}`;
 }
 
 /** Notes why a job that starts has had no place (place.KP6). */
 export function noteLapse(step: JobStep, change: JobChange, { settings }: JobTerms): JobStep {
   const { before, context: { id, nowMs } } = change;
-  const starts = before.running === null && step.state.running !== null;
-  if (!settings.jobs.finishStartedFirst || !starts || before.placeWarning !== undefined) {
-    return step;
-  }
+  if (!settings.jobs.finishStartedFirst || before.placeWarning !== undefined) return step;
+  if (before.running !== null || step.state.running === null) return noteEarlyRetry(step, change);
   const queuedMs = queuedMsOf(before, nowMs);
   const lapse = queuedMs === 0 ? undefined : lapseOf(before, id);
-  // The caller's log says it once for all its children.
+  // The node's log says it once for all such children.
   if (lapse === undefined || lapse === "caller") return step;
   return withWarning(step, textOfLapse(lapse, before, queuedMs), nowMs);
 }
 
+/** A plain job has no place, so a workflow's retry before its first call was at the back. That shows only now. */
+function noteEarlyRetry(step: JobStep, { before, context: { nowMs } }: JobChange): JobStep {
+  const { running, place, attempts, maxAttempts, spec, runAtMs } = before;
+  if (running === null || place !== undefined || step.state.place === undefined) return step;
+  // A user's retry adds attempts, and makes it new work.
+  const isRetry = attempts.length > 0 && runAtMs > spec.runAtMs &&
+    maxAttempts === spec.retry.attempts;
+  const queuedMs = isRetry ? queuedMsOf(before, running.startedAtMs) : 0;
+  return queuedMs === 0 ? step : withWarning(step, textOfLapse("early", before, queuedMs), nowMs);
+}
+
 /** For a step whose new children get no place (place.KP6). */
-export function noteUnplacedChildren(step: JobStep, { context }: JobChange): JobStep {
-  if (step.state.placeWarning !== undefined) return step;
-  const text = "despite jobs.finishStartedFirst, this job's children go to the back of their " +
-    `queue, because it has too few starts left for them. ${SHARED_STARTS}. ` +
-    (isChildId(context.id) ? BATCH_ADVICE : ADVICE);
-  return withWarning(step, text, context.nowMs);
+export function noteWithheldPriority(
+  step: JobStep,
+  children: readonly Omit<Draft, "shard">[],
+  nowMs: number,
+): JobStep {
+  const { placeWarning, spec: { queue, priority } } = step.state;
+  if (placeWarning !== undefined || priority === 0) return step;
+  const specs = children.map((draft) => decodeJob(draft as Snapshot).spec);
+  if (!specs.some((spec) => spec.followsPriority && spec.queue === queue)) return step;
+  const text = "despite jobs.finishStartedFirst, this job's new children don't get its priority " +
+    `${priority}, because it has no starts in a place left for them. ${SHARED_STARTS}. ` +
+    "If they need a priority, name it in the call";
+  return withWarning(step, text, nowMs);
 }
 
 function withWarning(step: JobStep, text: string, nowMs: number): JobStep {

@@ -97,6 +97,8 @@ export interface JobSpec {
   readonly queue: string;
   /** 0 to 9, 9 first. */
   readonly priority: number;
+  /** Nobody has named its priority, so it can get that of the job before it (passed_priority.ts). */
+  readonly followsPriority?: true;
   /** When it should first run (ms, wall clock). */
   readonly runAtMs: number;
   /** Once it is due, it goes before the jobs that became due after its creation (kept_place.ts). */

@@ -10,8 +10,7 @@
  * place.KP2. After a wait of any kind that is longer than `KEPT_WAIT_MS_MAX`, the work has the place of
  * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No child
  * gets an earlier place than an unfinished child that its parent has created before, and no job of a flow than an open one of it.
- * place.KP5. A child, an undo or a flow's later job has the priority of the job before it, unless it or its handler names one.
- * Not here: how a place becomes a wake time (kept_place.ts).
+ * Not here: how a place becomes a wake time (kept_place.ts), and its priority (passed_priority.ts).
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
@@ -19,7 +18,7 @@ import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfDeadline } from "../deadline/behaviour.ts";
 import { isBlockedBy } from "./blockers.ts";
-import { decodeJob, encodeJob, JOB_KIND } from "./codec.ts";
+import { decodeJob, draftOfState, JOB_KIND } from "./codec.ts";
 import {
   isPaused,
   keepsPlace,
@@ -27,8 +26,9 @@ import {
   resumesInPlace,
   returnsToPlace,
 } from "./kept_place.ts";
-import { noteUnplacedChildren } from "./lapsed_place.ts";
+import { noteWithheldPriority } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
+import { priorityPassedBy, withPassedPriority } from "./passed_priority.ts";
 import { SPEC_DEFAULTS } from "./spec.ts";
 import type { JobState, Place } from "./state.ts";
 import { type JobChange, type JobStep, withInserts, withState } from "./step.ts";
@@ -123,27 +123,30 @@ function itemsToCome({ waits }: JobState): number {
 }
 
 /** Lends the children and undos that this commit creates an equal share of the job's starts (place.KP1). */
-export function lendPlace(step: JobStep, change: JobChange): JobStep {
-  const { context } = change;
+export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const { state: job, carries } = step;
   const { place, waits } = job;
-  if (place === undefined || waits === undefined || carries?.inserts === undefined) return step;
+  if (waits === undefined || carries?.inserts === undefined) return step;
+  if (place === undefined && job.spec.priority === 0) return step;
   const isChild = ({ kind, id }: Omit<Draft, "shard">) => kind === JOB_KIND && awaits(job, id);
   const children = carries.inserts.filter(isChild);
   if (children.length === 0) return step;
+  if (place === undefined) return noteWithheldPriority(step, children, context.nowMs);
   // One share stays with the job.
   const starts = Math.floor(place.starts / (children.length + itemsToCome(job) + 1));
-  // These children go to the back, and so does all that follows them (place.KP4).
+  // These children go to the back, and so does all that follows them, also the last items of a fan-out (place.KP4).
   if (starts === 0) {
-    const behind = withState(step, { ...job, place: { ...place, atMs: context.nowMs + 1 } });
-    return noteUnplacedChildren(behind, change);
+    const behind = withState(step, { ...job, place: { atMs: context.nowMs + 1, starts: 0 } });
+    return noteWithheldPriority(behind, children, context.nowMs);
   }
   const lent = { atMs: place.atMs, starts };
   let room = ATOMIC_INSERTS_MAX - carries.inserts.length;
   const inserts = carries.inserts.flatMap((draft) => {
     if (!children.includes(draft)) return [draft];
-    const child = { ...decodeJob(draft as Snapshot), place: lent };
-    const placed = { ...draft, ...encodeJob(child) };
+    const fresh = decodeJob(draft as Snapshot);
+    const spec = withPassedPriority(fresh.spec, [priorityPassedBy(job)]);
+    const child = { ...fresh, spec, place: lent };
+    const placed = { ...draft, ...draftOfState(child, draft.id) };
     const wake = draftOfWake(child, { id: draft.id, nowMs: context.nowMs });
     return wake !== undefined && room-- > 0 ? [wake, placed] : [placed];
   });

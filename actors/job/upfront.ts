@@ -12,6 +12,7 @@ import { purgeIfPastRetention } from "./commands/purge.ts";
 import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import type { JobMessage } from "./messages.ts";
+import { withPassedPriority } from "./passed_priority.ts";
 import { isWaiting } from "./start.ts";
 import { type JobState, LOG_STREAM } from "./state.ts";
 import {
@@ -64,13 +65,16 @@ function isListedInAll(job: JobState): boolean {
 /** `release`: the job's parents in that flow let it run. */
 export function release(
   job: JobState,
-  { flow, isEarly }: Extract<JobMessage, { kind: "release" }>,
+  { flow, isEarly, place, priorities = [] }: Extract<JobMessage, { kind: "release" }>,
   { nowMs }: ReducerContext,
 ): JobStep {
   if (!job.upfront?.flows.some(({ id, waits }) => id === flow && waits)) return unchanged(job);
   const flows = job.upfront.flows.map((one) => one.id === flow ? { ...one, waits: false } : one);
   const upfront = { ...job.upfront, flows, ...(isEarly && { isEarly }) };
-  return transitionTo(job, { upfront }, { nowMs });
+  const getsPlace = place !== undefined && isBlockedBy(job, "parents");
+  const spec = getsPlace ? withPassedPriority(job.spec, priorities) : job.spec;
+  const step = transitionTo({ ...job, spec }, { upfront }, { nowMs });
+  return spec === job.spec ? step : withBody(step);
 }
 
 /** Tells whether the job's next attempt has to wait for its flows, even if its handler is still suspended. */

@@ -66,11 +66,15 @@ function passes(one: Wait, other: Wait): boolean {
     one.startMs + SLACK_MS < other.startMs;
 }
 
-/** Only the first job of each work names a priority (sim.PL3). */
+/** Only the first job of each work names a priority, and only small work does. It stays in its queue (sim.PL3). */
 function losesPriority({ work, waits }: Story): Failure | null {
-  const wait = waits.find(({ priority }) => priority !== work.priority);
+  const home = work.jobs[0]!.queue;
+  const staysHome = waits.every(({ queue }) => queue === home);
+  const wait = waits.find(({ queue, priority }) =>
+    queue === home ? staysHome && priority !== work.priority : priority !== 0
+  );
   if (wait === undefined) return null;
-  const message = `${textOf(wait)} lacks the priority ${work.priority} of its work`;
+  const message = `${textOf(wait)} belongs to work with the priority ${work.priority} in ${home}`;
   return { checker: "started-first", job: wait.job, message };
 }
 

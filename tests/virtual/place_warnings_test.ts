@@ -39,7 +39,7 @@ const sleeping: Run = (ctx) => ctx.sleep("61s");
 const continuing: Run = (ctx, round: number | null) =>
   round === 3 ? undefined : ctx.continueAsNew((round ?? 0) + 1);
 
-const TOO_MANY = /children go to the back.*too few starts.*fewer and larger jobs/;
+const TOO_MANY = /too few for its children.*fewer and larger jobs/;
 const LAPSES: readonly [string, Run, number, RegExp, RegExp][] = [
   [
     "a large fan-out",
@@ -135,7 +135,10 @@ Deno.test("a plain job that workflows overtake is reported once, unless it has a
     await pass("100ms");
     await submit("plain", 5, () => ({ priority }));
     await pass("1m");
-    assertLines(warnings, ...priority ? [] : [/^job.overtaken plain: .*a priority or a queue/]);
+    assertLines(
+      warnings,
+      ...priority ? [] : [/^job.overtaken plain: .*a higher priority or a queue/],
+    );
   }
 });
 
@@ -146,6 +149,44 @@ Deno.test("a schedule's run that workflows overtake is reported, also if it is a
   await pass("30s");
   assertLines(warnings, /^job.overtaken upload: this run of the schedule tick.*miss its times/);
 });
+
+for (const options of [{ expires: "2s" }, { sla: { cancelAfter: "2s" } }]) {
+  Deno.test(`a job that ${JSON.stringify(options)} ends behind places is reported`, async () => {
+    for (const name of ["main", "leaf"]) {
+      const { submit, pass, warnings } = setup(calls(15));
+      await submit(name, name === "main" ? 10 : 100);
+      await pass("200ms");
+      await submit("plain", 1, () => options);
+      await pass("1m");
+      assertLines(
+        warnings,
+        ...name === "main" ? [/^job.overtaken plain: .*cancelled with Job/] : [],
+      );
+    }
+  });
+}
+
+for (const isIdle of [false, true]) {
+  Deno.test(`a retry before the first call is ${isIdle ? "no matter on an idle node" : "reported"}`, async () => {
+    const { submit, pass, lines } = setup((ctx) => {
+      if (ctx.attempt === 1) throw new Error("as planned");
+      return ctx.call("leaf");
+    }, { isIdle });
+    await submit("main", 1);
+    await submit("plain", 100);
+    await pass("1m");
+    assertLines(await lines("main0"), ...isIdle ? [] : [/before its first call or wait/]);
+  });
+}
+
+for (const priority of [0, 3]) {
+  Deno.test(`on an idle node, a large fan-out with priority ${priority} says ${priority ? "that its items lack it" : "nothing"}`, async () => {
+    const { submit, pass, lines } = setup(LAPSES[0]![1], { isIdle: true });
+    await submit("main", 1, () => ({ priority }));
+    await pass("1m");
+    assertLines(await lines("main0"), ...priority ? [/children don't get its priority 3/] : []);
+  });
+}
 
 Deno.test("a backlog of small workflows gets no warning", async () => {
   const { submit, pass, lines, warnings } = setup(calls(3));

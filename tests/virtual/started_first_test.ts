@@ -265,6 +265,52 @@ for (const finishStartedFirst of [true, false]) {
   }
 }
 
+Deno.test("a priority stays in its queue, and ends with the place (place.KP5)", async () => {
+  const { client, submit, pass } = setup(async (ctx) => {
+    await ctx.call("leaf", "same", { name: "a" });
+    await ctx.call("leaf", "other", { name: "b", queue: "mail" });
+    await ctx.callEach("leaf", Array(60).fill("item"), { concurrency: 5 });
+  });
+  await submit("main", "main", 1, { priority: 7 });
+  await pass("2m");
+  const { jobs } = await client.jobs({ limit: 100 });
+  assert.deepEqual([jobs.length, jobs.filter(({ priority }) => priority > 0).length], [63, 2]);
+  assert.equal((await prioritiesIn(client))["same"], 7);
+});
+
+for (const [from, to] of [[0, 9], [9, 0]] as const) {
+  Deno.test(`a change of priority from ${from} to ${to} reaches later children, and warns of the others (place.KP5)`, async () => {
+    const { client, submit, pass } = setup((ctx) =>
+      ctx.callEach("leaf", ["first", "second"], { concurrency: 1, delay: "5s" })
+    );
+    await submit("main", "main", 1, { id: "w", priority: from });
+    const { warnings } = await client.job("w").update({ priority: to });
+    assert.match(String(warnings), /already created keep their priority/);
+    await pass("1m");
+    assert.deepEqual(await prioritiesIn(client), { main: to, first: from, second: to });
+  });
+
+  for (const upfront of [false, true]) {
+    Deno.test(`a change of priority from ${from} to ${to} reaches the later jobs of ${upfront ? "an upfront" : "a"} flow in its queue (place.KP5)`, async () => {
+      const { client, pass } = setup(() => {});
+      const jobs = [{ priority: from, delay: "5s" }, {}, {}, { queue: "mail" }].map((
+        terms,
+        at,
+      ) => ({
+        key: `k${at}`,
+        job: { name: "leaf", payload: `k${at}`, ...terms },
+        dependsOn: at === 0 ? [] : [`k${at - 1}`],
+        ...(upfront && { jobId: `k${at}` }),
+      }));
+      await client.flows.submit({ id: "f", jobs, upfront });
+      await pass("1s");
+      await client.job(upfront ? "k0" : "f/k0").update({ priority: to });
+      await pass("1m");
+      assert.deepEqual(await prioritiesIn(client), { k0: to, k1: to, k2: to, k3: 0 });
+    });
+  }
+}
+
 /** By the jobs' payloads. */
 async function prioritiesIn(client: ReturnType<typeof setup>["client"]) {
   const priorities: Record<string, number> = {};

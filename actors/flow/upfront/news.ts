@@ -5,6 +5,7 @@
  * flow, reaches each of its flows at least once, in any order.
  * @module
  */
+import { priorityPassedBy } from "../../job/passed_priority.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
@@ -69,9 +70,10 @@ export function itemsOfNews({ report, to }: FlowNews): OutboxItem<NodeReport>[] 
 }
 
 export function reportOf(
-  { state, finishedAtMs, result, error, place, spec: { retention } }: JobState,
+  job: JobState,
   { id: jobId, version }: { readonly id: ActorId; readonly version: number },
 ): JobReport {
+  const { state, finishedAtMs, result, error, place, spec: { retention } } = job;
   if (finishedAtMs === null) return { jobId, version };
   const status = state === "completed" || state === "failed" ? NODE[state] : NODE.cancelled;
   const keptMs = status === NODE.completed ? retention.completedMs : retention.failedMs;
@@ -83,7 +85,7 @@ export function reportOf(
     jobId,
     version,
     end: { status, detail, keptToMs },
-    ...(place && { placeMs: place.atMs }),
+    ...(place && { placeMs: place.atMs, priority: priorityPassedBy(job) }),
   };
 }
 

@@ -15,6 +15,7 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { placeAfterEnd, placeInFlow } from "../../job/kept_place.ts";
+import { prioritiesAfterEnd } from "../../job/passed_priority.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
 import { encodeFlowBody } from "../codec.ts";
 import { Graph } from "../graph.ts";
@@ -98,7 +99,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
   const nodes = new Statuses(flow.nodes, graph);
   const tracks = { ...flow.tracks };
   const outcomes = new NewOutcomes(flow, reports.length);
-  let { placeMs } = flow;
+  let { placeMs, priorities } = flow;
   for (const { node, jobId, version, waits, end, ...report } of reports) {
     const last = tracks[node] && decodeTrack(tracks[node]);
     if (spec.jobIds![node] !== jobId || last && version <= last.version) continue; // (upfront.F3)
@@ -111,6 +112,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
     }
     nodes.set(node, end?.status ?? (waits ? NODE.waiting : NODE.open));
     if (end) {
+      priorities = prioritiesAfterEnd(priorities, node, report.priority);
       placeMs = placeAfterEnd({ ...flow, placeMs }, report.placeMs, {
         hasOpenJobs: () => [NODE.open, NODE.releasing].some((one) => nodes.text.includes(one)),
         nowMs,
@@ -120,7 +122,14 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
     tracks[node] = encodeTrack({ version, line, keptToMs: keepsFlow ? end?.keptToMs : undefined });
   }
   const { totals, carries } = outcomes;
-  const step = advance({ ...flow, nodes: nodes.text, tracks, placeMs, ...totals }, { nowMs });
+  const step = advance({
+    ...flow,
+    nodes: nodes.text,
+    tracks,
+    placeMs,
+    ...(priorities && { priorities }),
+    ...totals,
+  }, { nowMs });
   return carries === undefined ? step : { ...step, carries };
 }
 
@@ -190,7 +199,10 @@ function releasesOf(
     const isFree = edges.every(({ parent, policy }) => isMet(policy, parentStateOf(flow, parent)));
     const isEarly = edges.some(({ parent, isEarly }) => isEarly && nodes[parent] === NODE.failed);
     if (!isFree && !isEarly && !isRepeated) return [];
-    return { node, jobId: spec.jobIds![node]!, ...(isEarly && { isEarly }) };
+    const priorities = edges.map(({ parent }) => flow.priorities?.[parent])
+      .filter((one) => one !== undefined);
+    const passed = priorities.length > 0 && { priorities };
+    return { node, jobId: spec.jobIds![node]!, ...(isEarly && { isEarly }), ...passed };
   });
 }
 

@@ -124,8 +124,8 @@ export class UpfrontDriver {
     for (let at = 0; at < jobs.length; at += JOBS_AT_ONCE) {
       const some = jobs.slice(at, at + JOBS_AT_ONCE);
       const answers = await Promise.all(
-        some.map(({ jobId, isEarly }) =>
-          this.#ask(jobId, { kind: "release", flow, isEarly, place, tellsKey: true })
+        some.map(({ jobId, isEarly, priorities }) =>
+          this.#ask(jobId, { kind: "release", flow, isEarly, place, priorities, tellsKey: true })
         ),
       );
       const released = answers.flatMap((answer) => answer?.snapshot ?? []);

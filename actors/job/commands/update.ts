@@ -21,6 +21,8 @@ import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { KEEP_THEIR_PRIORITY } from "../passed_priority.ts";
+import { childrenOf } from "../waits/outbox.ts";
 import { encodeSpec } from "../codec.ts";
 
 /** `update`: changes a waiting job; refused in any other state. */
@@ -62,17 +64,24 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   if (runAtMs === job.runAtMs && encodeSpec(next) === encodeSpec(job)) return unchanged(job); // (job.J16)
   const { nowMs } = context;
   const patch = { maxAttempts: spent + spec.retry.attempts, ...timePatch(job, changes, nowMs) };
-  const step = withTimes(transitionTo(next, patch, { nowMs }), context);
+  const leavesChildren = job.place !== undefined && spec.priority !== job.spec.priority &&
+    childrenOf(job.waits).length > 0;
+  const warned = leavesChildren &&
+    { reply: { kind: "done", warning: KEEP_THEIR_PRIORITY } as const };
+  const step = withTimes(transitionTo(next, patch, { nowMs, ...warned }), context);
   return withFormerPayload(step, { job, why: "payload changed", nowMs });
 }
 
 function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobChanges): JobSpec {
-  const { keyOrigin, ...base } = expiry === undefined ? job.spec : withoutExpiry(job.spec);
+  const { keyOrigin, followsPriority, ...base } = expiry === undefined
+    ? job.spec
+    : withoutExpiry(job.spec);
   const { concurrencyKey = base.concurrencyKey } = rest;
   const spec = {
     ...base,
     ...rest,
     ...(keyOrigin && concurrencyKey === base.concurrencyKey && { keyOrigin }),
+    ...(followsPriority && rest.priority === undefined && { followsPriority }),
     ...(tags !== undefined && { tags: [...new Set(tags)] }),
     retry: retryWith(job, retry),
     ...(expiry != null && { expiry }),

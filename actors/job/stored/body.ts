@@ -28,7 +28,8 @@ const WHAT = "job body";
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
- * q it keeps its place · M the options in which its items have differed · T the tags of its later items.
+ * q it keeps its place · M the options in which its items have differed · T the tags of its later items ·
+ * P it follows a priority.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLOD_");
 /**
@@ -89,6 +90,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     n: spec.callOrder,
     k: spec.incarnation,
     q: spec.keepsPlace && 1,
+    P: spec.followsPriority && 1,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
 }
@@ -159,6 +161,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (annotations.raw("C") !== undefined) spec.collect = decodeList(annotations, fields);
   if (annotations.number("o", 0) === 1) spec.hasOwnDelivery = true;
   if (annotations.number("q", 0) === 1) spec.keepsPlace = true;
+  if (annotations.number("P", 0) === 1) spec.followsPriority = true;
   return spec;
 }
 

@@ -25,7 +25,7 @@ export interface Submission extends FlowJobPlan {
   readonly step?: "new" | "stored";
   /** The span that it is submitted in; absent: it is that of the submitting job. */
   readonly trace?: JobTrace;
-  /** As a child or an undo, it gets its parent's priority (place.KP5). */
+  /** As a child or an undo, it can get its parent's priority (place.KP5). */
   readonly followsPriority?: true;
 }
 

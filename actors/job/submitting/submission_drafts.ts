@@ -39,7 +39,7 @@ export function specOfChild(
   origin: { readonly parent: Parent; readonly nowMs: number },
 ): JobSpec {
   const spec = specOfSubmission(child, origin);
-  return child.followsPriority ? { ...spec, priority: origin.parent.spec.priority } : spec; // (place.KP5)
+  return child.followsPriority ? { ...spec, followsPriority: true } : spec; // (place.KP5)
 }
 
 /** (continuation.SB2) */
