@@ -30,6 +30,9 @@ const REASONS = {
   starts: `it has used its starts, or had too few for its children. ${SHARED_STARTS}. ${ADVICE}`,
   share: `it has used its part of its caller's starts. ${SHARED_STARTS}. ${BATCH_ADVICE}`,
   caller: `its caller had no starts left for it. ${SHARED_STARTS}. ${ADVICE}. ${BATCH_ADVICE}`,
+  part:
+    `it has used its part of its flow's starts. A flow divides ${KEPT_STARTS_MAX} starts in its ` +
+    `place equally among its jobs, and each call takes two. ${ADVICE}`,
   flow: `its flow has no place, as with any flow of more than ${KEPT_STARTS_MAX} jobs. ${ADVICE}`,
   wait: `it had waited for over a minute before that. ${HURRY_ADVICE}`,
   continued: `it has continued as new. ${HURRY_ADVICE}`,
@@ -55,6 +58,7 @@ export function lapseOf(job: JobState, id: string): Lapse | undefined {
     if (isChildId(id)) return "caller";
     return spec.flowId !== undefined || job.upfront ? "flow" : undefined;
   }
+  if (place.starts === 0 && (spec.flowId !== undefined || job.upfront)) return "part";
   if (place.starts === 0) return isChildId(id) && waits !== undefined ? "share" : "starts";
   const isFirstOfFlow = attempts.length === 0 && !isChildId(id) && spec.parents === undefined;
   // A parent whose children had no place also goes on from now.

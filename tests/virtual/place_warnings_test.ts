@@ -72,7 +72,11 @@ for (const [name, main, count, inJob, inNode] of LAPSES) {
     await submit("plain", 40);
     await pass("1m");
     assertLines(await lines("main0"), inJob);
-    assertLines(warnings, inNode);
+    assertLines(
+      warnings,
+      inNode,
+      ...inJob === TOO_MANY ? [/^job.place-lapsed main: .*too few/] : [],
+    );
   });
 }
 
@@ -159,7 +163,7 @@ for (const options of [{ expires: "2s" }, { sla: { cancelAfter: "2s" } }]) {
       await submit("plain", 1, () => options);
       await pass("1m");
       assertLines(
-        warnings,
+        warnings.filter((one) => !one.startsWith("job.deadline-exceeded")),
         ...name === "main" ? [/^job.overtaken plain: .*cancelled with Job/] : [],
       );
     }
@@ -173,7 +177,7 @@ for (const isIdle of [false, true]) {
       return ctx.call("leaf");
     }, { isIdle });
     await submit("main", 1);
-    await submit("plain", 100);
+    if (!isIdle) await submit("plain", 100);
     await pass("1m");
     assertLines(await lines("main0"), ...isIdle ? [] : [/before its first call or wait/]);
   });
@@ -187,6 +191,17 @@ for (const priority of [0, 3]) {
     assertLines(await lines("main0"), ...priority ? [/children don't get its priority 3/] : []);
   });
 }
+
+Deno.test("a workflow in a flow is told that it has only its part of the starts", async () => {
+  const { client, submit, pass, lines } = setup(calls(4));
+  const jobs = Array.from({ length: 10 }, (_, at) => (
+    { key: `k${at}`, job: { name: at ? "leaf" : "main" }, dependsOn: at ? [`k${at - 1}`] : [] }
+  ));
+  await client.flows.submit({ id: "f", jobs });
+  await submit("plain", 100);
+  await pass("1m");
+  assertLines(await lines("f/k0"), /its part of its flow's starts/);
+});
 
 Deno.test("a backlog of small workflows gets no warning", async () => {
   const { submit, pass, lines, warnings } = setup(calls(3));

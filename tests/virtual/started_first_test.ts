@@ -314,7 +314,7 @@ for (const [from, to] of [[0, 9], [9, 0]] as const) {
 /** By the jobs' payloads. */
 async function prioritiesIn(client: ReturnType<typeof setup>["client"]) {
   const priorities: Record<string, number> = {};
-  for (const { id } of (await client.jobs()).jobs) {
+  for (const { id } of (await client.jobs({ limit: 100 })).jobs) {
     const { payload, priority } = await client.job(id).get();
     priorities[typeof payload === "string" ? payload : "callback"] = priority;
   }
