@@ -16,6 +16,8 @@ import type { JobTerms } from "./terms.ts";
 
 /** After a shorter wait in its queue, a job's place has made no difference, ms. */
 const QUEUED_MS_MIN = 100;
+/** The same for a retry, which can start a little late on an idle node too. */
+const RETRY_QUEUED_MS_MIN = 1_000;
 
 const SHARED_STARTS = `A workflow or flow has ${KEPT_STARTS_MAX} starts in its place, ` +
   `which its jobs share: enough for ${KEPT_STARTS_MAX / 2 - 1} calls in a row, ` +
@@ -94,7 +96,8 @@ function noteEarlyRetry(step: JobStep, { before, context: { nowMs } }: JobChange
   const isRetry = attempts.length > 0 && runAtMs > spec.runAtMs &&
     maxAttempts === spec.retry.attempts;
   const queuedMs = isRetry ? queuedMsOf(before, running.startedAtMs) : 0;
-  return queuedMs === 0 ? step : withWarning(step, textOfLapse("early", before, queuedMs), nowMs);
+  if (queuedMs < RETRY_QUEUED_MS_MIN) return step;
+  return withWarning(step, textOfLapse("early", before, queuedMs), nowMs);
 }
 
 /** For a step whose new children get no place (place.KP6). */
