@@ -121,7 +121,8 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "many keys. Logged once for each handler.",
     "job.overtaken":
       "A plain job or a schedule's run has waited for a second or more, while newer jobs went " +
-      "first in [their workflows' places](queues.md#a-workflows-place). Logged once for each handler.",
+      "first in [their workflows' places](queues.md#a-workflows-place), or a job has missed its " +
+      "expiry or deadline that way. Logged once for each handler.",
     "job.place-lost":
       "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
     "queue.weight-limited":

@@ -10,6 +10,7 @@ import type { Submission } from "./submitting/submission.ts";
 import type { EmitReport } from "./attempt/chunks.ts";
 import type { StepCursor, StepTry, WaitReport } from "./attempt/waits.ts";
 import type { AttemptKey, AttemptOrder, AttemptOutcome } from "./attempt/attempt.ts";
+import type { PassedPriority } from "./passed_priority.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
 import type {
   AssignedWorker,
@@ -301,6 +302,7 @@ type JobOrder =
     readonly flow: string;
     readonly isEarly?: true | undefined;
     readonly place?: Place | undefined;
+    readonly priorities?: readonly PassedPriority[] | undefined;
     readonly tellsKey?: true;
   }
   /** A parent in that upfront flow runs again. `delayMs` is the job's `delay` there. */
