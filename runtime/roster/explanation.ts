@@ -25,7 +25,7 @@ const CHECK_MTU =
   "check the MTU of the network, VPN or overlay between them, and whether it loses packets";
 const CHECK_NETWORK = "check its network, also for a wrong MTU, and the password in its store.url";
 
-/** A single pause is named from this length on, ms. A process that has just begun has had no time for many. */
+/** A pause of this length is named first, even a single one, ms. A process that has just begun has had no time for many. */
 const PAUSE_MS_MIN = SESSION_RENEW_MS / 3;
 
 /** For callers without a key, so without hosts and addresses. */
@@ -138,11 +138,12 @@ function smallOnlyOf(one: ListedNode, others: readonly ListedNode[]): string | u
   return withPauses(one.notes, text);
 }
 
-/** A process that stands still misses answers, however well its network works. So its pauses come before `network`. */
+/** A process that stands still misses answers, however well its network works. So long pauses come before `network`. */
 function withPauses(notes: Notes | undefined, network: string): string {
   const { usualMs = 0, worstMs = 0 } = notes?.delays?.pauses ?? {};
-  if (usualMs === 0 && worstMs < PAUSE_MS_MIN) return network;
-  return `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}; otherwise ${network}`;
+  const pauses = `its process stood still for up to ${worstMs} ms, so ${CHECK_PROCESSOR}`;
+  if (worstMs >= PAUSE_MS_MIN) return `${pauses}; otherwise ${network}`;
+  return usualMs === 0 ? network : `${network}; besides, ${pauses}`;
 }
 
 function slowText({ cause, ms, lostPercent, isSmallOnly }: Slow): string {

@@ -251,6 +251,8 @@ Deno.test("a process that has stood still is told so before any advice on its ne
     /^its process stood still for up to 669 ms, so check its CPU limit.*; otherwise only small/,
   );
   assert.match(scene.why(), /^only small messages/);
+  delays.pauses = { usualMs: 120, worstMs: 167 };
+  assert.match(explain(starved, view.exclusionOf(listed.boot)!), /^only small.*MTU.*up to 167 ms/);
 });
 
 Deno.test("an idle cluster makes no check of the store, and no probe (roster.SC1, roster.X4)", async () => {
