@@ -48,7 +48,6 @@ import { workerHooks } from "./workers.ts";
 import { warnOfLostPlaces } from "./lost_places.ts";
 import { PlaceWarnings } from "./place_warnings.ts";
 import { warnOfOtherDefaults } from "./other_defaults.ts";
-import { warnOfWeightsAtRisk } from "./weights_at_risk.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
 
 export interface AssemblyOptions extends
@@ -121,7 +120,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   const queues = queueCacheOf(config);
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
   warnOfOverrides(queues, host.log);
-  if (cluster) warnOfWeightsAtRisk({ clock, log: host.log, queues, versions });
   events.subscribe(
     config.jobs.finishStartedFirst ? new PlaceWarnings(host.log) : warnOfLostPlaces(host.log),
   );
