@@ -7,7 +7,6 @@ import type { OpenStoreOptions } from "../../runtime/store/open_request.ts";
 import { linkCheckOf } from "../../runtime/store/link_check.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { slotOf } from "../../runtime/store/redis/group_mapping.ts";
-import { SCRIPTS } from "../../runtime/store/redis/scripts.ts";
 import { countedEpochs } from "../../runtime/store/testing/counted_epochs.ts";
 import {
   ALIVE_MS,
@@ -234,10 +233,7 @@ Deno.test(
   () =>
     onOwnRedis(async ({ store, client }) => {
       await own(store);
-      const named = (SCRIPTS.apply + SCRIPTS.sweep).matchAll(/(?:call|writeKeyed)\('([A-Z]+)'/g);
-      const commands = new Set(Array.from(named, ([, name]) => name!));
-      // Only the prelude names it, for sessions.
-      commands.delete("TIME");
+      const commands = ["DEL", "GET", "HINCRBY", "HSET", "MSET", "SADD", "SREM", "ZADD", "ZREM"];
       const changes = async () => /changes_since_last_save:\d+/.exec(await client.info())![0];
       const before = await changes();
       for (const command of commands) {
@@ -249,6 +245,8 @@ Deno.test(
         await client.acl("SETUSER", "default", "+@all");
       }
       assert.equal(await changes(), before);
+      // A user who has only the commands that plain jobs need ran on 0.9.0.
+      await client.acl("SETUSER", "default", "-LTRIM", "-RPUSH", "-ZREMRANGEBYRANK");
       assert.deepEqual(await store.apply([insert("a")]), [{ kind: "applied" }]);
     }),
 );
