@@ -40,6 +40,8 @@ Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerpr
   const optional = ["warnings", "maxPostponements", "collect", "collected", "signals", "stream"];
   // tests/virtual/read_back_test.ts finds these in a job that has them.
   optional.push("keepPlace", "expires", "traceContext");
+  // Only a job that has continued as new has this one.
+  optional.push("firstRunStartedAt");
   const fields = [...Object.keys(view()), ...optional];
   assert.match(jobText(record({}, { collect: false }), NOW_MS), /"collect":false,/);
   const collect = { key: "k", waitMs: 1, size: 2, bytesMax: 9, count: 1 };
