@@ -126,5 +126,6 @@ def test_the_test_node_does_not_model_a_required_key() -> None:
     def keyed(ctx: orrery.Context, numbers: list[int]) -> list[int]:
         return numbers
 
-    with pytest.raises(NotImplementedError, match="require_key"):
-        TestNode(handlers=[keyed])
+    refused = pytest.raises(NotImplementedError, match="require_key")
+    with TestNode(handlers=[keyed]) as node, refused:
+        node.client.submit(keyed, 1)
