@@ -6,7 +6,7 @@ import { readPages } from "./manual_links.ts";
 
 /** The pages about releases, and those for the people who measure and make them. */
 const MAY_TELL =
-  /^(CHANGELOG|BENCHMARKS|CONTRIBUTING|docs\/(upgrades(\/.+)?|reference\/compatibility))\.md$/;
+  /^(CHANGELOG|BENCHMARKS|bench\/README|CONTRIBUTING|docs\/(upgrades(\/.+)?|reference\/compatibility))\.md$/;
 const MINORS = Array.from({ length: Number(VERSION.split(".")[1]) }, (_, at) => at + 1).join("|");
 const DIARY = new RegExp(
   [
