@@ -36,7 +36,7 @@ func Emit(ctx context.Context, value any) error {
 	if size := chars(text); size > chunkCharsMax {
 		invalid = fmt.Errorf("it has %d characters as JSON, but can have %d: emit it in parts", size, chunkCharsMax)
 	}
-	return cmp.Or(a.emit(try, text, invalid), context.Cause(ctx))
+	return cmp.Or(a.emit(ctx, try, text, invalid), context.Cause(ctx))
 }
 
 // tryOutput is what one try of a step has emitted. Its context has it, so that a goroutine which outlives the
@@ -52,11 +52,14 @@ type tryOutput struct {
 
 	ctx          context.Context // the one that its function gets
 	hasSavedLate bool            // the log says that it has saved or submitted something after ctx had ended
+
+	ownDeadlines map[<-chan struct{}]context.Context // the contexts of its chunks that have an earlier deadline than ctx
+	isCutShort   bool                                // one of them had run out when its function returned a result
 }
 
 type tryOutputKey struct{}
 
-func (a *attempt) emit(try *tryOutput, text string, invalid error) error {
+func (a *attempt) emit(ctx context.Context, try *tryOutput, text string, invalid error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	step := try.step
@@ -81,6 +84,7 @@ func (a *attempt) emit(try *tryOutput, text string, invalid error) error {
 	}
 	try.last = stream.add(streamEntry{Name: step.name, Turn: step.turn, Value: text})
 	noteChunks(step)
+	try.noteOwnDeadline(ctx)
 	return stream.awaitRoom()
 }
 

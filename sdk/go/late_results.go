@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -25,6 +26,28 @@ func noteChunks(step *runningStep) {
 	for ; step != nil; step = step.outer {
 		step.output.hasChunks = true
 	}
+}
+
+// noteOwnDeadline remembers the context of a chunk if the step's function has given it a deadline. The caller holds a.mu.
+func (try *tryOutput) noteOwnDeadline(ctx context.Context) {
+	own, hasOwn := ctx.Deadline()
+	if given, hasGiven := try.ctx.Deadline(); !hasOwn || hasGiven && !own.Before(given) {
+		return
+	}
+	if try.ownDeadlines == nil {
+		try.ownDeadlines = map[<-chan struct{}]context.Context{}
+	}
+	try.ownDeadlines[ctx.Done()] = ctx
+}
+
+// hasPassedOwnDeadline doesn't count contexts that were cancelled in time, as they all are when their work is done.
+func (try *tryOutput) hasPassedOwnDeadline() bool {
+	for _, ctx := range try.ownDeadlines {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return true
+		}
+	}
+	return false
 }
 
 // whyStopped returns the cause with which the context of a try has ended, or nil.
@@ -69,6 +92,7 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	step.output.isLate = cause != nil && (step.output.hasChunks || !isOverrun)
+	step.output.isCutShort = cause == nil && step.output.hasPassedOwnDeadline()
 	if cause == nil || !step.output.hasChunks || step.isAbandoned || !a.worker.late.drop {
 		return nil
 	}
@@ -93,6 +117,10 @@ func (a *attempt) replacesUndos() bool { return a.Revision >= droppedUndoRevisio
 // logLateResult is called when the step's result is stored. The caller holds a.mu.
 func (a *attempt) logLateResult(step *runningStep) {
 	switch {
+	case step.output.isCutShort && !a.worker.late.keep:
+		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted with a context of its own, and returned after that had timed out. "+
+			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. "+
+			"To fail the try, return that context's error. To keep such results without this warning, emit with the step's context", step.name))
 	case !step.output.isLate, step.output.hasChunks && a.worker.late.keep:
 	case step.output.hasChunks:
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
