@@ -96,9 +96,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.deadline-exceeded":
       "A job was [cancelled by its `sla.cancelAfter`](api.md#cancelling-a-late-job). Logged at " +
       "most once a minute for each handler.",
-    "job.deadline-kept":
-      "A job was cancelled or retried with a shorter `sla.cancelAfter` than its handler " +
-      "[declares now](handlers.md). Logged once for each handler.",
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +

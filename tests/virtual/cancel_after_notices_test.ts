@@ -79,13 +79,21 @@ Deno.test("the node's log says once that a newly declared deadline misses waitin
 });
 
 Deno.test("a retry says that the job keeps a shorter deadline than its handler now declares", async () => {
-  const { add, ask, linesOf, pass, workerOf } = await deadlineNode();
+  const { add, ask, pass, workerOf } = await deadlineNode();
   await add("a", "greet");
   await pass(PAST_MS);
-  assert.deepEqual(linesOf("job.deadline-kept"), []);
   await workerOf("w", { handlers: [{ name: "greet", sla: { cancelAfter: "1h" } }] }).poll();
   await ask("POST /job/a/retry");
   const text = /sla.cancelAfter of 20s. greet declares 1h/;
   assert.match(JSON.stringify(await ask("GET /job/a/logs")), text);
-  assert.match(String(only(linesOf("job.deadline-kept")).message), text);
+});
+
+Deno.test("a deadline that is shorter than its handler's is explained only in the job's error", async () => {
+  const { add, job, linesOf, pass, workerOf } = await deadlineNode();
+  await workerOf("w", { handlers: [{ name: "greet", sla: { cancelAfter: "1h" } }] }).poll();
+  await add("a", "greet");
+  await pass(PAST_MS);
+  assert.match((await job("a")).error!.message, /greet declares 1h/);
+  assert.equal(only(linesOf("job.deadline-exceeded")).job, "a");
+  assert.deepEqual(linesOf("job.deadline-kept"), []);
 });

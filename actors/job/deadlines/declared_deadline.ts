@@ -9,7 +9,7 @@ import { writtenDuration } from "../../../runtime/duration.ts";
 import { hasList } from "../collect/list.ts";
 import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
-import { type JobChange, type JobStep, withLogLine, withNodeWarning, withState } from "../step.ts";
+import { type JobChange, type JobStep, withLogLine, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
 import { firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
 
@@ -18,7 +18,7 @@ export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => numb
 
 /**
  * Says that a job's handler allows more time by now: in its error when its deadline cancels it, and in its log when it is
- * retried after that. The node's log gets both.
+ * retried after that. It is no warning of the node, because the job's own `sla` may be shorter on purpose.
  */
 export function noteLongerDeadline(
   step: JobStep,
@@ -37,10 +37,9 @@ export function noteLongerDeadline(
     "Unless its own sla names the shorter time, submit the job or store the schedule again to " +
     "get the handler's";
   const text = `the job has an sla.cancelAfter of ${writtenDuration(keptMs)}. ${note}`;
-  const warned = withNodeWarning(step, { event: "job.deadline-kept", text });
-  if (!isLate) return withLogLine(warned, `${new Date(context.nowMs).toISOString()} ${text}`);
+  if (!isLate) return withLogLine(step, `${new Date(context.nowMs).toISOString()} ${text}`);
   const message = `${error.message}. ${note}`;
-  return withState(warned, { ...step.state, error: { ...error, message } });
+  return withState(step, { ...step.state, error: { ...error, message } });
 }
 
 /** (job.CA4) */
