@@ -170,6 +170,15 @@ Deno.test("a node whose commits are refused is out, with the store's error (rost
   });
 });
 
+Deno.test("a long error of the store is marked where it is cut", async () => {
+  const scene = await setup();
+  const { cluster, last } = scene;
+  const message = "x".repeat(400);
+  last.storeFaults = ({ op }) => op === "apply" ? { fault: "mismatch", message } : {};
+  cluster.create(last, "refused").catch(() => {});
+  await assertOut(scene, { advice: /: x{286}…$/, cure: () => last.storeFaults = () => ({}) });
+});
+
 Deno.test("a node is out if its work is refused, although its checks' commits pass (roster.SC7)", async () => {
   const { cluster, last, pass, state } = await setup();
   let isWork = false;

@@ -197,9 +197,9 @@ export class StoreChecks {
       throw error;
     });
     const hasFailed = await fails(commit);
-    const error = this.#refusal?.message.slice(0, ERROR_CHARS_MAX);
+    const error = this.#refusal?.message;
     this.#refusal = undefined;
-    if (error !== undefined) return { fault: "commits", error };
+    if (error !== undefined) return { fault: "commits", error: shortened(error) };
     if (hasFailed) return { fault: "commits" };
   }
 }
@@ -222,4 +222,8 @@ async function fails(call: Promise<unknown> | undefined): Promise<boolean> {
     reportIfBug(error);
     return isUnanswered(error);
   }
+}
+
+function shortened(error: string): string {
+  return error.length <= ERROR_CHARS_MAX ? error : `${error.slice(0, ERROR_CHARS_MAX - 1)}…`;
 }

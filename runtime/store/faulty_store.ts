@@ -38,6 +38,8 @@ export interface FaultPlan {
     | "timeout-late";
   /** For `timeout-late`, ms. */
   readonly lateMs?: number;
+  /** What the store says with a refusal. */
+  readonly message?: string;
 }
 
 /** One call, as the deciding function sees it. */
@@ -82,7 +84,7 @@ export function faultyStore(
         });
         break;
       default:
-        throw new Fault(`store.${op}`, plan.fault, { message: "injected" });
+        throw new Fault(`store.${op}`, plan.fault, { message: plan.message ?? "injected" });
     }
     await wait(plan.replyDelayMs);
     throw new Fault(`store.${op}`, "timeout", { message: "injected" });

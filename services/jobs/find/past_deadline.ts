@@ -8,8 +8,8 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { JobFilter, Within } from "../requests.ts";
 import { findJobs } from "./find_jobs.ts";
 
-/** Queues whose jobs are counted. */
-const QUEUES_MAX = 2_000;
+/** More than any store has. Like the tallies that are read beside them, these counts cost O(queues). */
+const ALL_QUEUES = 1e9;
 
 /** How many there are in a queue, or in all. Rejects with `Fault`. */
 export async function countPastDeadline(
@@ -17,10 +17,10 @@ export async function countPastDeadline(
   { queue, within }: Within & { readonly queue?: string | undefined },
 ): Promise<number> {
   const prefix = label.pastDeadline(queue ?? "");
+  // A queue's own label sorts before those of the queues whose names begin with its name.
+  const limit = queue === undefined ? ALL_QUEUES : 1;
   let sum = 0;
-  for (
-    const [name, count] of await system.labelCounts({ kind: JOB_KIND, prefix, limit: QUEUES_MAX })
-  ) {
+  for (const [name, count] of await system.labelCounts({ kind: JOB_KIND, prefix, limit })) {
     const own = name.slice(label.pastDeadline("").length);
     if ((queue ?? own) === own && covers(within ?? null, own)) sum += count;
   }
