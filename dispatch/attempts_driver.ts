@@ -49,6 +49,7 @@ import type {
   AttemptReports,
   CheckpointMarks,
   KeptStep,
+  OrderedStopReason,
 } from "../actors/job/attempt/attempt.ts";
 import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
@@ -173,7 +174,7 @@ export interface Execution {
    */
   readonly supervisor?: InstanceId;
   run(order: AttemptOrder): void;
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void;
+  abort(token: string, reason: OrderedStopReason): void;
   /** The attempt has ended, perhaps before `run`. */
   ended(key: AttemptKey): void;
   /** Its job has handled its end; no reply: there is no such job. */
@@ -668,7 +669,7 @@ export class Attempts implements AttemptReports {
     attempt.deadlineTimer = clock.after(leftMs, () => this.#abortAfter(attempt, cancelAtMs));
   }
 
-  #abort({ key, state, execution }: Attempt, reason: "cancelled" | "deadline" | "drain"): void {
+  #abort({ key, state, execution }: Attempt, reason: OrderedStopReason): void {
     if (state === "running") return execution.abort(key.token, reason);
     if (reason !== "drain") return this.ended(key, { kind: "cancelled" });
     const error = { name: "AttemptInterrupted", message: "the node stops; it had not begun" };

@@ -13,7 +13,12 @@
  * @module
  */
 import type { DefaultOptions } from "../actors/job/default_options.ts";
-import type { AttemptOrder, SandboxNeed, StartingJob } from "../actors/job/attempt/attempt.ts";
+import type {
+  AttemptOrder,
+  OrderedStopReason,
+  SandboxNeed,
+  StartingJob,
+} from "../actors/job/attempt/attempt.ts";
 import type { HandlerRetry, HandlerSchedule } from "../handler/define.ts";
 
 /** A loaded handler, as the node sees it. */
@@ -83,7 +88,7 @@ export interface Executor {
   /** Accepts an order; its outcome goes to the receiver of the executor's reports (executor.E1). */
   run(order: AttemptOrder): void;
   /** Asks an attempt to stop: its signal fires, and it ends after its grace period. Unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void;
+  abort(token: string, reason: OrderedStopReason): void;
   /** The handlers that are loaded now. */
   handlers(): readonly HandlerInfo[];
   /** Tells whether a handler of that name is loaded. Cost: O(1). */

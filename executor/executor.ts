@@ -36,6 +36,7 @@ import type {
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
+  OrderedStopReason,
 } from "../actors/job/attempt/attempt.ts";
 import {
   type DefaultsInUse,
@@ -149,7 +150,7 @@ class NodeExecutor implements Executor {
     this.#await(order);
   }
 
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(token: string, reason: OrderedStopReason): void {
     const order = this.#withdraw(token);
     if (order) return this.#endSoon(order, stoppedBefore(reason, null));
     queueMicrotask(() => { // (executor.X2)

@@ -40,6 +40,7 @@ import {
   hasResult,
   idempotencyKeyOf,
   jobFactsOf,
+  type OrderedStopReason,
 } from "../actors/job/attempt/attempt.ts";
 
 /** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
@@ -159,7 +160,7 @@ export class InlineRunner {
   }
 
   /** Tells whether the token was an inline attempt's; if so, asks it to stop. */
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): boolean {
+  abort(token: string, reason: OrderedStopReason): boolean {
     const attempt = this.#attempts.get(token);
     if (attempt) this.#stop(attempt, reason);
     return attempt !== undefined;

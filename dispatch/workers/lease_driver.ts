@@ -32,6 +32,7 @@ import {
   type AttemptOutcome,
   type AttemptReports,
   hasResult,
+  type OrderedStopReason,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
 import { rulesInForce } from "../../actors/job/retry_policy.ts";
@@ -246,7 +247,7 @@ export class Lease implements Execution {
   }
 
   /** `drain`: the job has refused a write of this node (worker.L1). */
-  abort(_token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(_token: string, reason: OrderedStopReason): void {
     if (reason === "drain") this.end(TAKEN_OVER);
     else if (this.state === "started") this.end({ kind: "cancelled" });
     else {

@@ -10,6 +10,7 @@ import {
   type AttemptOrder,
   idempotencyKeyOf,
   jobFactsOf,
+  type OrderedStopReason,
   type StartingJob,
 } from "../../actors/job/attempt/attempt.ts";
 import type { WaitAnswer } from "../../actors/job/attempt/waits.ts";
@@ -44,7 +45,7 @@ export type PoolEvent =
   | {
     readonly kind: "abort";
     readonly token: string;
-    readonly reason: "cancelled" | "deadline" | "drain";
+    readonly reason: OrderedStopReason;
   }
   | {
     readonly kind: "answer";

@@ -10,7 +10,11 @@ import type { SecretSource } from "../../runtime/secrets/source.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { HostLimits } from "../host/events.ts";
 import type { LogLine } from "../options.ts";
-import type { SandboxNeed, StartingJob } from "../../actors/job/attempt/attempt.ts";
+import type {
+  OrderedStopReason,
+  SandboxNeed,
+  StartingJob,
+} from "../../actors/job/attempt/attempt.ts";
 import { PoolScheduler } from "./pool_scheduler.ts";
 import type { PlacedOrder, PoolEffect, PoolEvent } from "./events.ts";
 import { logHookFailure, logLateCall } from "../handler_log.ts";
@@ -109,7 +113,7 @@ export class Pool {
   }
 
   /** Stops an attempt; unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(token: string, reason: OrderedStopReason): void {
     this.#step({ kind: "abort", token, reason });
   }
 

@@ -28,6 +28,7 @@ import {
 import type {
   AttemptOrder,
   AttemptOutcome,
+  OrderedStopReason,
   SandboxNeed,
   StartingJob,
 } from "../../actors/job/attempt/attempt.ts";
@@ -238,7 +239,7 @@ export class PoolScheduler {
   }
 
   /** An attempt without a host was never called; the others are stopped by their host. */
-  #abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  #abort(token: string, reason: OrderedStopReason): void {
     const ticket = this.#tickets.get(token);
     const attempt = ticket === undefined ? undefined : this.#attempts.get(ticket);
     if (!attempt) return;

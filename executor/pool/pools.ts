@@ -5,6 +5,7 @@
  * Most nodes have one pool. Further ones have processes only while some handler needs them.
  * @module
  */
+import type { OrderedStopReason } from "../../actors/job/attempt/attempt.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
 import type { PlacedOrder } from "./events.ts";
 import { Pool, type PoolParts } from "./pool.ts";
@@ -50,7 +51,7 @@ export class Pools {
   }
 
   /** Stops an attempt; unknown tokens are ignored. */
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(token: string, reason: OrderedStopReason): void {
     for (const pool of this.#pools.values()) pool.abort(token, reason);
   }
 

@@ -43,6 +43,7 @@ import {
   CHECKPOINT_NOTE_CHARS_MAX,
   type JobFacts,
   type KeptStep,
+  type OrderedStopReason,
   STATUS_CHARS_MAX,
   type StepEffects,
 } from "../../actors/job/attempt/attempt.ts";
@@ -130,7 +131,7 @@ export type HostCommand =
   | {
     readonly kind: "abort";
     readonly ticket: number;
-    readonly reason: "cancelled" | "deadline" | "drain";
+    readonly reason: OrderedStopReason;
   }
   /** The result of a durable report; `problem`: it was not stored. `id`: of the submitted job. */
   | {

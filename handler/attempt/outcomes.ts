@@ -3,7 +3,7 @@
  * @module
  */
 import { isPostponed } from "../../actors/job/attempt/postponement.ts";
-import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import type { AttemptOutcome, OrderedStopReason } from "../../actors/job/attempt/attempt.ts";
 
 /** The outcome of an attempt that was stopped for `reason`. */
 export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
@@ -98,7 +98,7 @@ export function hostDied(
 /** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
 export const GRACE_MS = 5_000;
 /** Why an attempt is to stop. */
-export type StopReason = "timeout" | "cancelled" | "deadline" | "drain";
+export type StopReason = "timeout" | OrderedStopReason;
 
 /** What the `reason` of an attempt's aborted signal says. A deadline is a cancellation, and only the message tells them apart. */
 export function abortOf(

@@ -26,6 +26,7 @@ import type {
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
+  OrderedStopReason,
 } from "../../actors/job/attempt/attempt.ts";
 import type { WaitReport } from "../../actors/job/attempt/waits.ts";
 import { withEnds } from "../../executor/reports.ts";
@@ -173,7 +174,7 @@ export class TestExecutor implements Executor {
     this.#waiting.set(token, { order, timer });
   }
 
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(token: string, reason: OrderedStopReason): void {
     const waiting = this.#waiting.get(token);
     if (waiting === undefined) return queueMicrotask(() => this.#inline.abort(token, reason));
     waiting.timer.cancel();

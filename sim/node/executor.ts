@@ -10,6 +10,7 @@ import type {
   AttemptOrder,
   AttemptOutcome,
   AttemptReports,
+  OrderedStopReason,
 } from "../../actors/job/attempt/attempt.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import { Submissions } from "../../executor/submissions/submissions.ts";
@@ -91,7 +92,7 @@ export class SimExecutor implements Executor {
     else live.timer = clock.after(0, () => this.#end(live, { kind: "unknown-handler" }));
   }
 
-  abort(token: string, reason: "cancelled" | "deadline" | "drain"): void {
+  abort(token: string, reason: OrderedStopReason): void {
     const live = this.#live.get(token);
     if (!this.#options.life.cross() || !live || live.aborted) return;
     live.aborted = true;

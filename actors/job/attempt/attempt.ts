@@ -326,3 +326,6 @@ export interface RunTime {
   readonly leastMs: number;
   readonly mostMs: number;
 }
+
+/** Why the code of an attempt is ordered to stop. Its timeout needs no order. */
+export type OrderedStopReason = "cancelled" | "deadline" | "drain";

@@ -38,8 +38,8 @@ export class Events {
   };
   /** Listeners, and the middleware of ended attempts, that have not finished. */
   readonly #running = new Set<Promise<unknown>>();
-  /** By handler: the replay warnings that were logged. */
   #hasToldOfDeadlines = false;
+  /** By handler: the replay warnings that were logged. */
   readonly #warnings = new Map<string, Set<string>>();
 
   constructor(settings: Settings) {
