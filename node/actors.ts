@@ -11,7 +11,7 @@ import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { jobBehaviour } from "../actors/job/behaviour.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
-import { FirstPlaces } from "../actors/job/first_places.ts";
+import { TieBreaker } from "../actors/job/tie_breaker.ts";
 import type { JobTerms } from "../actors/job/terms.ts";
 import type { IsForWorkers } from "../actors/job/worker_lanes.ts";
 import { limiterBehaviour } from "../actors/limiter/behaviour.ts";
@@ -144,7 +144,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     events,
     isOrdered: options.isOrdered,
     keyRules: options.keyRules,
-    firstPlaces: new FirstPlaces(),
+    tieBreaker: new TieBreaker(),
     beginTrace: options.beginTrace,
     failsOnMismatch: options.failsOnMismatch,
     runsAtMostOnce: options.runsAtMostOnce,

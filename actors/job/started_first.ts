@@ -67,7 +67,9 @@ function placeAfter(job: JobState, change: JobChange, terms: JobTerms): Place | 
   if (before.running !== null || job.running === null) return place;
   if (place.starts === 0) return { atMs: before.runAtMs - 1, starts: 0 };
   // Work that starts from a new place may have become due together with other work.
-  const atMs = place.atMs < dueMs ? place.atMs - 1 : terms.firstPlaces.take(place.atMs);
+  const atMs = place.atMs < dueMs
+    ? place.atMs - 1
+    : terms.tieBreaker.take(place.atMs, job.spec.queue);
   return { atMs, starts: place.starts - 1 };
 }
 
@@ -75,14 +77,15 @@ function placeAfter(job: JobState, change: JobChange, terms: JobTerms): Place | 
 function firstPlaceOf(
   job: JobState,
   { before, context }: JobChange,
-  { firstPlaces }: JobTerms,
+  { tieBreaker }: JobTerms,
 ): Place | undefined {
   if (job.waits === undefined || before.running === null) return undefined;
   if (isChildId(context.id) || job.spec.flowId !== undefined || job.upfront) return undefined;
   const starts = KEPT_STARTS_MAX - 1;
   // The children that it has already have no place (place.KP4).
   if (keepsChildren(job, before)) return { atMs: context.nowMs, starts };
-  return { atMs: firstPlaces.take(keepsPlace(before) ? job.createdAtMs : before.runAtMs), starts };
+  const dueMs = keepsPlace(before) ? job.createdAtMs : before.runAtMs;
+  return { atMs: tieBreaker.take(dueMs, job.spec.queue), starts };
 }
 
 /** The parent goes on from the place of the child that has ended last, or from now if that had none. */

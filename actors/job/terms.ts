@@ -8,7 +8,7 @@ import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
 import type { EndTerms } from "./ending.ts";
 import type { JobEvents } from "./events.ts";
-import type { FirstPlaces } from "./first_places.ts";
+import type { TieBreaker } from "./tie_breaker.ts";
 import type { StartMessage } from "./messages.ts";
 import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
@@ -21,7 +21,7 @@ export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms {
   readonly isOrdered: IsOrdered;
   readonly cancelAfterOf: DeclaredCancelAfter;
   readonly keyRules: KeyRules;
-  readonly firstPlaces: Pick<FirstPlaces, "take">;
+  readonly tieBreaker: Pick<TieBreaker, "take">;
   /** Who hears of its changes. */
   readonly events: Pick<JobEvents, "withMessages">;
 }

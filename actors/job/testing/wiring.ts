@@ -48,7 +48,7 @@ export const PLAIN_TERMS: JobTerms = {
   beginTrace: undefined,
   isForWorkers: () => false,
   isOrdered: () => false,
-  firstPlaces: { take: (dueMs) => dueMs - 1 },
+  tieBreaker: { take: (dueMs) => dueMs - 1 },
   keyRules: {
     inherits: () => false,
     isOrdered: () => false,
