@@ -7,8 +7,8 @@
  */
 import { hasWeights, type PoolNode, type QueueNode } from "./turn_order.ts";
 
-/** Beyond so many, the queue that ran empty first is forgotten. */
-const QUEUES_MAX = 1_024;
+/** Queues whose round is over are forgotten only when there are more than so many. */
+const SWEPT_MIN = 1_024;
 
 interface Emptied {
   readonly queue: QueueNode;
@@ -19,10 +19,13 @@ interface Emptied {
 
 export class EmptiedQueues {
   readonly #queues = new Map<string, Emptied>();
+  #sweepAbove = SWEPT_MIN;
 
   note(emptied: Emptied): void {
     this.#queues.set(emptied.queue.name, emptied);
-    if (this.#queues.size > QUEUES_MAX) this.#queues.delete(this.#queues.keys().next().value!);
+    if (this.#queues.size <= this.#sweepAbove) return;
+    for (const [name, one] of this.#queues) if (!goesOn(one)) this.#queues.delete(name);
+    this.#sweepAbove = Math.max(SWEPT_MIN, 2 * this.#queues.size);
   }
 
   /** For a queue that has actors again. Undefined: every long queue has had a turn meanwhile, or no weight waits. */
@@ -30,8 +33,11 @@ export class EmptiedQueues {
     const emptied = this.#queues.size === 0 ? undefined : this.#queues.get(name);
     if (emptied === undefined) return undefined;
     this.#queues.delete(name);
-    const { queue, turn, pools } = emptied;
-    const isSameRound = pools.some(({ long }) => (long.first?.turn ?? turn) < turn);
-    return isSameRound && pools.some(hasWeights) ? queue : undefined;
+    return goesOn(emptied) ? emptied.queue : undefined;
   }
+}
+
+function goesOn({ turn, pools }: Emptied): boolean {
+  const isSameRound = pools.some(({ long }) => (long.first?.turn ?? turn) < turn);
+  return isSameRound && pools.some(hasWeights);
 }

@@ -333,3 +333,18 @@ Deno.test("a row at fast workers takes no turns from another queue at slow ones 
   const slow = [1, 2, 3].flatMap(() => ([1, 2, 3].map(() => take("f")), take("fs")));
   assert.ok(queuesOf(slow).includes("b"), queuesOf(slow));
 });
+
+Deno.test("thousands of queues that are empty at once keep their weights (wakeups.L11)", () => {
+  const queues = Array.from({ length: 6_000 }, (_, at) => `s${at}`);
+  const { add, take } = setup({ p: 2, ...Object.fromEntries(queues.map((one) => [one, 4])) });
+  for (const queue of "pa") add(`${queue} x k`, { count: 99 });
+  for (const queue of queues) add(`${queue} x k`);
+  const started: string[] = [];
+  for (let at = 0; at < 60_000; at++) {
+    started.push(take("x")[0]!);
+    const ended = started[at - 1_100];
+    if (ended !== undefined) add(ended);
+  }
+  const [p, s] = ["p x k", "s0 x k"].map((path) => started.filter((one) => one === path).length);
+  assert.ok(s! >= 1.5 * p!, `${s} beside ${p}`);
+});
