@@ -6,6 +6,7 @@
  * @module
  */
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
+import { hasAnyRate } from "../../actors/limiter/limits.ts";
 import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { limitedWeightWarning } from "../../actors/queue/weight.ts";
 import type { Slots } from "../../dispatch/slots.ts";
@@ -132,7 +133,8 @@ class CrowdedQueues {
     const { jobs, queues } = this.options;
     const counts = await jobs.counts();
     const countOf = (queue: string, state: JobStateName) => counts.get(queue)?.get(state) ?? 0;
-    const waiting = weighted.filter(({ name }) => countOf(name, "pending") > 0);
+    // While no slot is free, nothing asks whether a rate would allow a start. `LimitedWeights` names such queues.
+    const waiting = weighted.filter((one) => !hasAnyRate(one) && countOf(one.name, "pending") > 0);
     return [...counts.keys()].flatMap((name) => {
       const held = countOf(name, "running");
       if (held < 2 || name.startsWith(OWN_PREFIX) || this.#warned.has(name)) return [];

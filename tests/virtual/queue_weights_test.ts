@@ -202,6 +202,17 @@ for (
     "slow jobs take the slots": { warnings: 1 },
     "all jobs are as long": { light: "work" },
     "the light queue has a concurrency": { queues: { b: { concurrency: 7 } } },
+    "the heavy queue is at its rate": {
+      light: "work",
+      queues: { a: { weight: 6, rate: { limit: 30, per: "minute", burst: 1 } } },
+    },
+    "the heavy queue is at its rate beside slow jobs": {
+      queues: { a: { weight: 6, rate: { limit: 1, per: "minute" } } },
+    },
+    "the heavy queue is at its concurrency": {
+      light: "work",
+      queues: { a: { weight: 6, concurrency: 1 } },
+    },
     "the heavy queue is paused": { paused: true },
     "the weights are the same": { queues: { b: { weight: 6 } } },
   } as Record<string, { light?: string; queues?: object; paused?: true; warnings?: number }>)
