@@ -21,6 +21,10 @@ const REMEMBERED_MAX = 1_000;
 /** A wait matters if so many jobs of other work, or keys, had their turn meanwhile, or if it was this long, ms. */
 const MANY = 10;
 const LONG_MS = 1_000;
+/** Jobs that became due within this time have come together, ms. */
+const TOGETHER_MS = 100;
+/** So many other branches of a flow must have gone first. */
+const BRANCHES_MIN = 3;
 
 interface Start {
   readonly atMs: number;
@@ -30,6 +34,7 @@ interface Start {
   readonly priority: number;
   /** The workflow or flow that it is a part of, or else the job itself. */
   readonly work: string;
+  readonly flow: string | undefined;
 }
 
 /** For a node with the setting. */
@@ -67,10 +72,12 @@ export class PlaceWarnings implements JobSubscriber {
     const own = startOf(event);
     const latest = this.#latestIn(job.spec.queue);
     const queuedMs = queuedMsOf(job, atMs);
-    const others = queuedMs === 0
-      ? []
-      : latest.filter((one) => one.atMs > own.dueMs && one.work !== own.work);
+    const meanwhile = queuedMs === 0 ? [] : latest.filter((one) => one.atMs > own.dueMs);
     if (latest.push(own) > STARTS_KEPT) latest.shift();
+    if (queuedMs >= LONG_MS && job.place && isBehindBranches(job, own, meanwhile)) {
+      this.#log(event, { event: "job.place-lapsed", text: textOfBranches(job, own, queuedMs) });
+    }
+    const others = meanwhile.filter((one) => one.work !== own.work);
     if (others.length < (queuedMs < LONG_MS ? MANY : 1)) return;
     const lapse = lapseOf(job, id);
     if (lapse !== undefined) {
@@ -111,7 +118,7 @@ export class PlaceWarnings implements JobSubscriber {
 }
 
 function startOf(
-  { id, atMs, before: { spec, place, waits, runAtMs, createdAtMs } }: JobEvent,
+  { id, atMs, before: { spec, place, waits, upfront, runAtMs, createdAtMs } }: JobEvent,
 ): Start {
   const caller = isChildId(id) ? spec.submittedBy : spec.flowId;
   return {
@@ -121,6 +128,7 @@ function startOf(
     key: spec.concurrencyKey,
     priority: spec.priority,
     work: waits === undefined && caller || id,
+    flow: spec.flowId ?? upfront?.flows[0]?.id,
   };
 }
 
@@ -132,6 +140,23 @@ function isTooLate({ state, error }: JobState): boolean {
 function hasOvertaken(one: Start, other: Start): boolean {
   return one.isInPlace && one.dueMs > other.dueMs && one.key === other.key &&
     one.priority === other.priority;
+}
+
+/** Tells whether a later job of a flow has waited for jobs of that flow which had become due together before it. */
+function isBehindBranches(job: JobState, own: Start, meanwhile: readonly Start[]): boolean {
+  if (own.flow === undefined || job.startedAtMs !== null) return false;
+  const earlier = meanwhile.filter((one) =>
+    one.flow === own.flow && one.key === own.key && one.dueMs <= own.dueMs - TOGETHER_MS
+  );
+  const together = earlier.filter((one) => Math.abs(one.dueMs - earlier[0]!.dueMs) < TOGETHER_MS);
+  return together.length >= BRANCHES_MIN;
+}
+
+function textOfBranches({ spec }: JobState, { flow }: Start, queuedMs: number): string {
+  return `despite jobs.finishStartedFirst, this job has waited for ${queuedMs} ms in the queue ` +
+    `${spec.queue}, behind other branches of the flow ${flow}. The jobs of one flow don't ` +
+    "overtake each other, so its chains advance together, as do those of a Python group. If they " +
+    "should finish one by one, submit each as a flow of its own, or give the later jobs a higher priority";
 }
 
 function textOfKeys({ spec }: JobState): string {

@@ -122,6 +122,37 @@ for (const upfront of [false, true]) {
   });
 }
 
+/** The parents of each job, by its number. */
+const SHAPES: readonly [string, number, (at: number) => number[], boolean][] = [
+  ["ten chains", 30, (at) => at % 3 === 0 ? [] : [at - 1], true],
+  ["ten chains after one job", 31, (at) => at === 0 ? [] : [at % 3 === 1 ? 0 : at - 1], true],
+  ["two chains", 30, (at) => at < 2 ? [] : [at - 2], false],
+  ["one chain", 30, (at) => at === 0 ? [] : [at - 1], false],
+  ["a fan-out", 30, (at) => at === 0 ? [] : [0], false],
+  ["a fan-in", 30, (at) => at < 29 ? [] : [...Array(29).keys()], false],
+];
+
+for (const [shape, length, parentsOf, isReported] of SHAPES) {
+  for (const upfront of [false, true]) {
+    Deno.test(`${upfront ? "an upfront" : "a"} flow of ${shape} ${isReported ? "is" : "isn't"} said to advance in step`, async () => {
+      for (const isIdle of [false, true]) {
+        const { client, pass, warnings } = setup(() => {}, { isIdle });
+        if (!isIdle) await client.queues.put("slow", { rate: { limit: 1, per: "second" } });
+        const jobs = Array.from({ length }, (_, at) => ({
+          key: `k${at}`,
+          job: { name: "leaf", queue: "slow" },
+          dependsOn: parentsOf(at).map((parent) => `k${parent}`),
+          ...upfront && { jobId: `k${at}` },
+        }));
+        await client.flows.submit({ id: "all", jobs, upfront });
+        await pass("1m");
+        const line = /^job.place-lapsed leaf: .*the flow all.*a flow of its own/;
+        assertLines(warnings, ...isReported && !isIdle ? [line] : []);
+      }
+    });
+  }
+}
+
 for (const keys of [2, 24]) {
   Deno.test(`the turns of ${keys} keys ${keys > 2 ? "are" : "aren't"} reported`, async () => {
     const { submit, pass, warnings } = setup(calls(3));
