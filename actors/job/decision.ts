@@ -14,16 +14,22 @@ import { settleList } from "./collect/additions.ts";
 import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
 import { noteExpiredItems } from "./collect/late_items.ts";
 import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
-import { logPlaceWarning, noteLapse } from "./lapsed_place.ts";
+import { noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
 import { lendPlace, movePlace, wakeInPlace } from "./started_first.ts";
 import type { JobState } from "./state.ts";
-import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
+import {
+  type JobChange,
+  type JobStep,
+  logKeptWarning,
+  noteSkippedVersions,
+  withState,
+} from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
 import { warnOfResumedStream } from "./stream/resuming.ts";
-import { logKeyWarning, noteBlockedKey, passOnKey } from "./submitting/inherited_keys.ts";
+import { noteBlockedKey, passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
@@ -72,7 +78,7 @@ const STAGES: readonly Stage[] = [
   passOnKey,
   noteBlockedKey,
   // This logs what those two have found.
-  logKeyWarning,
+  logKeptWarning("keyWarning"),
   // This follows `passOnKey`, because an inherited key can be an ordered one.
   warnOfReplayedOrder,
   // This follows `passOnKey`, which makes a job's draft anew.
@@ -86,7 +92,7 @@ const STAGES: readonly Stage[] = [
   lendPlace,
   wakeInPlace,
   // This logs what `noteLapse` and `lendPlace` have found.
-  logPlaceWarning,
+  logKeptWarning("placeWarning"),
 ];
 
 /** Everything that `message` does to the job `stored`. */

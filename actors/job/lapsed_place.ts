@@ -10,7 +10,7 @@ import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob } from "./codec.ts";
 import { isShortWait, KEPT_STARTS_MAX } from "./kept_place.ts";
 import type { JobState } from "./state.ts";
-import { type JobChange, type JobStep, withLogLine, withState } from "./step.ts";
+import { type JobChange, type JobStep, withState } from "./step.ts";
 import { isChildId } from "./submitting/child_ids.ts";
 import type { JobTerms } from "./terms.ts";
 
@@ -121,11 +121,4 @@ function withWarning(step: JobStep, text: string, nowMs: number): JobStep {
     ...step.state,
     placeWarning: `${new Date(nowMs).toISOString()} ${text}`,
   });
-}
-
-/** Logs the job's `placeWarning`. A commit adds lines to one journal only, so that may have to wait for the next. */
-export function logPlaceWarning(step: JobStep): JobStep {
-  if (!step.state.placeWarning) return step;
-  const logged = withLogLine(step, step.state.placeWarning);
-  return logged === step ? step : withState(logged, { ...step.state, placeWarning: "" });
 }

@@ -18,7 +18,6 @@ import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
 import type { HandlerWarning } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
-import { LOG_STREAM } from "../state.ts";
 import { type JobChange, type JobStep, withNodeWarning, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
 import { isInStepBackoff } from "../waits/step_backoff.ts";
@@ -225,14 +224,4 @@ function withSpec(draft: NewActor, change: (spec: JobSpec) => JobSpec): NewActor
   if (after === before) return draft;
   const spec = task ? relayJob(after, { id: task.id, gate: task.gate, nowMs: task.atMs }) : after;
   return draftOfState({ ...job, spec }, draft.id);
-}
-
-/** Logs the job's `keyWarning`. A commit adds lines to one journal only, so that may have to wait for the next. */
-export function logKeyWarning(step: JobStep): JobStep {
-  const { keyWarning } = step.state;
-  if (!keyWarning) return step;
-  const { stream, texts } = step.carries?.lines ?? { stream: LOG_STREAM, texts: [] };
-  if (stream !== LOG_STREAM) return step;
-  const carries = { ...step.carries, lines: { stream, texts: [...texts, keyWarning] } };
-  return withState({ ...step, carries }, { ...step.state, keyWarning: "" });
 }
