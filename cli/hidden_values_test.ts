@@ -44,3 +44,8 @@ Deno.test("a node that doesn't know the scope observe is named as the cause of i
     assert.equal(complaints.join().includes("older than 0.10.0"), scopes.length === 0);
   }
 });
+
+Deno.test("a job's card has no mark in its retry rules, of which nothing is hidden", async () => {
+  const job = { id: "a", retry: { attempts: 3, valuesHidden: true }, valuesHidden: true };
+  assert.match(await shown("get a", job), /retry +\{"attempts":3\}/);
+});

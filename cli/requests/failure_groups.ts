@@ -21,7 +21,7 @@ export function groupTable(answer: Answer): string {
   });
   const more = unlisted !== 0 && `${unlisted} more in other groups, or still being grouped`;
   const late = pastDeadline !== undefined &&
-    `${pastDeadline} cancelled by sla.cancelAfter: see orrery list --state cancelled --search JobDeadlineExceeded`;
+    `${pastDeadline} cancelled by sla.cancelAfter: see orrery list --state cancelled (with the scope read, add --search JobDeadlineExceeded)`;
   return [table(rows, ["GROUP", "JOBS", "WHERE", "LAST", "ERROR"]), more, late].filter(Boolean)
     .join(
       "\n",

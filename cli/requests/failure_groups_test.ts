@@ -6,6 +6,6 @@ Deno.test("an empty inbox still tells of the jobs that a deadline has cancelled"
   assert.doesNotMatch(groupTable(empty), /cancelAfter/);
   assert.match(
     groupTable({ ...empty, pastDeadline: 3 }),
-    /3 cancelled by sla.cancelAfter: see orrery list --state cancelled --search JobDeadlineExceeded/,
+    /3 cancelled by sla.cancelAfter: see orrery list --state cancelled \(with the scope read, add --search JobDeadlineExceeded\)/,
   );
 });

@@ -244,6 +244,7 @@ function jobCard(job: Answer): string {
   const fields = {
     ...rest,
     valuesHidden: null,
+    retry: job["retry"] && { ...job["retry"] as Answer, valuesHidden: undefined },
     collected: listText(job["collected"]),
     signals: null,
     ...signalFields(job),

@@ -150,8 +150,10 @@ export function failuresPage(page) {
  * @param {string | undefined} queue
  */
 function pastDeadlineLink(jobs, queue) {
-  const filter = { state: "cancelled", search: "JobDeadlineExceeded", ...(queue && { queue }) };
   const text = `${many(jobs, "job")} cancelled by a deadline`;
+  // Observers can't search, and all cancelled jobs would be more than the text says.
+  if (areValuesHidden()) return text;
+  const filter = { state: "cancelled", search: "JobDeadlineExceeded", ...(queue && { queue }) };
   return link(`/jobs?${new URLSearchParams(filter)}`, text);
 }
 

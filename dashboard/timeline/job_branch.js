@@ -60,7 +60,10 @@ export class JobBranch {
       const differs = this.#recorded !== undefined && this.#recorded !== job.state;
       this.#say(
         [
-          differs && `This job's state is now ${stateOf(job)}.`,
+          differs &&
+          (this.#recorded === "failed" && job.state === "cancelled"
+            ? "This job was cancelled, which its parent counts as a failure."
+            : `This job's state is now ${stateOf(job)}.`),
           remarksOn(timeline) || items.length === 0 && "This job never started.",
         ].filter(Boolean).join(" "),
       );

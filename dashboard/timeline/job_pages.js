@@ -4,6 +4,7 @@
  * Intuition: a child's id ends with its item's index, so any page costs the same. Only a filter makes the node search.
  * @module
  */
+import { keyLacks } from "../settings.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -122,7 +123,7 @@ export function memberOf(group, read) {
   if ("fanOut" in group) {
     const { active, skipped } = group.fanOut;
     return read.status === 404 && skipped
-      ? { why: "This item was skipped, or its job was deleted, or your key may not read it." }
+      ? { why: `This item was skipped, or its job was deleted${orUnreadable()}.` }
       : { why: whyUnread(read, { isAwaited: active > 0 }) };
   }
   return read.status !== 404 ? { why: whyUnread(read, { isAwaited: false }) } : {
@@ -130,6 +131,11 @@ export function memberOf(group, read) {
       "key and a duplicate go to a job with another id. Any other job was deleted, or has not " +
       "been created.",
   };
+}
+
+/** Only a key with namespaces gets 404 for a job that exists. */
+function orUnreadable() {
+  return keyLacks("cluster") ? ", or your key may not read it" : "";
 }
 
 /**
@@ -141,6 +147,6 @@ export function whyUnread({ status, message }, { isAwaited }) {
   if (status === 401 || status === 403) return "Your key may not read this job.";
   if (status !== 404) return `This job could not be read, and will be tried again: ${message}`;
   return isAwaited
-    ? "This job has not been created yet, or was deleted, or your key may not read it."
-    : "This job was deleted or never created, or your key may not read it.";
+    ? `This job has not been created yet, or was deleted${orUnreadable()}.`
+    : `This job was deleted or never created${orUnreadable()}.`;
 }

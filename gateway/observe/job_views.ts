@@ -5,15 +5,13 @@
  * of payloads; sizes; a failure's location, which is a part of a stack; and notes and warnings, which may quote values.
  * @module
  */
+import { shownErrorName } from "./error_names.ts";
 import { MESSAGE, RESULT, VALUE, VALUE_IF_SET } from "./stand_ins.ts";
 import { EACH, type Fields, MARKED, plain, type RouteViews } from "./view.ts";
 
-/** Such as `TypeError`, `app.errors.Declined`, `Net::Timeout` and `*url.Error`. A handler can put a value there. */
-const CLASS_NAME = /^(?!.*\d{4})\*?[A-Za-z_$][\w$]*(?:(?:\.|::|\\)[A-Za-z_$][\w$]*)*$/;
-
 /** An error: its class, and those of its causes. */
 export const ERROR: Fields = {
-  name: (name) => typeof name === "string" && CLASS_NAME.test(name) ? name : "(name hidden)",
+  name: shownErrorName,
   message: MESSAGE,
   get cause() {
     return ERROR;

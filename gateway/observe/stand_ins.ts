@@ -5,11 +5,9 @@
  * doesn't decode as anything else, and its item survives copying, spreading and wrapping, so the node recognises it.
  * @module
  */
+import { hasStandIn, HIDDEN_TEXT, STAND_IN_RULE } from "../../actors/job/stand_in.ts";
 import type { FieldError } from "../schemas/field_errors.ts";
 import type { StandIn } from "./view.ts";
-
-const HIDDEN_TEXT = "(hidden from the scope observe)";
-const HIDDEN_JSON = JSON.stringify(HIDDEN_TEXT);
 
 /** For a payload, a body or a step's result. It doesn't tell whether that is null. */
 export const VALUE: StandIn = () => [HIDDEN_TEXT];
@@ -26,11 +24,5 @@ export const MESSAGE: StandIn = (value) => value === null ? null : "(message hid
 
 /** Why the JSON `text` can't be stored as the field at `path`; undefined: it has no stand-in. */
 export function standInError(path: string, text: string): FieldError | undefined {
-  if (!text.includes(HIDDEN_JSON)) return undefined;
-  return {
-    path,
-    message: "was read with the scope observe, so it has a stand-in where its value was: " +
-      "read it again, using a key with the scope read",
-    code: "invalid",
-  };
+  return hasStandIn(text) ? { path, message: STAND_IN_RULE, code: "invalid" } : undefined;
 }

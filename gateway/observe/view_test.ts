@@ -24,14 +24,23 @@ Deno.test("a view of a record keeps every name, and a marked one says that value
   );
 });
 
-Deno.test("an error's name is shown only if it looks like that of a class", () => {
+Deno.test("an error's name is shown only if it is that of an error's class, or one of Orrery's", () => {
   const message = "(message hidden)";
   for (
-    const name of ["Error", "app.errors.Declined", "Net::Timeout", "*url.Error", "App\\Http404"]
+    const name of [
+      "Error",
+      "java.io.IOException",
+      "Net::ReadError",
+      "*url.Error",
+      "App\\Http404Error",
+      "JobExpired",
+      "Waiting",
+    ]
   ) {
     assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name, message });
   }
   const words = ["ann.lee1984", "Müller", "田中太郎", "DE89370400440532013000", "4111111111111111"];
+  words.push("Annabel", "ann.lee", "ErrorAnn", "Terror", "MüllerError", "DE8937Error");
   for (const name of ["No card", "Error: no", "ann@example.com", "Error\n", ...words]) {
     assert.deepEqual(shownBy(ERROR, { name, message: "no" }), { name: "(name hidden)", message });
   }

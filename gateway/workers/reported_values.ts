@@ -1,7 +1,9 @@
 /**
- * ReportedValues: holds the results and payloads in a worker's report to `limits.valueKiB`, before they are parsed.
+ * ReportedValues: holds the results and payloads in a worker's report to `limits.valueKiB`, before they are parsed, and
+ * keeps observers' stand-ins out of its values.
  * @module
  */
+import { hasStandIn, STAND_IN_RULE } from "../../actors/job/stand_in.ts";
 import { fitsLimit, sizeRule } from "../../actors/job/value_limit.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -20,4 +22,16 @@ export function whyValueTooLarge(report: unknown, bytesMax: number): string | un
   const ofChildren = [call, begin].flat().map((child) => Object(child).payload);
   const ofPayload = [payload, payloads, ofChildren].flat().map(why).find(Boolean);
   return ofPayload && `the payload ${ofPayload}`;
+}
+
+/** The refusal of a valid report that would store a stand-in. Other jobs' payloads are checked like any submission's. */
+export function whyStandIn(report: Fields): string | undefined {
+  const { kind, result, payload, value, status, entries } = report;
+  const has = (text: unknown) => typeof text === "string" && hasStandIn(text);
+  if (has(result)) return `the result ${STAND_IN_RULE}`;
+  if (has(payload)) return `the payload ${STAND_IN_RULE}`;
+  if (has(status)) return `the status ${STAND_IN_RULE}`;
+  if (has(value)) return `the ${kind} ${STAND_IN_RULE}`;
+  const isInChunk = Array.isArray(entries) && entries.some((entry) => has(entry.value));
+  return isInChunk ? `the chunk ${STAND_IN_RULE}` : undefined;
 }

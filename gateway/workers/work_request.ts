@@ -69,7 +69,7 @@ import { garbledInReport, garbledInWorker } from "../schemas/old_libraries.ts";
 import { check, given } from "../schemas/validate.ts";
 import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { scheduleFields } from "./declared_payloads.ts";
-import { whyValueTooLarge } from "./reported_values.ts";
+import { whyStandIn, whyValueTooLarge } from "./reported_values.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
 
 /** Bytes of a request: the largest value takes twice its size at most, and with its envelope it fits into a message between nodes. */
@@ -589,8 +589,8 @@ export function readReport(
     );
   }
   const report = checked.value;
-  const garbled = garbledInReport(report, library);
-  if (garbled !== undefined) return garbled;
+  const unfit = garbledInReport(report, library) ?? whyStandIn(report);
+  if (unfit !== undefined) return unfit;
   const { token, seq } = report;
   switch (report.kind) {
     case "progress":

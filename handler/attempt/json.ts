@@ -10,6 +10,7 @@
 import { errorValue } from "./error_report.ts";
 import { METHOD, pathOf, whyUnfit, writeValue } from "./json_writer.ts";
 import { JSON } from "./primordials.ts";
+import { hasStandIn, STAND_IN_RULE } from "../../actors/job/stand_in.ts";
 import {
   fitsLimit,
   limitText,
@@ -50,9 +51,16 @@ const BIGINT_REFUSED =
 
 /**
  * `value` as JSON text of at most `charsMax` characters; undefined becomes `null`. Throws
- * {@link UnserializableError} for anything that would not arrive as it is, or is too long.
+ * {@link UnserializableError} for anything that would not arrive as it is, is too long, or stands for a hidden value.
  */
 export function encodeJson(value: unknown, options: EncodeOptions): string {
+  const text = encodeForLog(value, options);
+  if (hasStandIn(text)) throw new UnserializableError(`${options.what} ${STAND_IN_RULE}`);
+  return text;
+}
+
+/** The same, but a log may show the stand-in for a hidden value. */
+export function encodeForLog(value: unknown, options: EncodeOptions): string {
   if (value === undefined || value === null) return "null";
   const { charsMax, what, digits, lost, isReturned } = options;
   const named = (thing: string, keys: readonly string[]) =>

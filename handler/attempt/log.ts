@@ -11,7 +11,7 @@
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { LOG_LINE_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { cut, stackText } from "./error_report.ts";
-import { encodeJson } from "./json.ts";
+import { encodeForLog } from "./json.ts";
 
 /** Lines that one attempt may log at any speed: a job's journal keeps no more. */
 export const LOG_LINES_MAX = 1_000;
@@ -110,7 +110,7 @@ function shown(part: unknown): string {
     if (part instanceof Error) return stackText(part);
     let note = "";
     const lost = (line: string) => void (note ||= ` (${line})`);
-    return encodeJson(part, { charsMax: LOG_LINE_CHARS_MAX, what: "it", digits: true, lost }) +
+    return encodeForLog(part, { charsMax: LOG_LINE_CHARS_MAX, what: "it", digits: true, lost }) +
       note;
   } catch {
     return typeof part === "object" ? JSON.stringify(redact({ part })["part"]) : `[${typeof part}]`;

@@ -77,8 +77,8 @@ type Job struct {
 
 	Signals *KeySignals `json:"signals"` // nil unless it has got a [Signal] by its unique key
 
-	// ValuesHidden is true if the key has the scope observe. Payload, Result, Status and the message of Error are then
-	// stand-ins, which nodes refuse in a payload. Metadata, UniqueKey, Stream, TraceContext and the key of Collected are zero.
+	// ValuesHidden is true if the key has the scope observe. Payload, Result and Status are then a text that is no
+	// JSON, and the message of Error is a stand-in. Metadata, UniqueKey, Stream, TraceContext and the key of Collected are zero.
 	ValuesHidden bool `json:"valuesHidden"`
 }
 

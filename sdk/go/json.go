@@ -38,7 +38,7 @@ func encode(value any) ([]byte, error) {
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(value); err != nil {
-		return nil, err
+		return nil, explainHidden(err)
 	}
 	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), nil
 }

@@ -261,7 +261,7 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
     "message",
     "(message hidden)",
   ]]);
-  await page.route(/\/job\/[^/]+(\/timeline)?$/, async (route) => {
+  await page.route(/\/job\/[^/]+(\/timeline)?$|\/dashboard\/settings$/, async (route) => {
     const response = await route.fetch({
       headers: { ...route.request().headers(), authorization: "Bearer shop" },
     });
@@ -273,6 +273,8 @@ async function opensOddChildren({ page, complaints, url, client }: Visit): Promi
     await route.fulfill({ response, json: isNested ? { ...json, valuesHidden: true } : json });
   });
   await page.goto(`${url}/#/jobs/mixed-1`);
+  // The page asks for the key's namespaces only once.
+  await page.reload();
   for (const name of [/^Child gone/, /^Child secret/, /^Child loop/, /^Undo book completed/]) {
     await row(page, name).click();
   }

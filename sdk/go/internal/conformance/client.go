@@ -106,7 +106,11 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		calls.Wait()
 		return answers, nil
 	case "get":
-		return job.Get(ctx)
+		got, err := job.Get(ctx)
+		if err == nil && got.ValuesHidden { // they can't be encoded
+			got.Payload, got.Result, got.Status = nil, nil, nil
+		}
+		return got, err
 	case "result":
 		return job.Result(ctx)
 	case "cancel":
@@ -122,7 +126,11 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 	case "signal":
 		return nil, job.Signal(ctx, c.Name, c.Payload, &orrery.SignalOptions{IdempotencyKey: c.IdempotencyKey, Key: c.Key})
 	case "timeline":
-		return job.Timeline(ctx)
+		timeline, err := job.Timeline(ctx)
+		if err == nil && timeline.ValuesHidden {
+			return orrery.Timeline{ValuesHidden: true}, nil
+		}
+		return timeline, err
 	case "stream":
 		return readStream(ctx, job, c.After)
 	case "logs":

@@ -563,6 +563,8 @@ class Session:
                     self.report(Report(report.token, verdict["instead"], is_end=True))
                 elif report.is_end:
                     self._replace_refused_end(report, verdict["message"])
+                elif kind == "refused" and report.fields.get("kind") == "status":
+                    logger.warning("The node refuses the status of a job: %s", verdict["message"])
                 if report.verdict is not None:
                     report.verdict.set_result(verdict)
             for report in again:
