@@ -27,7 +27,7 @@ export const URL_DEFAULT = "http://127.0.0.1:8080";
 function nodeUrl(given: string): string {
   const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
-  if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
+  if (parsed === null || /[\s/],\s*$/.test(url) || !/^https?:$/.test(parsed.protocol)) {
     throw new Error(`${given} is not a valid node URL: use http://HOST:PORT`);
   }
   return url.replace(/[?#].*$/s, "").replace(/\/docs\/?$/, "").replace(/\/+$/, "");

@@ -29,6 +29,7 @@ Deno.test("nodeUrls() splits at commas, but not at those of a path or a password
   assert.deepEqual(nodeUrls("https://a/x,https://b/x/"), ["https://a/x", "https://b/x"]);
   assert.deepEqual(nodeUrls("http://a/x,y"), ["http://a/x,y"]);
   assert.deepEqual(nodeUrls("http://u:p,w@a"), ["http://u:p,w@a"]);
+  assert.throws(() => nodeUrls("http://a, http://b/ ,"), /not a valid node URL/);
 });
 
 Deno.test("a command asks the first node that is ready", async () => {

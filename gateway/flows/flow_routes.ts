@@ -10,7 +10,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY, TRACEPARENT } from "../http/request_headers.ts";
-import { RETRY_AGE, untraceable, withRepetitionWarning } from "../http/retry_age.ts";
+import { RETRY_AGE, untraceable } from "../http/retry_age.ts";
 import { NO_MEMORY } from "../http/request_memory.ts";
 import { type Route, route } from "../http/route.ts";
 import {
@@ -93,12 +93,7 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       const garbled = garbledInFlow(body, raw.headers.get("user-agent"));
       if (garbled !== undefined) return invalid([garbled]);
       const outcome = await flows.create(asked.plan, asked.naming);
-      const isRepetition = ageS > 0 && outcome.kind === "accepted";
-      const warnings = flowWarnings(body, senderOf(caller, raw));
-      return creationResult(
-        outcome,
-        withRepetitionWarning(warnings, { thing: "flow", isRepetition }),
-      );
+      return creationResult(outcome, flowWarnings(body, senderOf(caller, raw)));
     },
   });
 }

@@ -3,7 +3,6 @@
  *
  * Intuition: an id protects against a second job only while the first is kept. If that may have ended and been deleted
  * since the first try, finding no job proves nothing. Such a repetition may find its job, but never creates one.
- * A deletion by hand leaves no trace, so a repetition that does create something says that it may be the second time.
  * @module
  */
 import { invalid, Problem } from "./problem.ts";
@@ -52,22 +51,6 @@ export function untraceable(thing: "job" | "flow", id: string): Problem {
     "created again: check whether it has run. With a retention of a few minutes, a lost answer " +
     "does no harm";
   return new Problem("unknown-outcome", detail, { members: { repeatable: false } });
-}
-
-/** The warnings of a request that has created `thing`. */
-export function withRepetitionWarning(
-  warnings: readonly string[],
-  { thing, isRepetition }: {
-    readonly thing: "job" | "flow" | "schedule";
-    readonly isRepetition: boolean | undefined;
-  },
-): readonly string[] {
-  if (!isRepetition) return warnings;
-  return [
-    ...warnings,
-    `an earlier try of this call got no answer, and this one has created the ${thing}. If that try ` +
-    `had created it too, and you have deleted it since, this is the second time: check whether it has run`,
-  ];
 }
 
 /** The warning for a repeated signal that was new to its job, unless that job was there before the first try. */

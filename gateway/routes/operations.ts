@@ -20,7 +20,7 @@ import type { Readiness } from "../../runtime/system/actor_system.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 
 type Services = Pick<GatewayServices, "node" | "replayWarnings">;
-type Options = Pick<GatewayOptions, "clock" | "storeFingerprint">;
+type Options = Pick<GatewayOptions, "api" | "clock" | "storeFingerprint">;
 
 /** The header in which `/healthz` sends the node's fingerprint. */
 export const FINGERPRINT_HEADER = "orrery-fingerprint";
@@ -167,7 +167,11 @@ function clusterRoutes(node: NodeService): Route[] {
 function readiness(node: NodeService, options: Options): Reply<200, Readiness> | Problem {
   const { ready, reasons } = node.readiness();
   const store = options.storeFingerprint?.();
-  const headers = { ...nodeTimeHeader(options.clock), ...(store && { "node-store": store }) };
+  const headers = {
+    ...nodeTimeHeader(options.clock),
+    ...(store && { "node-store": store }),
+    ...(options.api === false && { "node-api": "none" }),
+  };
   if (ready) return new Reply(200, { ready, reasons }, headers);
   return new Problem("not-ready", reasons.join("; "), { members: { ready, reasons }, headers });
 }

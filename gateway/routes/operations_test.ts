@@ -27,7 +27,9 @@ Deno.test("GET /metrics hands out what the node measures, with an API and withou
 Deno.test("a gateway without an API answers health, and tells where to ask for the rest", async () => {
   const { ask, node } = setup({ api: false });
   assert.deepEqual((await ask("GET /healthz")).json, { status: "alive", node: node.node });
-  assert.equal((await ask("GET /readyz")).status, 200);
+  const ready = await ask("GET /readyz");
+  assert.deepEqual([ready.status, ready.headers.get("node-api")], [200, "none"]);
+  assert.equal((await setup().ask("GET /readyz")).headers.get("node-api"), null);
   const others = ["GET /", "GET /docs", "GET /cluster", "GET /job/a", "GET /events", "POST /job"];
   for (const request of others) {
     const { status, json } = await ask(request, request.startsWith("POST") ? { body: {} } : {});

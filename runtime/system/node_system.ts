@@ -387,6 +387,9 @@ export class NodeSystem implements ActorSystem {
     if (this.#draining) reasons.push("draining");
     const { fault } = this.#health;
     if (fault) reasons.push(`store: ${fault.code}`);
+    if (fault?.code === "mismatch") {
+      reasons.push("the store refuses this node's requests, as for a missing right: see its log");
+    }
     const { missing, count, hasValidLease: trusted } = this.#ownership;
     const { whyExcluded } = this.participation;
     if (whyExcluded !== undefined) return { ready: false, reasons: [...reasons, whyExcluded] };

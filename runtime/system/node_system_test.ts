@@ -363,6 +363,14 @@ Deno.test("a commit makes the node ready again, unless the store was full (syste
   }
 });
 
+Deno.test("readiness() says in words that the store refuses commits", async () => {
+  const { start, create, wire, system } = setup();
+  await start();
+  wire.next("apply", { fault: "mismatch" });
+  await assert.rejects(create("refused"));
+  assert.match(system.readiness().reasons.join("; "), /^store: mismatch; the store refuses/);
+});
+
 Deno.test("readiness() says what is missing, shards() which node owns which", async () => {
   const { start, system } = setup();
   assert.deepEqual(system.readiness().reasons, ["shards: 0 of 4 owned"]);

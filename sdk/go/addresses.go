@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -28,6 +27,8 @@ const (
 var (
 	errNodeSilent   = errors.New("the node is silent, so it was left")
 	errNodeNotReady = errors.New("the node isn't ready, so it was left")
+	// It says itself that it isn't ready, and isn't just finishing its requests before it stops.
+	errNodeUnwell = errors.New("the node isn't ready and hasn't answered, so it was left")
 
 	// A comma that no scheme follows may be part of a path or a password.
 	nextAddress = regexp.MustCompile(`(?i),\s*https?://`)
@@ -44,11 +45,11 @@ var (
 // A write is given up only after its Arrive-By, so that it does nothing if the network delivers it
 // after its repetition. A write that came too late for that shows a slow link, and the next ones get
 // twice the time that it took.
-//
-// A client that leaves its first address without knowing its store asks all addresses for theirs.
 type addresses struct {
 	http    *http.Client
 	targets []*target
+
+	compareStores func() // begins that in the background, only the first time
 
 	mu      sync.Mutex // also for the fields of the targets
 	current *target
@@ -80,6 +81,7 @@ type nodeVisit struct {
 	ctx       context.Context
 	giveUp    context.CancelCauseFunc
 	timer     *time.Timer
+	began     time.Time
 	arriveBy  string        // the header, or ""
 	deadline  time.Time     // the same by our clock
 	allowed   time.Duration // the time until then
@@ -98,7 +100,7 @@ func parseURLs(list string) ([]*url.URL, error) {
 	texts := splitAddresses(list)
 	urls := make([]*url.URL, len(texts))
 	for i, text := range texts {
-		if commaInHost.MatchString(text) {
+		if commaInHost.MatchString(text) || len(texts) > 1 && strings.HasSuffix(text, ",") {
 			return nil, errors.New("orrery: the URL has a comma that no http:// or https:// follows")
 		}
 		var err error
@@ -123,6 +125,7 @@ func newAddresses(urls []*url.URL, client *http.Client) *addresses {
 		a.targets = append(a.targets, &target{at: at, url: address, open: map[*nodeVisit]struct{}{}})
 	}
 	a.current = a.targets[0]
+	a.compareStores = sync.OnceFunc(func() { go compareStores(context.Background(), client, urls, slog.Default()) })
 	return a
 }
 
@@ -132,6 +135,7 @@ func (a *addresses) choose(ctx context.Context) {
 	wasAsked := a.current.wasAsked
 	a.mu.Unlock()
 	if !wasAsked {
+		a.compareStores()
 		a.check(ctx)
 	}
 }
@@ -221,7 +225,7 @@ func (a *addresses) noteStore() time.Time {
 func (a *addresses) begin(ctx context.Context, req request) *nodeVisit {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	v := &nodeVisit{addresses: a, target: a.current, isStream: req.isStream}
+	v := &nodeVisit{addresses: a, target: a.current, isStream: req.isStream, began: time.Now()}
 	if aheadMs := v.target.aheadMs; aheadMs != nil && req.method != http.MethodGet && !req.isStream {
 		v.allowed = a.allowed()
 		v.deadline = time.Now().Add(v.allowed)
@@ -292,9 +296,6 @@ func (a *addresses) compare(t *target) (*target, error) {
 	case <-time.After(silentAfter):
 	}
 	if why == nil {
-		if a.mayBeStray(t) {
-			a.firstReady(ctx, t)
-		}
 		return nil, nil
 	}
 	ready := a.firstReady(ctx, t)
@@ -308,20 +309,8 @@ func (a *addresses) compare(t *target) (*target, error) {
 	return ready, why
 }
 
-// mayBeStray tells whether only the other addresses can confirm the store of t.
-func (a *addresses) mayBeStray(t *target) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.isUnconfirmed(t)
-}
-
-// isUnconfirmed is mayBeStray for callers that hold a.mu.
-func (a *addresses) isUnconfirmed(t *target) bool {
-	return t.at > 0 && t.store != "" && a.known.store == ""
-}
-
-// firstReady asks the other nodes. It waits for all their answers while a store needs to be confirmed.
-func (a *addresses) firstReady(ctx context.Context, except *target) (first *target) {
+// firstReady asks the other nodes. It returns nil if none is ready.
+func (a *addresses) firstReady(ctx context.Context, except *target) *target {
 	ctx, cancel := context.WithTimeout(ctx, silentAfter)
 	defer cancel()
 	answers := make(chan *target, len(a.targets))
@@ -335,41 +324,40 @@ func (a *addresses) firstReady(ctx context.Context, except *target) (first *targ
 		}()
 	}
 	for range a.targets {
-		first = cmp.Or(first, <-answers)
-		if first != nil && !a.mayBeStray(first) && !a.mayBeStray(except) {
-			break
+		if ready := <-answers; ready != nil {
+			return ready
 		}
 	}
-	return first
+	return nil
 }
 
-// ask returns nil if the node is ready. It needs no key, and counts towards no rate limit.
+// ask returns nil if the node is ready.
 func (a *addresses) ask(ctx context.Context, t *target) error {
 	for range 2 { // The first try may meet an idle connection that was closed.
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, t.url.String()+"/readyz", nil)
-		if err != nil {
-			break
-		}
-		res, err := a.http.Do(req)
+		res, body, err := askReady(ctx, a.http, t.url)
 		if err != nil {
 			continue
 		}
-		_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, smallAnswerMax)) // so that the connection is kept
-		res.Body.Close()
 		a.noteAnswer(t, res.Header)
-		if res.StatusCode >= http.StatusInternalServerError {
+		switch {
+		case res.StatusCode < http.StatusInternalServerError && hasAPI(res.Header):
+			return nil // A refusal is that of a proxy which doesn't pass the route on.
+		case bytes.Contains(body, []byte(`"reasons"`)) && !bytes.Contains(body, []byte(`"draining"`)):
+			return errNodeUnwell
+		default:
 			return errNodeNotReady
 		}
-		return nil // Any other refusal is that of a proxy which doesn't pass the route on.
 	}
 	return errNodeSilent
 }
+
+func hasAPI(header http.Header) bool { return header.Get("Node-Api") != "none" }
 
 func (a *addresses) noteAnswer(t *target, header http.Header) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t.aheadMs, t.store = nil, header.Get("Node-Store")
-	if t != a.current || !a.isUnconfirmed(t) { // otherwise calls wait for the end of its check
+	if hasAPI(header) { // otherwise calls wait for the end of its check
 		t.wasAsked = true
 	}
 	if nodeMs, err := strconv.ParseInt(header.Get("Node-Time"), 10, 64); err == nil {
@@ -378,13 +366,15 @@ func (a *addresses) noteAnswer(t *target, header http.Header) {
 	}
 }
 
-// leave needs a.mu. A node that still answers keeps the requests that aren't streams.
+// leave needs a.mu. A node that still answers keeps the requests that aren't streams, unless it is
+// unwell and they hang.
 func (a *addresses) leave(t, ready *target, why error) {
 	if a.current == t {
 		a.current = ready
 	}
 	for v := range t.open {
-		if v.isStream || why == errNodeSilent {
+		hangs := time.Since(v.began) >= max(v.allowed, silentAfter)
+		if v.isStream || why == errNodeSilent || why == errNodeUnwell && hangs {
 			delete(t.open, v)
 			time.AfterFunc(time.Until(v.deadline), func() { v.giveUp(why) })
 		}

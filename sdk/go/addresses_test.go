@@ -11,6 +11,7 @@ func TestClientReadsItsAddresses(t *testing.T) {
 		"http://u:p,q@a":        "[http://u:p,q@a] <nil>",
 		"http://a , https://b/": "[http://a https://b] <nil>",
 		"a,http://b":            "[] orrery: the URL must be like http://host:port or https://host",
+		"http://a, http://b/ ,": "[] orrery: the URL has a comma that no http:// or https:// follows",
 		"http://a,b":            "[] orrery: the URL has a comma that no http:// or https:// follows",
 	} {
 		equal(t, fmt.Sprint(parseURLs(list)), want)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 )
 
 // FindUnique returns the latest job of a unique key while it is unfinished or holds the key, and otherwise
@@ -33,6 +34,8 @@ func (c *Client) askByUniqueKey(ctx context.Context, method, key, queue string) 
 		return &job, nil
 	case errors.As(err, &refusal) && refusal.UniqueKey != "":
 		return nil, nil
+	case strings.Contains(err.Error(), "has no API"):
+		return nil, err
 	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
 		return nil, fmt.Errorf("%w; finding a job by its unique key needs nodes of 0.6.0 or later", err)
 	default:

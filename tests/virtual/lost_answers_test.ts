@@ -148,17 +148,8 @@ Deno.test("result() has the exact result of a job that is gone, with any options
   }
 });
 
-const SECOND_TIME = /an earlier try of this call got no answer, and this one has created the/;
-
-Deno.test("a repetition that creates its job says that a purge may hide the first time, on every route", async () => {
+Deno.test("a repetition has no warning, whether its first try has arrived or not, on every route", async () => {
   const { client, mishaps, runs, time } = setup({ pause: "6s" });
-  const purged: Mishap = async (ask) => {
-    const answer = await answerLost(ask);
-    await time.pass("1s");
-    await client.matching({ name: "work" }).apply("purge");
-    await time.pass("1s");
-    return answer;
-  };
   const calls = {
     alone: async () => [await client.submit("work", 1)],
     "own id": async () => [await client.submit("work", 1, { id: crypto.randomUUID() })],
@@ -170,23 +161,28 @@ Deno.test("a repetition that creates its job says that a purge may hide the firs
       ),
   };
   for (const [name, call] of Object.entries(calls)) {
-    for (const mishap of [undefined, answerLost, purged]) {
+    for (const mishap of [undefined, answerLost, requestLost]) {
       runs.length = 0;
       if (mishap) mishaps.push(mishap);
       const jobs = await call();
       await time.pass("1s");
-      assert.equal(runs.length, jobs.length * (mishap === purged ? 2 : 1), name);
-      for (const { warnings } of jobs) {
-        assert.equal(SECOND_TIME.test(String(warnings)), mishap === purged, name);
-      }
+      assert.equal(runs.length, jobs.length, name);
+      for (const { warnings } of jobs) assert.deepEqual(warnings ?? [], [], name);
     }
   }
   const flow = { jobs: [{ job: { name: "work" } }] };
   for (const mishap of [answerLost, requestLost]) {
     mishaps.push(mishap);
     const { warnings } = await client.flows.submit(flow);
-    assert.equal(SECOND_TIME.test(String(warnings)), mishap === requestLost);
+    assert.deepEqual(warnings ?? [], []);
   }
+  await client.queues.put("default", { paused: true });
+  mishaps.push(answerLost);
+  const signalled = await client.submit("work", 1, {
+    unique: { key: "k" },
+    signal: { name: "s" },
+  });
+  assert.deepEqual(signalled.warnings ?? [], []);
 });
 
 Deno.test("a repeated item or signal for a key takes effect once and needs no warning, although its job was purged", async () => {

@@ -20,7 +20,7 @@ import {
   type RequestHeader,
   TRACEPARENT,
 } from "../../http/request_headers.ts";
-import { RETRY_AGE, withRepetitionWarning } from "../../http/retry_age.ts";
+import { RETRY_AGE } from "../../http/retry_age.ts";
 import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
@@ -122,10 +122,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
         return caller.overRate?.refusal ?? idempotencyKeyProblem(raw.headers) ??
           await createSchedule(asked.value, {
             caller,
-            warnings: withRepetitionWarning(warnings, {
-              thing: "schedule",
-              isRepetition: ageS > 0,
-            }),
+            warnings,
             reader: deps.schedules,
           });
       }

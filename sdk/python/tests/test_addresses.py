@@ -20,6 +20,7 @@ def test_the_variable_may_have_several_addresses(monkeypatch: pytest.MonkeyPatch
         ([], "empty list"),
         (["http://a", "b:8080"], "must begin with http"),
         (["http://a:8080,b:8080"], "a comma that no http"),
+        (["http://a, http://b/ ,"], "a comma that no http"),
     ],
 )
 def test_a_client_refuses_a_wrong_list(urls: list[str], message: str) -> None:

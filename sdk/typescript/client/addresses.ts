@@ -6,15 +6,17 @@
  * is ready. What all nodes share, such as a full store or a slow link of the client, then moves nothing.
  *
  * Invariants: client.N1. With one address, nothing is checked or given up. client.N2. A request is given up only if its
- * node doesn't answer a check that another node answers, or if it is a stream at a node that is left. client.N3. A write
+ * node doesn't answer a check that another node answers, or at a node that is left: a stream at once, and another request
+ * if it hangs and the node isn't draining. client.N3. A write
  * is given up only after its `Arrive-By`, so that it does nothing if the network delivers it after its repetition.
  * client.N4. A write that came too late for that shows a slow link, and the next ones get twice the time that it took.
- * client.N5. A client that leaves its first address without knowing its store compares the stores of all addresses.
+ * client.N5. The stores of all addresses are compared once, beside the first calls, which never wait for that.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
  */
 import { withoutPassword } from "./failures.ts";
+import { compareStores } from "./stores.ts";
 import type { Exchange } from "./transport.ts";
 
 /** A node is checked while a request has been open for so long, with at least as long between checks, ms. */
@@ -25,6 +27,8 @@ const SILENT_MS = 4_000;
 export const ANSWER_MS_MAX = 30_000;
 /** A link counts as slow for so long after a write has come too late, ms. */
 const SLOW_LINK_MS = 60_000;
+/** The comparison of the stores ends when the client has been idle for so long, so that its process can end, ms. */
+const IDLE_MS = 200;
 
 /** A request under way. */
 export interface Visit {
@@ -51,7 +55,8 @@ export interface Deadline {
 
 interface Target {
   readonly url: string;
-  readonly open: Set<OpenRequest>;
+  /** With the time at which each was sent, as `Date.now()`. */
+  readonly open: Map<OpenRequest, number>;
   checking?: Promise<void> | undefined;
   /** As `Date.now()`. */
   checkedMs?: number;
@@ -68,21 +73,30 @@ export function addressesOf(url: string | readonly string[]): readonly string[] 
   return [url].flat().flatMap((one) => one?.split?.(/\s*,\s*(?=https?:\/\/)/i) ?? one);
 }
 
+/** Tells whether a comma ends one of several addresses. It would become part of every path. */
+export function hasStrayComma(urls: readonly string[]): boolean {
+  return urls.length > 1 && urls.some((url) => /,\s*$/.test(url));
+}
+
+/** Sends `GET /readyz`. `isAside`: no call needs the answer. */
+type AskReady = (url: string, isAside?: boolean) => Exchange;
+
 /** One per client. It begins at the first address. */
 export class Addresses {
   readonly urls: readonly string[];
   readonly #targets: readonly Target[];
-  readonly #askReady: (url: string) => Exchange;
+  readonly #askReady: AskReady;
   #current: Target;
   #slowLink = { allowedMs: 0, untilMs: 0 };
   /** The latest node in use that has told its store. */
   #known: Pick<Target, "url" | "store"> | undefined;
   #storeChangedMs = -Infinity;
+  #comparingStores: Promise<void> | undefined;
+  #wasUsed = true;
 
-  /** `askReady` sends `GET /readyz`. */
-  constructor(urls: readonly string[], askReady: (url: string) => Exchange) {
+  constructor(urls: readonly string[], askReady: AskReady) {
     this.urls = urls;
-    this.#targets = (urls.length > 0 ? urls : [""]).map((url) => ({ url, open: new Set() }));
+    this.#targets = (urls.length > 0 ? urls : [""]).map((url) => ({ url, open: new Map() }));
     this.#current = this.#targets[0]!;
     this.#askReady = askReady;
   }
@@ -132,12 +146,31 @@ export class Addresses {
   /** Leaves the node in use if it isn't ready and another is. */
   check(target = this.#current): Promise<void> | undefined {
     if (!this.areSeveral) return; // (client.N1)
+    this.#comparingStores ??= this.#compareStores();
     return target.checking ??= this.#compare(target).finally(() => {
       target.checking = undefined;
       target.checkedMs = Date.now();
       target.wasAsked = true;
       this.#noteStore();
     });
+  }
+
+  /** See client.N5. */
+  async #compareStores(): Promise<void> {
+    const asked: Exchange[] = [];
+    const timer = setInterval(() => {
+      if (!this.#wasUsed && !this.#targets.some((one) => one.open.size > 0 || one.checking)) {
+        clearInterval(timer);
+        for (const one of asked) one.abort(new Error("the client is idle"));
+      }
+      this.#wasUsed = false;
+    }, IDLE_MS);
+    await compareStores(this.urls, async (url) => {
+      const exchange = this.#askReady(url, true);
+      asked.push(exchange);
+      return (await exchange.response).headers.get("node-store");
+    }, (text) => console.warn(`orrery: ${text}`));
+    clearInterval(timer);
   }
 
   #noteStore(): void {
@@ -162,7 +195,8 @@ export class Addresses {
       if (Math.abs(Date.now() - (target.checkedMs ?? 0)) >= CHECK_AFTER_MS) void this.check(target);
     };
     const timer = setInterval(checkIfDue, CHECK_AFTER_MS);
-    open.add(request);
+    open.set(request, Date.now());
+    this.#wasUsed = true;
     return {
       url,
       end: (how) => {
@@ -192,18 +226,20 @@ export class Addresses {
         cleanUps?.push(() => clearTimeout(timer));
         answer.then(resolve, () => resolve());
       });
-    // (client.N5)
-    const mayBeStray = (one: Target) => one.store && !this.#known && one !== this.#targets[0];
+    // It has said itself that it isn't ready, and isn't just finishing its requests before it stops.
+    let isUnwell = false;
     // Any other refusal is that of a proxy which doesn't pass the route on.
     const askOnce = async (one: Target) => {
       const exchange = this.#askReady(one.url);
       cleanUps?.push(() => exchange.abort(new Error("the check has ended")));
-      const { status, headers } = await exchange.response;
+      const { status, headers, text } = await exchange.response;
       const nodeMs = Number(headers.get("node-time"));
       one.aheadMs = nodeMs > 0 ? nodeMs - Date.now() : undefined;
       one.store = headers.get("node-store");
-      // Otherwise calls wait for the end of its check.
-      if (one !== this.#current || !mayBeStray(one)) one.wasAsked = true;
+      if (one === target) isUnwell = text.includes('"reasons"') && !text.includes('"draining"');
+      // Calls wait for the end of its check, because they wouldn't be repeated after its 404.
+      if (headers.get("node-api") === "none") return false;
+      one.wasAsked = true;
       return status < 500;
     };
     // The first try may meet an idle connection that was closed.
@@ -214,18 +250,14 @@ export class Addresses {
     try {
       // A late answer counts too: this process may have been too busy to read it.
       let isReady: boolean | undefined;
-      if (await within(ask(target).then((answer) => isReady = answer))) {
-        if (mayBeStray(target)) await within(Promise.allSettled(askOthers()));
-        return;
-      }
-      const answers = askOthers();
-      const ready = await within(Promise.any(answers));
-      if (ready && mayBeStray(ready)) await within(Promise.allSettled(answers));
+      if (await within(ask(target).then((answer) => isReady = answer))) return;
+      const ready = await within(Promise.any(askOthers()));
       if (!ready || isReady) return;
       if (this.#current === target) this.#current = ready;
       const why = `the node ${isReady === false ? "isn't ready" : "is silent"}, so it was left`;
-      for (const request of target.open) {
-        if (isReady === false && !request.isStream) continue; // (client.N2)
+      for (const [request, openedMs] of target.open) {
+        const hangs = Date.now() - openedMs >= (request.deadline?.allowedMs ?? SILENT_MS);
+        if (isReady === false && !request.isStream && !(isUnwell && hangs)) continue; // (client.N2)
         const giveUp = () => target.open.delete(request) && request.giveUp(new Error(why));
         const { sentMs = 0, allowedMs = 0 } = request.deadline ?? {};
         const leftMs = sentMs + allowedMs - Date.now();

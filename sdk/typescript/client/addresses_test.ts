@@ -39,7 +39,13 @@ Deno.test("a client refuses an empty list, and a list with a wrong address", asy
   await assert.rejects(createClient({ url: [] }).workers(), /the url is an empty list/);
   const client = createClient({ url: ["http://127.0.0.1:1", "127.0.0.1:2"] });
   await assert.rejects(client.workers(), { name: "UnsendableError" });
-  for (const url of ["http://127.0.0.1:1,127.0.0.1:2", "http://127.0.0.1:1,"]) {
+  for (
+    const url of [
+      "http://127.0.0.1:1,127.0.0.1:2",
+      "http://127.0.0.1:1,",
+      "http://127.0.0.1:1, http://127.0.0.1:2/ ,",
+    ]
+  ) {
     await assert.rejects(createClient({ url }).workers(), /a comma that no http/);
   }
 });
@@ -59,7 +65,7 @@ Deno.test("calls that could take effect twice or undo a later one fail with thei
     const { asked, client } = setup(broken);
     await assert.rejects(call(client), { name: "UnreachableError", url: "http://a" });
     await client.workers();
-    assert.deepEqual(asked.filter((one) => one.startsWith("b")), ["b/readyz", "b/workers"]);
+    assert.deepEqual(asked.filter((one) => /^b\/(?!readyz)/.test(one)), ["b/workers"]);
   }
 });
 
@@ -135,34 +141,25 @@ Deno.test("with several addresses, the signals for a job keep the order of their
   }
 });
 
-Deno.test("a client that has never reached its first address warns if the others have different stores (client.N5)", async () => {
-  const { warn } = console;
-  const cases = [["stray", 1], ["own", 0]] as const;
-  try {
-    for (const [store, count] of cases) {
-      // With "late", no node is ready at first, so a failed request leads to the second.
-      for (const first of ["down", "not ready", "late"]) {
-        const warnings: string[] = [];
-        console.warn = (text) => warnings.push(text);
-        let isUp = first !== "late";
-        const answer: typeof fetch = async (input) => {
-          const { hostname, pathname } = new URL(String(input));
-          isUp ||= pathname !== "/readyz";
-          const headers = { "node-store": hostname === "b" ? store : "own" };
-          if (hostname === "a" && first === "not ready") return new Response("", { status: 503 });
-          if (hostname === "a" || !isUp) throw new TypeError("tcp connect error");
-          if (hostname === "c") await new Promise((resolve) => setTimeout(resolve, 5));
-          return Response.json({ id: "j" }, { headers });
-        };
-        const url = "http://a,http://b,http://c";
-        await createClient({ url, fetch: answer, wait: () => Promise.resolve() }).submit("n", 1);
-        assert.equal(warnings.length, count, `${store}, ${first}`);
-        if (count > 0) {
-          assert.match(warnings[0]!, /http:\/\/b, which has another store than http:\/\/c/);
-        }
-      }
-    }
-  } finally {
-    console.warn = warn;
-  }
+Deno.test("a client asks the other addresses once, and gives that up when it is idle (client.N5)", async () => {
+  const givenUp = Promise.withResolvers<void>();
+  let asked = 0;
+  const answer: typeof fetch = (input, init) => {
+    if (new URL(String(input)).hostname === "a") return Promise.resolve(Response.json({}));
+    asked++;
+    init?.signal?.addEventListener("abort", () => givenUp.resolve());
+    return new Promise(() => {});
+  };
+  const client = createClient({ url: "http://a,http://b", fetch: answer });
+  await client.workers();
+  await givenUp.promise;
+  await client.workers();
+  assert.equal(asked, 1);
+});
+
+Deno.test("a node without an API isn't called too old for unique keys", async () => {
+  const detail = "this node only runs jobs and has no API: use a node with the gateway role";
+  const problem = { type: "urn:orrery:problem:no-such-route", status: 404, detail };
+  const { client } = setup(() => Response.json(problem, { status: 404 }), ["http://a"]);
+  await assert.rejects(client.findUnique("k"), /gateway role/);
 });

@@ -144,6 +144,11 @@ export function withoutPassword(text: string): string {
   return text.replace(/\/\/[^/?#@\s]*@/g, "//");
 }
 
+/** Tells whether a node lacks a route because of its roles, and not because of its version. */
+export function hasNoApi({ detail }: ProblemDocument): boolean {
+  return /has no API/.test(detail ?? "");
+}
+
 /** The problem that a refusing answer tells; made up from its status when a proxy answered in its own words. */
 export function problemOf(response: ResponseHead, text: string): ProblemDocument {
   if (response.headers.get("content-type")?.includes("json")) {

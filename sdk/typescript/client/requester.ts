@@ -17,7 +17,14 @@
  * @module
  */
 import { onAbort, unlessAborted } from "./aborts.ts";
-import { Addresses, addressesOf, ANSWER_MS_MAX, type Deadline, type Visit } from "./addresses.ts";
+import {
+  Addresses,
+  addressesOf,
+  ANSWER_MS_MAX,
+  type Deadline,
+  hasStrayComma,
+  type Visit,
+} from "./addresses.ts";
 import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
   isOutcomeUnknown,
@@ -35,6 +42,7 @@ import {
   type Exchange,
   fetchTransport,
   type HttpResponse,
+  onceConnectable,
   platformTransport,
   type ResponseHead,
   type Transport,
@@ -48,6 +56,7 @@ const BACKOFF_BASE_MS = 200;
 const BACKOFF_MAX_MS = 10_000;
 /** A longer `Retry-After` is not waited for, ms: the call is refused instead. */
 const RETRY_AFTER_MAX_MS = 60_000;
+const STRAY_COMMA = "the url has a comma that no http:// or https:// follows";
 
 /** Resolves after `ms`; rejects with the signal's reason when it aborts. */
 export type Wait = (ms: number, signal?: AbortSignal) => Promise<void>;
@@ -170,7 +179,10 @@ export class Requester {
     this.#options = options;
     this.#addresses = new Addresses(
       addressesOf(options.url),
-      (url) => outsideTraces(() => askReady(this.#checked().get(url)!, url)),
+      (url, isAside) => {
+        const ask = () => outsideTraces(() => askReady(this.#checked().get(url)!, url));
+        return isAside && !options.fetch ? onceConnectable(url, ask) : ask();
+      },
     );
     // Browsers refuse a fetch that is called as somebody's method.
     this.#fetch = options.fetch ?? ((input, init) => globalThis.fetch(input, init));
@@ -414,6 +426,7 @@ export class Requester {
     if (urls.length === 0) {
       throw new UnsendableError("the url is an empty list: give the address of at least one node");
     }
+    if (hasStrayComma(urls)) throw new UnsendableError(STRAY_COMMA);
     checkHeaders(this.#headersOf({ path: "" }));
     if (fetch === undefined) urls.forEach(checkAddress);
     return this.#transports = new Map(
@@ -443,7 +456,7 @@ export function addressOf(url: string, path: string): string {
 /** A page's script may name the API relative to its own address. */
 function checkAddress(url: string): void {
   if (/^\w+:\/\/[^/@]*,[^@]*$/.test(url)) {
-    throw new UnsendableError("the url has a comma that no http:// or https:// follows");
+    throw new UnsendableError(STRAY_COMMA);
   }
   const base = globalThis.location?.href;
   const isHttp = URL.canParse(url, base) && /^https?:$/.test(new URL(url, base).protocol);

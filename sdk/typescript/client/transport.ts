@@ -126,6 +126,40 @@ export function platformTransport(baseUrl: string): Transport {
   };
 }
 
+/** The part of `node:net` that is used. */
+interface Net {
+  connect(port: number, host: string, onConnect: () => void): {
+    on(event: "error", listener: (error: unknown) => void): void;
+    destroy(reason?: unknown): void;
+  };
+}
+
+/**
+ * Sends a request that must not keep the process alive once it is given up. Node's dispatcher can't give up connecting,
+ * and would wait 10 s for a host that is down. So there, a socket of our own tries the host first.
+ */
+export function onceConnectable(url: string, send: () => Exchange): Exchange {
+  const { process } = globalThis as { process?: { getBuiltinModule?(name: string): unknown } };
+  const net = nodeDispatcher() && process?.getBuiltinModule?.("node:net") as Net | undefined;
+  if (!net) return send();
+  const { hostname, port, protocol } = new URL(url);
+  let abort: Exchange["abort"];
+  const response = new Promise<void>((resolve, reject) => {
+    const number = Number(port || (protocol === "https:" ? 443 : 80));
+    const socket = net.connect(number, hostname.replace(/[[\]]/g, ""), () => {
+      socket.destroy();
+      resolve();
+    });
+    socket.on("error", reject);
+    abort = (reason) => socket.destroy(reason);
+  }).then(() => {
+    const exchange = send();
+    abort = exchange.abort;
+    return exchange.response;
+  });
+  return { response, abort: (reason) => abort(reason) };
+}
+
 let known: { readonly fetch: unknown; readonly isNodes: boolean } | undefined;
 
 /** What the global `fetch` would send with, if it is Node's own (client.T1). */

@@ -2,7 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
-import { addressesOf } from "../client/addresses.ts";
+import { addressesOf, hasStrayComma } from "../client/addresses.ts";
 import { readCompat } from "../../../runtime/compat_driver.ts";
 import { declaredRule } from "../../../handler/attempt/declared.ts";
 import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
@@ -86,6 +86,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
   readCompat();
   const urls = addressesOf(url);
+  check(!hasStrayComma(urls), "`url` has a comma that no http:// or https:// follows");
   check(
     urls.length > 0 && urls.every((one) => /^https?:\/\//i.test(one) && URL.canParse(one)),
     "`url` must be an address that begins with http:// or https://, or a list of them",

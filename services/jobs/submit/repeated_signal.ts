@@ -19,6 +19,8 @@ const SUCCESSORS_MAX = 20;
 const REPEATED = "the signal was not sent again, because an earlier request had the same " +
   "idempotency key";
 const OWN_KEY = "If this is another signal, give it its own key";
+/** The warning if nothing is wrong with the first signal. */
+export const ONLY_REPEATED = `${REPEATED}. ${OWN_KEY}`;
 
 /** The job that got the signal first; `job` is undefined if it is deleted, or no longer the sender's. */
 interface Recipient {
@@ -46,7 +48,7 @@ export async function repetitionWarning(
       "read. If it wasn't, or if this is another signal, give it its own key";
   }
   const fate = whyUnhandled(job, signal);
-  if (fate === undefined) return `${REPEATED}. ${OWN_KEY}`;
+  if (fate === undefined) return ONLY_REPEATED;
   const how = job.state === "completed" ? " with fromStart" : "";
   return `${REPEATED}. But the job ${id} ${fate}, and no other job gets it. Either retry that job${how}, ` +
     "or send the signal with a new key";

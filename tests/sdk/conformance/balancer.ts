@@ -29,6 +29,7 @@ export class Balancer implements AsyncDisposable {
   refuses: (request: Seen) => number | undefined = () => undefined;
   /** The headers of those refusals. */
   refusalHeaders: Record<string, string> = {};
+  refusalBody = "from the balancer";
   /** Returns true to answer as an excluded node does. The connection stays open, as it does behind a proxy. */
   sendsAway: (request: Seen) => boolean = () => false;
   /** Returns what a request waits for before it is refused or passed on. */
@@ -80,7 +81,7 @@ export class Balancer implements AsyncDisposable {
     await this.holds(seen);
     const status = this.refuses(seen);
     if (status !== undefined) {
-      return void outgoing.writeHead(status, this.refusalHeaders).end("from the balancer");
+      return void outgoing.writeHead(status, this.refusalHeaders).end(this.refusalBody);
     }
     if (this.sendsAway(seen)) return void outgoing.writeHead(503).end(NOT_READY);
 

@@ -46,8 +46,27 @@ async function begin(scene: Scene) {
     error: "refused",
     status: 404,
   });
-  assert.deepEqual(second.seen, []);
+  assert.deepEqual(callsAt(second), []);
   return { first, second, client };
+}
+
+/** Addresses whose checks tell these stores. */
+function ofStores(scene: Scene, stores: readonly string[]): Promise<Balancer[]> {
+  return Promise.all(stores.map(async (store) => {
+    const one = await scene.balancer();
+    one.refuses = (request) => isCheck(request) ? 204 : undefined;
+    one.refusalHeaders = { "node-store": store };
+    return one;
+  }));
+}
+
+/** From its next call on, the address answers checks as a node that isn't ready. */
+function notReady(balancer: Balancer, reason: string): void {
+  const from = callsAt(balancer).length;
+  balancer.refuses = (request) =>
+    !isCheck(request) ? undefined : callsAt(balancer).length > from ? 503 : 204;
+  balancer.refusalHeaders = { "content-type": "application/problem+json" };
+  balancer.refusalBody = JSON.stringify({ status: 503, ready: false, reasons: [reason] });
 }
 
 /** Hands a request that a balancer has swallowed to a node. */
@@ -141,7 +160,7 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     };
     await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));
     assert.ok(callsAt(first).some(({ headers }) => Number(headers["arrive-by"]) < HOUR_MS));
-    assert.deepEqual([await payloads(scene), second.seen], [["unique"], []]);
+    assert.deepEqual([await payloads(scene), callsAt(second)], [["unique"], []]);
   },
 
   "writes succeed over a link that is too slow for their first deadline": async (scene) => {
@@ -251,7 +270,7 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
         const jobs = [unique("a"), unique("b")];
         assert.deepEqual(await ok(client, { call: "submitMany", jobs }), ["unknown", "unknown"]);
         const posts = callsAt(first).filter(({ method }) => method === "POST");
-        assert.deepEqual([posts.map(({ path }) => path), second.seen], [
+        assert.deepEqual([posts.map(({ path }) => path), callsAt(second)], [
           ["/job", "/jobs/batch"],
           [],
         ]);
@@ -276,23 +295,72 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     assert.ok(client.errors.includes(first.url) && client.errors.includes(second.url));
   },
 
-  "a new client whose first address is down says if the others have different stores": async (
+  "a new client says if its addresses have different stores, whether the first is up or not":
+    async (
+      scene,
+    ) => {
+      for (const status of [204, 502]) {
+        const all = [await scene.balancer(), ...await ofStores(scene, ["one", "other"])];
+        all[0]!.refuses = (request) => isCheck(request) ? status : undefined;
+        const client = scene.client({ urls: all.map(({ url }) => url) });
+        // The call doesn't end before the warning, because a client that is idle gives up asking.
+        const warned = () =>
+          until(() => /has another store than/.test(client.errors), () => "the warning");
+        for (const one of all) {
+          one.holds = (request) => isCheck(request) ? undefined : warned().then(() => {});
+        }
+        await ok(client, submission(scene, status));
+      }
+    },
+
+  "no call waits for an address that isn't in use, and one store causes no warning": async (
     scene,
   ) => {
-    for (const store of ["one", "other"]) {
-      const gone = await scene.balancer();
-      const [stray, slow] = [await scene.balancer(), await scene.balancer()];
-      gone.refuses = () => 502;
-      for (const [one, its] of [[stray, store], [slow, "one"]] as const) {
-        one.refuses = (request) => isCheck(request) ? 204 : undefined;
-        one.refusalHeaders = { "node-store": its };
-      }
-      slow.holds = () => pause(300);
-      const client = scene.client({ urls: [gone.url, stray.url, slow.url] });
-      await ok(client, submission(scene, store));
-      if (store === "one") assert.doesNotMatch(client.errors, /another store/);
-      else await until(() => /has another store than/.test(client.errors), () => "the warning");
-    }
+    const all = await ofStores(scene, ["one", "one", "other"]);
+    all[2]!.holds = () => NEVER;
+    const client = scene.client({ urls: all.map(({ url }) => url) });
+    for (const name of ["a", "b"]) await ok(client, submission(scene, name));
+    assert.doesNotMatch(client.errors, /another store/);
+  },
+
+  "a worker says if its addresses have different stores": async (scene) => {
+    const all = await ofStores(scene, ["one", "other"]);
+    const worker = await scene.worker({ urls: all.map(({ url }) => url) });
+    await until(() => /has another store than/.test(worker.errors), () => "the warning");
+  },
+
+  "a node without an API gets no call": async (scene) => {
+    const [bare, other] = [await scene.balancer(), await scene.balancer()];
+    bare.refuses = (request) => isCheck(request) ? 204 : 404;
+    bare.refusalHeaders = { "node-api": "none" };
+    await ok(scene.client({ urls: [bare.url, other.url] }), submission(scene, "once"));
+    assert.deepEqual(callsAt(bare), []);
+  },
+
+  "a call that hangs at an excluded node goes on at another": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    notReady(first, "excluded");
+    let hasWaitedOut = false;
+    first.holds = async (request) => {
+      if (isCheck(request)) return;
+      await until(() => callsAt(second).length > 0 || first.seen.length > 12, () => "the move");
+      hasWaitedOut = callsAt(second).length === 0;
+    };
+    await ok(client, submission(scene, "once"));
+    assert.deepEqual([hasWaitedOut, await payloads(scene)], [false, ["once"]]);
+  },
+
+  "a slow call at a node that drains is neither cut nor repeated": async (scene) => {
+    const { first, second, client } = await begin(scene);
+    notReady(first, "draining");
+    // Six checks take longer than a call may hang at an excluded node.
+    const checks = first.seen.filter(isCheck).length + 6;
+    first.holds = async (request) => {
+      if (isCheck(request)) return;
+      await until(() => first.seen.filter(isCheck).length >= checks, () => "the client's checks");
+    };
+    await ok(client, submission(scene, "slow", { uniqueKey: scene.queue }));
+    assert.deepEqual(callsAt(second), []);
   },
 
   "a retry isn't repeated at another node": async (scene) => {
@@ -355,7 +423,7 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
       await until(() => first.seen.filter(isCheck).length >= checks, () => "the client's checks");
     };
     await ok(client, submission(scene, "slow", { uniqueKey: scene.queue }));
-    assert.deepEqual(second.seen, []);
+    assert.deepEqual(callsAt(second), []);
   },
 
   "a call is not cut while no node answers checks": async (scene) => {
@@ -363,7 +431,7 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     second.holds = () => NEVER;
     first.holds = async (request) => {
       if (isCheck(request)) return await NEVER;
-      await until(() => second.seen.length >= 2, () => "a second comparison");
+      await until(() => second.seen.length >= 3, () => "a second comparison");
     };
     await ok(client, submission(scene, "slow", { uniqueKey: scene.queue }));
     assert.deepEqual(callsAt(second), []);
@@ -383,6 +451,6 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     const statuses = [503, 429];
     first.refuses = (request) => isCheck(request) ? 204 : statuses.shift();
     await ok(client, submission(scene, "stays"));
-    assert.deepEqual(second.seen, []);
+    assert.deepEqual(callsAt(second), []);
   },
 };

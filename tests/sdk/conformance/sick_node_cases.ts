@@ -25,7 +25,8 @@ const LEASE_MS = 15_000;
 const ONCE = { delivery: "at-most-once" };
 const REPORTING = Array(1_000).fill([CHECKPOINT, { op: "sleep", ms: 500 }]).flat();
 
-const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body);
+/** A request for `/readyz` has no body. */
+const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body || "{}");
 const pollsAt = ({ seen }: Balancer) => seen.flatMap((one) => workOf(one).poll?.number ?? []);
 const renews = ({ seen }: Balancer) => seen.some((one) => workOf(one).heartbeat?.held.length);
 const isCheckpoint = ({ kind }: { kind: string }) => kind === "checkpoint";

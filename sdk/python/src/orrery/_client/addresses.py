@@ -8,8 +8,6 @@ the client, then moves nothing.
 A write is given up only after its `Arrive-By`, so that it does nothing if the network delivers it
 after its repetition. A write that came too late for that shows a slow link, and the next ones get
 twice the time that it took.
-
-A client that leaves its first address without knowing its store asks all addresses for theirs.
 """
 
 from __future__ import annotations
@@ -20,6 +18,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent import futures
 from dataclasses import dataclass, field
+from typing import Literal
 
 from .._errors import UnreachableError
 
@@ -27,6 +26,9 @@ CHECK_AFTER_SECONDS = 1.0
 """A node is checked while a request has been open for so long, with as long between checks."""
 SILENT_SECONDS = 4.0
 """A node that doesn't answer a check within this time is silent. Workers wait as long."""
+
+Health = Literal["ready", "not ready", "unwell", "no API"]
+"""Unwell: it says itself that it isn't ready, and isn't just finishing its requests to stop."""
 
 
 @dataclass(eq=False)
@@ -41,6 +43,10 @@ class Visit:
     deadline: float = 0
     """Its `Arrive-By`, by the monotonic clock."""
     _give_up: Callable[[], None] | None = None
+
+    @property
+    def hangs(self) -> bool:
+        return time.monotonic() >= max(self.deadline, self.began + SILENT_SECONDS)
 
     def opened(self, give_up: Callable[[], None] | None) -> None:
         """Takes the function that gives the request up, or None when that is too late."""
@@ -58,17 +64,8 @@ class Visit:
 class Addresses:
     """One per client and process, and safe to share between threads. It begins at the first."""
 
-    def __init__(
-        self,
-        urls: Sequence[str],
-        ask_ready: Callable[[int], bool],
-        may_be_stray: Callable[[int], bool],
-    ) -> None:
-        """Both functions take a place of the list. `ask_ready` may raise an `UnreachableError`.
-
-        `may_be_stray` tells whether only the other addresses can confirm that node's store.
-        """
-        self._may_be_stray = may_be_stray
+    def __init__(self, urls: Sequence[str], ask_ready: Callable[[int], Health]) -> None:
+        """`ask_ready` takes a place of the list, and may raise an `UnreachableError`."""
         self._urls = urls
         self._ask_ready = ask_ready
         self._lock = threading.Lock()
@@ -156,22 +153,24 @@ class Addresses:
     def _compare(self, at: int) -> None:
         own = self._ask(at)
         others = [one for one in range(len(self._urls)) if one != at]
-        if futures.wait([own], SILENT_SECONDS).done and own.result():
-            if self._may_be_stray(at):
-                futures.wait([self._ask(one) for one in others], SILENT_SECONDS)
+        if futures.wait([own], SILENT_SECONDS).done and own.result() == "ready":
             return
         ready = self._first_ready(others)
         # A late answer counts too: this process may have been too busy to read it.
-        is_ready = own.result() if own.done() else None
-        if ready is None or is_ready:
+        health = own.result() if own.done() else None
+        if ready is None or health == "ready":
             return
-        is_silent = is_ready is None
+        is_silent = health is None
         with self._lock:
             if self._current == at:
                 self._current = ready
             there = (one for one in self._open.copy() if one.at == at)
-            # A node that still answers keeps the requests that aren't streams.
-            left = {one for one in there if is_silent or one.is_stream}
+            # A node that still answers keeps its other requests, unless it is unwell and they hang.
+            left = {
+                one
+                for one in there
+                if is_silent or one.is_stream or (health == "unwell" and one.hangs)
+            }
             self._open.difference_update(left)
         state = "is silent" if is_silent else "isn't ready"
 
@@ -185,23 +184,21 @@ class Addresses:
         answers = {self._ask(at): at for at in places}
         with contextlib.suppress(futures.TimeoutError):
             for answer in futures.as_completed(answers, SILENT_SECONDS):
-                if answer.result():
-                    if self._may_be_stray(answers[answer]):
-                        futures.wait(answers, SILENT_SECONDS)
+                if answer.result() == "ready":
                     return answers[answer]
         return None
 
-    def _ask(self, at: int) -> futures.Future[bool | None]:
-        """Whether the node is ready. None: it doesn't answer."""
-        answer: futures.Future[bool | None] = futures.Future()
+    def _ask(self, at: int) -> futures.Future[Health | None]:
+        """None: the node doesn't answer."""
+        answer: futures.Future[Health | None] = futures.Future()
 
         def ask() -> None:
             for _ in range(2):  # The first try may meet an idle connection that was closed.
                 with contextlib.suppress(UnreachableError):
-                    is_ready = self._ask_ready(at)
-                    if not (at == self._current and self._may_be_stray(at)):
-                        self._asked.add(at)  # Otherwise calls wait for the end of its check.
-                    return answer.set_result(is_ready)
+                    health = self._ask_ready(at)
+                    if health != "no API":  # Otherwise calls wait for the end of its check.
+                        self._asked.add(at)
+                    return answer.set_result(health)
             return answer.set_result(None)
 
         _in_thread(ask)

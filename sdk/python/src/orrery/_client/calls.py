@@ -464,7 +464,7 @@ class Calls:
             # A second cancellation could meet another job of the key.
             response, _ = yield from self._send(method, path, None, repeatable=method == "GET")
         except RefusedError as error:
-            if error.status not in (404, 405):
+            if error.status not in (404, 405) or "has no API" in str(error):
                 raise
             if "uniqueKey" in error.problem:
                 return None

@@ -12,8 +12,9 @@ from typing import NamedTuple
 from .._errors import UnreachableError
 from .._protocol.http import Response, Transport, urls_of
 from .._protocol.per_process import PerProcess
+from .._protocol.stores import compare_stores
 from .._protocol.tls import TlsSettings
-from .addresses import SILENT_SECONDS, Addresses
+from .addresses import SILENT_SECONDS, Addresses, Health
 
 logger = logging.getLogger("orrery")
 
@@ -60,8 +61,9 @@ class Failover:
         """The address and the store of the latest node in use that has told its store, if any."""
         self._store_changed = 0.0
         ask_ready = functools.partial(_ask_ready, self._checks, self._told)
-        may_be_stray = functools.partial(_may_be_stray, self._known, self._told)
-        self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready, may_be_stray))
+        self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready))
+        self._first_use = [functools.partial(compare_stores, urls, tls)]
+        """What the first call begins; a list, because only one thread can pop it."""
 
     def send(
         self,
@@ -162,6 +164,8 @@ class Failover:
         """A node's first requests wait for a check, so that none is lost if it is silent."""
         addresses = self._addresses()
         if not addresses.has_chosen:
+            with contextlib.suppress(IndexError):
+                self._first_use.pop()()
             addresses.check()
         self._note_store()
         return addresses
@@ -203,17 +207,17 @@ def transport_to(
     return Failover(WorkerUrls(urls) if isinstance(url, WorkerUrls) else urls, key, tls)
 
 
-def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> bool:
+def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> Health:
     response = transports[at].send("GET", "/readyz", None, 2 * SILENT_SECONDS)
     node_time = response.headers.get("node-time", "")
     ahead_ms = int(node_time) - time.time() * 1000 if node_time.isdecimal() else None
     told[at] = _Told(ahead_ms, response.headers.get("node-store"))
-    # Any other refusal is that of a proxy which doesn't pass the route on.
-    return response.status < 500
-
-
-def _may_be_stray(known: Sequence[object], told: Sequence[_Told], at: int) -> bool:
-    return at > 0 and not known and told[at].store is not None
+    if response.headers.get("node-api") == "none":
+        return "no API"
+    if response.status < 500:  # A refusal is that of a proxy which doesn't pass the route on.
+        return "ready"
+    reasons = response.body.get("reasons")
+    return "unwell" if isinstance(reasons, list) and "draining" not in reasons else "not ready"
 
 
 def _has_server_error(path: str, response: Response) -> bool:

@@ -76,6 +76,8 @@ class Follower:
         elif response.ok:
             detail = "the response is no stream of events: is the url that of a node?"
             raise RefusedError(status, {"status": status, "detail": detail})
+        elif "has no API" in str(response.body):
+            raise response.refusal()
         elif status == 404 and self._is_of_old_node(response.body):
             self.has_old_node = True
             raise RefusedError(status, {**response.body, "detail": _OLD_NODE})

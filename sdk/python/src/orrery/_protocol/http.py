@@ -87,7 +87,8 @@ def urls_of(url: str | Sequence[str] | None) -> list[str]:
     urls = [one for text in given for one in re.split(r"(?i)\s*,\s*(?=https?://)", text or default)]
     if not urls:
         raise UnsendableError("url is an empty list: give the address of at least one node")
-    if any(re.fullmatch(r"\w+://[^/@]*,[^@]*", one) for one in urls):
+    ends_in_comma = len(urls) > 1 and any(one.rstrip().endswith(",") for one in urls)
+    if ends_in_comma or any(re.fullmatch(r"\w+://[^/@]*,[^@]*", one) for one in urls):
         raise UnsendableError("the url has a comma that no http:// or https:// follows")
     return urls
 

@@ -26,6 +26,7 @@ from .._handler.middleware import Middleware, hooks_of
 from .._handler.runners import Runners, Threads
 from .._protocol.http import Transport, urls_of
 from .._protocol.per_process import PerProcess
+from .._protocol.stores import compare_stores
 from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
@@ -275,6 +276,7 @@ class Worker:
             )
             with self._changing_capacity():  # It may have changed during the start.
                 self._session = session
+            compare_stores(self._endpoint.urls, self._endpoint.tls)
 
     def stop(self) -> None:
         """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
