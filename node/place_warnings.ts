@@ -23,7 +23,7 @@ const MANY = 10;
 const LONG_MS = 1_000;
 /** Jobs that became due within this time have come together, ms. */
 const TOGETHER_MS = 100;
-/** So many other branches of a flow must have gone first. */
+/** So many other branches of a flow must have gone first in a long wait, and twice as many in a short one. */
 const BRANCHES_MIN = 3;
 
 interface Start {
@@ -74,7 +74,8 @@ export class PlaceWarnings implements JobSubscriber {
     const queuedMs = queuedMsOf(job, atMs);
     const meanwhile = queuedMs === 0 ? [] : latest.filter((one) => one.atMs > own.dueMs);
     if (latest.push(own) > STARTS_KEPT) latest.shift();
-    if (queuedMs >= LONG_MS && job.place && isBehindBranches(job, own, meanwhile)) {
+    const branchesMin = queuedMs < LONG_MS ? 2 * BRANCHES_MIN : BRANCHES_MIN;
+    if (queuedMs > 0 && job.place && branchesBefore(job, own, meanwhile) >= branchesMin) {
       this.#log(event, { event: "job.place-lapsed", text: textOfBranches(job, own, queuedMs) });
     }
     const others = meanwhile.filter((one) => one.work !== own.work);
@@ -142,14 +143,13 @@ function hasOvertaken(one: Start, other: Start): boolean {
     one.priority === other.priority;
 }
 
-/** Tells whether a later job of a flow has waited for jobs of that flow which had become due together before it. */
-function isBehindBranches(job: JobState, own: Start, meanwhile: readonly Start[]): boolean {
-  if (own.flow === undefined || job.startedAtMs !== null) return false;
+/** Counts the jobs of its own flow that a job has waited for, and that had become due together before it. */
+function branchesBefore(job: JobState, own: Start, meanwhile: readonly Start[]): number {
+  if (own.flow === undefined || job.startedAtMs !== null) return 0;
   const earlier = meanwhile.filter((one) =>
     one.flow === own.flow && one.key === own.key && one.dueMs <= own.dueMs - TOGETHER_MS
   );
-  const together = earlier.filter((one) => Math.abs(one.dueMs - earlier[0]!.dueMs) < TOGETHER_MS);
-  return together.length >= BRANCHES_MIN;
+  return earlier.filter((one) => Math.abs(one.dueMs - earlier[0]!.dueMs) < TOGETHER_MS).length;
 }
 
 function textOfBranches({ spec }: JobState, { flow }: Start, queuedMs: number): string {

@@ -135,9 +135,10 @@ const SHAPES: readonly [string, number, (at: number) => number[], boolean][] = [
 for (const [shape, length, parentsOf, isReported] of SHAPES) {
   for (const upfront of [false, true]) {
     Deno.test(`${upfront ? "an upfront" : "a"} flow of ${shape} ${isReported ? "is" : "isn't"} said to advance in step`, async () => {
-      for (const isIdle of [false, true]) {
+      for (const limit of [1, 20, Infinity]) {
+        const isIdle = limit === Infinity;
         const { client, pass, warnings } = setup(() => {}, { isIdle });
-        if (!isIdle) await client.queues.put("slow", { rate: { limit: 1, per: "second" } });
+        if (!isIdle) await client.queues.put("slow", { rate: { limit, per: "second", burst: 1 } });
         const jobs = Array.from({ length }, (_, at) => ({
           key: `k${at}`,
           job: { name: "leaf", queue: "slow" },
