@@ -10,7 +10,8 @@ const OF_ERRORS = "code details stack";
 
 /** `value`, which was read from `text`. It still prints and serializes, but reading a hidden field throws. */
 export function withGuardedStandIns(value: unknown, text: string): unknown {
-  if (/\((message )?hidden/.test(text)) guard(value);
+  // Only observers' answers have the mark. In any other, such words are the user's own.
+  if (text.includes('"valuesHidden":true') && /\((message )?hidden/.test(text)) guard(value);
   return value;
 }
 
