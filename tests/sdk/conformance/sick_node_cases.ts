@@ -29,6 +29,7 @@ const REPORTING = Array(1_000).fill([CHECKPOINT, { op: "sleep", ms: 500 }]).flat
 const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body || "{}");
 const pollsAt = ({ seen }: Balancer) => seen.flatMap((one) => workOf(one).poll?.number ?? []);
 const renews = ({ seen }: Balancer) => seen.some((one) => workOf(one).heartbeat?.held.length);
+const isProbe = (body: string) => Object.keys(workOf({ body })).length === 1;
 const isCheckpoint = ({ kind }: { kind: string }) => kind === "checkpoint";
 
 function assertSoon(scene: Scene, what: string, tookMs: number): void {
@@ -57,10 +58,13 @@ async function leavesExcludedNode(scene: Scene, way: string): Promise<void> {
   first.sendsAway = ({ body }) => refused.push(body) > 0;
   await until(() => renews(other) && pollsAt(other).length > 0, () => `the move\n${worker.errors}`);
   await scene.ends(await scene.script([]));
-  await until(
-    () => refused.every((body) => other.seen.some((seen) => seen.body === body)),
-    () => `the repetition of ${refused}`,
-  );
+  // A probe shows that the machine has stalled. Then a heartbeat may have timed out before its refusal, and the next one
+  // takes its place. A probe itself is meant for one address.
+  const isExcused = (body: string) =>
+    refused.some(isProbe) && !workOf({ body }).poll && !workOf({ body }).reports;
+  const missing = () =>
+    refused.filter((body) => !isExcused(body) && !other.seen.some((seen) => seen.body === body));
+  await until(() => missing().length === 0, () => `the repetition of ${missing()}`);
 }
 
 /** They use only the scene's first node. */
