@@ -9,7 +9,8 @@
  * Invariants: place.KP1. The jobs of a workflow or flow start in its place at most `KEPT_STARTS_MAX` times together.
  * place.KP2. After a wait of any kind that is longer than `KEPT_WAIT_MS_MAX`, the work has the place of
  * the moment at which it became due again. place.KP3. A job that has continued as new has no place. place.KP4. No child
- * gets an earlier place than an unfinished child that its parent has created before, and no job of a flow than an open one of it.
+ * gets an earlier place than an unfinished child that its parent has created before. A flow's later jobs stay behind
+ * its open ones, except first jobs that became due after the one that has ended.
  * Not here: how a place becomes a wake time (kept_place.ts), and its priority (passed_priority.ts).
  * @module
  */

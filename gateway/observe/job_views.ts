@@ -69,6 +69,7 @@ const JOB: Fields = {
 };
 
 const FAILURE_GROUP: Fields = {
+  [MARKED]: true,
   ...plain("id queue name count firstAt lastAt jobId dismissed held retrying"),
   ...plain("workerCount tenantCount tenantSample"),
   error: ERROR,

@@ -4301,6 +4301,11 @@ export interface components {
                 readonly until: string;
                 readonly note: string | null;
             } | null;
+            /**
+             * @description Present only for the scope `observe`: payloads, results and messages are stand-ins, and other fields that may contain values of jobs are absent, even required ones.
+             * @constant
+             */
+            readonly valuesHidden?: true;
         };
         readonly FailureWorker: {
             readonly id: string;
