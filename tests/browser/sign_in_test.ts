@@ -361,6 +361,7 @@ Deno.test({
       handlers: ["teller"],
       envOf: () => ({ ORRERY_OIDC_SECRET: CLIENT.secret }),
     });
+    await rig.untilBalanced();
     const browser = await startBrowser(PROGRAM!, [...THRIFTY, trusting(certificate.cert)]);
     try {
       const { page } = await openPage(browser, { theme: "light", width: 1_400 });

@@ -57,6 +57,7 @@ export interface Chunk {
 type Event =
   | {
     readonly what: "begin";
+    readonly pid: number;
     readonly attempt: number;
     readonly dueMs: number;
     readonly checkpoint: Checkpoint | null;
@@ -91,6 +92,7 @@ export function handlerNamed(name: string, workflows: typeof runWorkflow) {
       const attempt = new Attempt(ctx);
       attempt.note({
         what: "begin",
+        pid: Deno.pid,
         attempt: ctx.attempt,
         dueMs: ctx.scheduledFor.getTime(),
         checkpoint: (ctx.lastCheckpoint ?? null) as Checkpoint | null,

@@ -4,6 +4,7 @@
  */
 import type { Job } from "../../../sdk/typescript/client/api_types.ts";
 import { pause } from "../../support/eventually.ts";
+import { findProcesses } from "../../support/processes.ts";
 import { Application } from "./application.ts";
 import { attemptsByJob } from "./attempts.ts";
 import { countOf, describe, isFinished, type ProgramJob, type Span } from "./evidence.ts";
@@ -119,6 +120,8 @@ class Run {
   async #outdatedAttempts(): Promise<Job[]> {
     const jobs = await this.#application.jobs();
     const byJob = attemptsByJob(await this.site.record());
+    // A node ends a sandbox that is too slow to notice its signal.
+    const living = new Set(await findProcesses(() => true));
     // The handler of a suspended attempt records no end.
     const maySuspend = ({ payload }: ProgramJob) =>
       payload?.workflow || replaysCheckpoints(payload?.program ?? []);
@@ -126,7 +129,7 @@ class Run {
       const attempts = byJob.get(job.id) ?? [];
       return attempts.some(({ begin, end, entries }) =>
         end === undefined && !entries.some(({ what }) => what === "signalled") &&
-        !this.site.deaths.has(begin.process) &&
+        !this.site.deaths.has(begin.process) && living.has(begin.pid) &&
         (isFinished(job) || attempts.some((other) => other.begin.fence > begin.fence))
       );
     });
