@@ -20,6 +20,7 @@ import type { BeginTrace } from "../job/job_trace.ts";
 import { backTo } from "./ahead.ts";
 import {
   decodeSchedule,
+  encodeBody,
   encodeSchedule,
   isWithoutQueue,
   LABEL_KEPT,
@@ -175,7 +176,9 @@ function replaced(
   } else if (spec.declared !== undefined && turn.state.pauseNote === DECLARED_PAUSE_NOTE) {
     resume(turn);
   }
-  return turn.step();
+  // Applications put their schedules at each start, which must also work while the store is full.
+  const grows = state === "deleted" || encodeBody(spec).length > encodeBody(before).length;
+  return grows ? { ...turn.step(), needsRoom: true } : turn.step();
 }
 
 /** `why` is for the incidents that this closes. */

@@ -45,7 +45,7 @@ export interface Step<State, Reply, Effect> {
   readonly repliedBody?: string;
   /** What is committed together with `state` (store.S8); ignored when `state` does not change. */
   readonly carries?: AtomicWrites;
-  /** As in `AskOptions`, for a step that makes new work by itself. If it is refused, its message is dropped. */
+  /** As in `AskOptions`, where only the step knows that it brings new work or data. If it is refused, its message is dropped. */
   readonly needsRoom?: true;
   /** Nobody waits for this change, so it may wait a moment to share the commit of another (store.G6). */
   readonly isDeferrable?: true;

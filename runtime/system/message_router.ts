@@ -132,7 +132,7 @@ export class MessageRouter {
         { lane: "user", message, deadlineMs, ...(needsRoom && { needsRoom }) },
         (settled) => {
           timer.cancel();
-          if (needsRoom && settled.kind === "busy" && settled.isFull) {
+          if (settled.kind === "busy" && settled.isFull) {
             return reject(
               new Fault("store.apply", "full", { message: "the store has no space left" }),
             );

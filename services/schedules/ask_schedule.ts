@@ -22,7 +22,7 @@ export async function askSchedule(
   command: ScheduleCommand,
 ): Promise<AskOutcome<CommandReply>> {
   const ref = system.ref<ScheduleCommand, ScheduleReply>(SCHEDULE_KIND, scheduleActorId(id));
-  const needsRoom = ["replace", "trigger", "backfill"].includes(command.kind);
+  const needsRoom = command.kind === "trigger" || command.kind === "backfill";
   const first = await ref.ask(command, { needsRoom });
   if (first.kind !== "replied") return first;
   if (first.reply.kind !== "look-first") return { ...first, reply: first.reply };

@@ -291,6 +291,23 @@ export const CASES: readonly Case[] = [
     "DELETE /alerts/rules/{name}",
     after(["PUT /alerts/rules/{own}", RULE], ["DELETE /alerts/rules/{own}"]),
   ),
+  // Applications send these at each start.
+  ...Object.entries(
+    {
+      "PUT /schedule/{id}, unchanged": SCHEDULE,
+      "PUT /calendar/{name}, unchanged": CALENDAR,
+      "PUT /alerts/channels/{name}, unchanged": CHANNEL,
+      "PUT /alerts/rules/{name}, unchanged": ["PUT /alerts/rules/{own}", RULE],
+    } satisfies Record<string, Call>,
+  ).map(([name, call]) => steers(name, after(call, call))),
+  steers(
+    "PUT /webhook/{id}, unchanged",
+    after(WEBHOOK, ["PUT /webhook/{own}", { url: NOWHERE, names: ["none"] }]),
+  ),
+  steers(
+    "PUT /schedule/{id} with another hour",
+    after(SCHEDULE, [SCHEDULE[0], { ...YEARLY, cron: "0 4 1 1 *" }]),
+  ),
   uncounted("POST /alerts/test"),
   uncounted("POST /key"),
   ...[
