@@ -42,6 +42,8 @@ export interface TestNodeOptions {
   readonly defaults?: DefaultsName;
   /** Makes the handlers strict, as in a worker. */
   readonly strict?: boolean;
+  /** Drops half an answer, as in a worker. */
+  readonly dropLateResults?: boolean;
   /** The time at which the test begins. Default: 2030-01-01T00:00:00Z. */
   readonly now?: Date | string;
   /** As in `cluster.json`: `{ queues: { mail: { concurrency: 1 } } }`. */
@@ -98,6 +100,7 @@ export function createTestNode<
 >(options: GivenOptions<Use> = {}): TestNode<Handlers> {
   const { handlers = [], defaults, strict, config = {}, now = START, patienceMs = PATIENCE_MS } =
     options;
+  const { dropLateResults } = options;
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
@@ -105,7 +108,12 @@ export function createTestNode<
     handlers: files.definitions,
     middleware,
     strict,
-    config: { ...config, ...(defaults !== undefined && { defaults }) },
+    config: {
+      ...config,
+      ...(defaults !== undefined && { defaults }),
+      ...(dropLateResults !== undefined &&
+        { handlers: { ...config["handlers"] as object | undefined, dropLateResults } }),
+    },
     startMs,
     isDefaultStart: options.now === undefined,
     isDefaultPatience: options.patienceMs === undefined,

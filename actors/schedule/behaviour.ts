@@ -136,8 +136,7 @@ function countAnew(turn: ScheduleTransition): void {
 function decided(turn: ScheduleTransition, { looked }: { readonly looked: boolean }): ScheduleStep {
   if (!looked && (turn.mustCheck || turn.mustCount)) turn.check();
   else turn.decide();
-  // Refused by a full store, it stays due, and its misfire policy applies when there is room again.
-  return turn.makesJobs ? { ...turn.step(), needsRoom: true } : turn.step();
+  return turn.step();
 }
 
 /**

@@ -81,7 +81,7 @@ export function problemsOf(schedule: ScheduleState, blocker?: Blocker): readonly
   ];
 }
 
-/** The problem of a schedule whose next time has passed without a decision, as while the store is full. */
+/** The problem of a schedule whose next time has passed without a decision, as while the store's disk is full. */
 export function overdueProblem(
   { schedule: { spec, waiting }, nextAtMs }: {
     readonly schedule: ScheduleState;

@@ -80,11 +80,6 @@ export class ScheduleTransition {
     return this.#state;
   }
 
-  /** True if this step creates a job or a flow. */
-  get makesJobs(): boolean {
-    return this.#notes.inserts.length > 0;
-  }
-
   /** True while its decisions depend on whether its open jobs have ended, or on quotas. */
   get mustCheck(): boolean {
     return this.#mustCheck(this.#armed);

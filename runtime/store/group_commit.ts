@@ -300,7 +300,7 @@ export class GroupCommit {
     const isFull = fault.code === "full";
     const others = isFull ? batch.filter(({ write }) => !needsRoom(write)) : [];
     const refused = isFull ? batch.filter(({ write }) => needsRoom(write)) : [];
-    // A schedule tries for as long as the store is full, and must not keep workers and purges from its node.
+    // Clients may try for as long as the store is full, and must not keep workers and purges from the node.
     const isHeldBack = refused.length > 0 && refused.every(({ write }) => write.kind !== "insert");
     if (isHeldBack) this.options.heldBack?.(fault);
     else this.#faulted(fault);

@@ -121,7 +121,6 @@ export class NodeSystem implements ActorSystem {
   readonly #unreadable: UnreadableRecords;
   #notices = 0;
   #fullLoggedMs = -Infinity;
-  #heldBackMs = -Infinity;
   readonly #wakeMessages: WakeMessages;
   /** Until when missing shards make a new member unready (monotonic, ms); undefined: it has not joined. */
   #firstShardsByMs: number | undefined;
@@ -626,18 +625,12 @@ export class NodeSystem implements ActorSystem {
     this.#options.storeHealth(fault);
   }
 
-  /** A full store has lately held back a transition on this node. */
-  get hasMetFullStore(): boolean {
-    return this.#options.clock.monotonicMs() < this.#heldBackMs + FULL_LOG_EVERY_MS;
-  }
-
   #logFull(error: Fault): void {
     const { clock, log } = this.#options;
-    this.#heldBackMs = clock.monotonicMs();
     if (clock.monotonicMs() < this.#fullLoggedMs + FULL_LOG_EVERY_MS) return;
     this.#fullLoggedMs = clock.monotonicMs();
-    const message = "the store has no space left, so requests that store more are refused, and " +
-      "schedules make no jobs. Run orrery doctor to see what fills it";
+    const message = "the store has no space left, so requests that store more are refused. " +
+      "Run orrery doctor to see what fills it";
     log("warn", message, { event: "store.full", error });
   }
 

@@ -24,7 +24,7 @@ import type { JobService } from "../jobs/service.ts";
 import type { ScheduleRecord, ScheduleService } from "./service.ts";
 
 interface Deps {
-  readonly system: Pick<ActorSystem, "readAll"> & { readonly hasMetFullStore: boolean };
+  readonly system: Pick<ActorSystem, "readAll">;
   readonly clock: Pick<Clock, "wallMs">;
   readonly jobs: Pick<JobService, "get">;
 }
@@ -37,9 +37,7 @@ export function withProblems(schedules: ScheduleService, deps: Deps): ScheduleSe
       return record && await shown(record, deps);
     },
     list: async (query) => {
-      // The store's index knows only the problems that are stored.
-      const { problems: _, ...ofAll } = query;
-      const page = await schedules.list(deps.system.hasMetFullStore ? ofAll : query);
+      const page = await schedules.list(query);
       const records = await Promise.all(page.records.map((record) => shown(record, deps)));
       return { ...page, records: records.filter(({ problems }) => problems || !query.problems) };
     },

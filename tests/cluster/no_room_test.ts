@@ -125,23 +125,20 @@ Deno.test("a full Redis", { ignore: !isInstalled("redis-server") }, async (test)
   await ask("POST /schedule/often/pause");
   await redis.send("CONFIG SET maxmemory 1");
 
-  await test.step("a schedule makes no jobs, says why, and can be paused", async () => {
+  await test.step("a schedule goes on, and can be paused", async () => {
     const runs = async () => (await client.list("queue=often")).length;
     await ask("POST /schedule/often/resume");
     const before = await runs();
-    await eventually(
-      async () => await runs() > before || node.lines.some(isOfFullStore) || undefined,
-      {
-        what: () => "the schedule's next time",
-      },
-    );
-    assert.equal(await runs(), before);
+    await eventually(async () => await runs() > before + 1 || undefined, {
+      what: () => "two runs of the schedule",
+    });
     assert.equal((await client.request("/readyz")).status, 200);
     await ask("POST /schedule/often/pause");
   });
 
   await test.step("requests are refused, or have their reason", async () => {
     assert.deepEqual(await surprises("redis", /the store has no space left/), []);
+    assert.ok(node.lines.some(isOfFullStore));
   });
 
   await test.step("a job that runs emits, logs, submits and completes", async () => {

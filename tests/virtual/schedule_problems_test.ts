@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { decodeSchedule, draftOfSchedule, LABEL_MONITORED } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { needsRoom } from "../../runtime/store/batch.ts";
 import type { Schedule } from "../../sdk/typescript/client.ts";
 import { OPEN_GATE, VersionGate } from "../../services/versions/version_gate.ts";
 import { virtualNode } from "../support/virtual_node.ts";
@@ -281,7 +280,7 @@ Deno.test("a schedule whose handler is gone says whether its jobs pile up, and n
   }
 });
 
-Deno.test("a schedule is shown as blocked while a full store keeps it from firing", async () => {
+Deno.test("a schedule is shown as blocked while a full disk keeps it from firing", async () => {
   const { ask, wait, problems, world: { store } } = await setup();
   await ask("PUT /schedule/s", { every: "2s", overlap: "allow", job: JOB });
   await ask("PUT /schedule/jittery", { every: "1m", jitter: "55s", overlap: "allow", job: JOB });
@@ -295,11 +294,12 @@ Deno.test("a schedule is shown as blocked while a full store keeps it from firin
   await ask("POST /schedule/jittery/pause");
   const apply = store.apply.bind(store);
   const full = new Fault("store.apply", "full", { message: "no room" });
-  store.apply = (batch) => batch.some(needsRoom) ? Promise.reject(full) : apply(batch);
+  store.apply = () => Promise.reject(full);
   for (const seconds of [14, 120]) {
     await wait(seconds);
     assert.deepEqual(await shown(), ["s blocked"]);
-    assert.match(String(await problems()), /passed without a run: the store is full/);
+    const [problem] = (await ask<Schedule>("GET /schedule/s")).problems!;
+    assert.match(problem!.message, /passed without a run: the store is full/);
   }
   store.apply = apply;
   await wait(10);
