@@ -78,6 +78,7 @@ type nodeVisit struct {
 	addresses *addresses
 	target    *target
 	isStream  bool // it only reads, and can go on at another node
+	isEndless bool // its response has begun, and may rightly take any time
 	ctx       context.Context
 	giveUp    context.CancelCauseFunc
 	timer     *time.Timer
@@ -145,11 +146,9 @@ func (a *addresses) open(ctx context.Context, req request, send func(context.Con
 	a.choose(ctx)
 	v := a.begin(ctx, req)
 	req.arriveBy = v.arriveBy
-	sentAt := time.Now()
 	res, err := send(v.ctx, v.target.url, req)
 	if err != nil {
-		// A caller's own short deadline says nothing about the node.
-		err = v.fail(err, ctx.Err() == nil || time.Since(sentAt) > responseTimeout-silentAfter)
+		err = v.fail(err)
 		v.giveUp(nil)
 		return nil, err
 	}
@@ -157,6 +156,7 @@ func (a *addresses) open(ctx context.Context, req request, send func(context.Con
 		v.checkIfDue()
 	}
 	v.ReadCloser, res.Body = res.Body, v
+	v.isEndless = req.isStream && req.method == http.MethodGet
 	return res, nil
 }
 
@@ -384,7 +384,7 @@ func (a *addresses) leave(t, ready *target, why error) {
 func (v *nodeVisit) Read(into []byte) (int, error) {
 	count, err := v.ReadCloser.Read(into)
 	if err != nil && err != io.EOF {
-		err = v.fail(err, v.ctx.Err() == nil)
+		err = v.fail(err)
 	}
 	return count, err
 }
@@ -405,12 +405,19 @@ func (v *nodeVisit) end() bool {
 	return wasOpen
 }
 
-func (v *nodeVisit) fail(err error, isNodeFault bool) error {
+// isNodeFault judges a request that has failed, before or within its response. A caller's own short
+// deadline says nothing about the node, and neither does the time at which it stops reading a stream.
+func (v *nodeVisit) isNodeFault() bool {
+	isOverdue := !v.isEndless && time.Since(v.began) > responseTimeout-silentAfter
+	return v.ctx.Err() == nil || isOverdue || errors.Is(context.Cause(v.ctx), errStreamSilent)
+}
+
+func (v *nodeVisit) fail(err error) error {
 	a := v.addresses
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if v.end() && a.current == v.target {
-		if isNodeFault {
+		if v.isNodeFault() {
 			a.current = a.targets[(v.target.at+1)%len(a.targets)]
 			a.current.wasAsked = false
 		} else {

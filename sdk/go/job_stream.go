@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -18,6 +19,8 @@ const (
 	streamSilenceMax = 45 * time.Second // a node sends a heartbeat every 15 s
 	noSuchRoute      = "urn:orrery:problem:no-such-route"
 )
+
+var errStreamSilent = errors.New("it was silent")
 
 // StreamEventType says what a [StreamEvent] tells.
 type StreamEventType string
@@ -118,7 +121,7 @@ func (r *streamReader) connect(ctx context.Context, path string, each func(*Stre
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	limit := r.client.streamSilenceMax
-	silence := time.AfterFunc(limit, func() { cancel(fmt.Errorf("it was silent for %v", limit)) })
+	silence := time.AfterFunc(limit, func() { cancel(fmt.Errorf("%w for %v", errStreamSilent, limit)) })
 	defer silence.Stop()
 	res, err := r.client.open(ctx, request{method: http.MethodGet, path: path, lastEventID: r.lastID, isStream: true})
 	if err != nil {
