@@ -38,6 +38,7 @@ import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor, withSignalsReturned } from "./waits/signals.ts";
 import { backoffErrorOf } from "./waits/step_backoff.ts";
+import type { IsOrdered } from "../order/turns.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
 import { hasHandlerRules, withHandlerRules } from "./retry_policy.ts";
@@ -115,6 +116,7 @@ export interface EndTerms {
   readonly lastPassed: LastPassed;
   readonly runsAtMostOnce: RunsAtMostOnce;
   readonly collects: Collects;
+  readonly isOrdered: IsOrdered;
   /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
   readonly failsOnMismatch: (error: ErrorReport, job: JobState) => boolean;
 }
@@ -604,8 +606,8 @@ function postponed(
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */
 function suspended(ending: Ending, report: WaitReport, steps: number | undefined): JobStep {
-  const { job } = ending;
-  const message = whyNoSuspension(job, report, steps ?? 0);
+  const { job, terms: { isOrdered } } = ending;
+  const message = whyNoSuspension(job, report, { steps: steps ?? 0, isOrdered });
   if (message !== null) {
     return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
   }

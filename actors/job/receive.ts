@@ -73,7 +73,7 @@ export function receive(
     case "checkpoint":
       return checkpoint(job, message, context);
     case "wait":
-      return reportWaits(job, message, context);
+      return reportWaits(job, message, context, terms);
     case "items":
       return storeItems(job, message, context);
     case "cursor":

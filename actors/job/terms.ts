@@ -3,7 +3,6 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
-import type { IsOrdered } from "../order/turns.ts";
 import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
 import type { EndTerms } from "./ending.ts";
@@ -18,7 +17,6 @@ export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms {
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;
-  readonly isOrdered: IsOrdered;
   readonly cancelAfterOf: DeclaredCancelAfter;
   readonly keyRules: KeyRules;
   readonly tieBreaker: Pick<TieBreaker, "take">;

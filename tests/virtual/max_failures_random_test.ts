@@ -111,13 +111,15 @@ class Trial {
     const failuresAmong = (items: number[]) => items.filter((one) => this.#broken.has(one)).length;
     if (begun.length < skipped.length) {
       this.stops++;
-      assert.ok(failuresAmong(begun) >= this.#maxFailures, "it has stopped early");
+      assert.ok(failuresAmong(ran) >= this.#maxFailures, "it has stopped early");
     }
-    // When the last child was created, at most `concurrency - 1` others were unfinished.
-    const known = failuresAmong(begun.slice(0, -1)) - (this.#concurrency - 1);
-    // In the slow queue, each child ends before the next one starts, unless a crash delays the news of that.
-    const excess = this.#isPaced && !isDisturbed ? failuresAmong(begun) - 1 : known;
-    assert.ok(excess < this.#maxFailures, "it has stopped late");
+    // Every failed item runs again. Those before the last skipped item that has begun count against its start.
+    const last = begun.at(-1) ?? -1;
+    const before = failuresAmong(ran.filter((item) => item < last));
+    // When its child was created, at most `concurrency - 1` others were unfinished. In the slow queue, each child ends
+    // before the next one starts, unless a crash delays the news of that.
+    const unheard = this.#isPaced && !isDisturbed ? 0 : this.#concurrency - 1;
+    assert.ok(before - unheard < this.#maxFailures, "it has stopped late");
     this.#fates = this.#fates.map((fate, item) =>
       !ran.includes(item) ? fate : this.#broken.has(item) ? "failed" : "completed"
     );

@@ -180,7 +180,7 @@ Deno.test("a retry and a repair keep the stored value, and a whole rerun takes t
   const dry = await orrery(`${REPAIR} --dry-run`);
   assert.match(dry.out, /5 +item +creates the child job of an item that was skipped/);
   assert.match((await repair()).err, /keep the maxFailures with which they began: "item"/);
-  assert.deepEqual([ran(), seen], ["AB", counts(0, 2, 4)]);
+  assert.deepEqual([ran(), seen], ["A", counts(0, 1, 5)]);
   for (const line of ["retry main --from-step item", "retry main --from-start"]) {
     await orrery(line);
     await pass("1s");
@@ -188,26 +188,45 @@ Deno.test("a retry and a repair keep the stored value, and a whole rerun takes t
   }
 });
 
-Deno.test("items that always fail don't keep a repair from the skipped ones", async () => {
-  const { start, repair, ran, result } = fanOutNode("ABcd", { maxFailures: 2 });
+Deno.test("a repair stops again at items that fail again, and says how to go on", async () => {
+  for (const [text, maxFailures, failing] of [["aBcd", 1, "B"], ["ABcd", 2, "AB"]] as const) {
+    const { terms, start, repair, ran, result, job } = fanOutNode(text, { maxFailures });
+    await start();
+    const first = (ran(), await result());
+    assert.match((await repair()).err, /Items that fail again count too.*higher maxFailures/);
+    assert.deepEqual([ran(), await result()], [failing, first]);
+    assert.equal(JSON.stringify(await job.logs()).match(/of 2 that are left/g)?.length, 2);
+    terms.isDown = false;
+    await repair();
+    assert.deepEqual([ran(), await result()], [`${failing}cd`, counts(4, 0, 0)]);
+  }
+});
+
+Deno.test("a repair goes on while fewer than maxFailures items fail again", async () => {
+  const { start, repair, ran, result } = fanOutNode("fBcd", {
+    maxFailures: 2,
+    retry: { attempts: 1 },
+  });
   await start();
   await repair();
-  assert.deepEqual([ran(), await result()], ["ABABcd", counts(2, 2, 0)]);
+  assert.deepEqual([ran(), await result()], ["fBfBcd", counts(3, 1, 0)]);
 });
 
 Deno.test("in a repair, skipped items keep their delay and a relative expiry, and lose a date", async () => {
   const delayed = fanOutNode("Ab", { delay: "1m" });
   await delayed.start();
   await delayed.pass("1h");
+  delayed.terms.isDown = false;
   await delayed.repair();
   assert.equal(delayed.ran(), "AA");
   await delayed.pass("1m");
   assert.equal(delayed.ran(), "b");
 
   for (const [expires, keeps] of [["1m", true], ["2027-01-10T12:10:00Z", false]] as const) {
-    const { start, pass, repair, ran, child } = fanOutNode("Ab", { expires });
+    const { terms, start, pass, repair, ran, child } = fanOutNode("Ab", { expires });
     await start();
     await pass("1h");
+    terms.isDown = false;
     await repair();
     const { expiresAt } = await (await child(1)).get();
     assert.deepEqual([ran(), Boolean(expiresAt)], ["AAb", keeps]);

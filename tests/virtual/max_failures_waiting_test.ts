@@ -1,12 +1,14 @@
 /** `maxFailures` also skips the children that exist, but that their queue has not let start (waits.MF1). */
 import assert from "node:assert/strict";
+import type { CallEachOptions } from "../../mod.ts";
 import { counts, fanOutNode } from "../support/fan_out_node.ts";
 
 const RATE = { rate: { limit: 1, per: "second", burst: 1 } };
+const ORDERED = { perKey: { ordered: true } };
 
-/** All items get their children at once, in a queue with these settings. */
-async function pacedNode(text: string, settings: object, maxFailures: number) {
-  const options = { queue: "q", concurrencyKey: "ann", concurrency: 100, maxFailures };
+/** By default, all items get their children at once, in a queue with these settings. */
+async function pacedNode(text: string, settings: object, limits: CallEachOptions<string>) {
+  const options = { queue: "q", concurrencyKey: "ann", concurrency: 100, ...limits };
   const node = fanOutNode(text, options);
   const [headers, body] = [{ "content-type": "application/json" }, JSON.stringify(settings)];
   assert.ok((await node.send("http://localhost/queue/q", { method: "PUT", headers, body })).ok);
@@ -15,12 +17,12 @@ async function pacedNode(text: string, settings: object, maxFailures: number) {
   return node;
 }
 
-for (const settings of [{ concurrency: 1 }, { perKey: { ordered: true } }, RATE]) {
+for (const settings of [{ concurrency: 1 }, { perKey: { concurrency: 1 } }, RATE]) {
   Deno.test(`children that wait for ${JSON.stringify(settings)} are skipped, and a repair runs them`, async () => {
     const { child, pass, progress, ran, repair, result, terms } = await pacedNode(
       "A".repeat(30),
       settings,
-      3,
+      { maxFailures: 3 },
     );
     const tried = ran().length;
     // A child can start while the news of a failure is on its way.
@@ -34,7 +36,7 @@ for (const settings of [{ concurrency: 1 }, { perKey: { ordered: true } }, RATE]
     await repair();
     await pass("1m");
     const again = ran().length;
-    assert.ok(again >= tried + 3 && again <= tried + 6, `${again}`);
+    assert.ok(again >= tried && again <= tried + 3, `${again}`);
     assert.deepEqual(await result(), counts(0, again, 30 - again));
 
     terms.isDown = false;
@@ -44,15 +46,49 @@ for (const settings of [{ concurrency: 1 }, { perKey: { ordered: true } }, RATE]
   });
 }
 
+Deno.test("a repair runs the children that were skipped in the order of their items", async () => {
+  const { pass, ran, repair, terms } = await pacedNode("abCdeghi", RATE, { maxFailures: 1 });
+  assert.equal(ran(), "abC");
+  terms.isDown = false;
+  await repair();
+  await pass("1m");
+  assert.equal(ran(), "Cdeghi");
+});
+
+Deno.test("with an ordered key, maxFailures needs a concurrency of 1, and then keeps the order", async () => {
+  for (const concurrency of [2, 100]) {
+    const node = await pacedNode("abCdeghi", ORDERED, { concurrency, maxFailures: 1 });
+    const { job, pass, ran, repair, terms } = node;
+    const { state, error } = await job.get();
+    assert.deepEqual([state, error?.name, ran()], ["failed", "WaitRefusedError", ""]);
+    assert.match(error!.message, /"item".*ordered key "ann" in the queue q.*concurrency of 1/);
+    terms.options = { ...terms.options, concurrency: 1 };
+    await job.retry();
+    await pass("1m");
+    assert.equal(ran(), "abC");
+    terms.isDown = false;
+    await repair();
+    await pass("1m");
+    assert.equal(ran(), "Cdeghi");
+  }
+});
+
+Deno.test("an ordered queue takes any concurrency without maxFailures, or without a key", async () => {
+  for (const limits of [{ maxFailures: undefined }, { concurrencyKey: undefined }]) {
+    const { ran } = await pacedNode("abc", ORDERED, limits);
+    assert.equal(ran(), "abc");
+  }
+});
+
 Deno.test("the job's log says that a fan-out has stopped, unless nothing was left", async () => {
   const logOf = async ({ job }: ReturnType<typeof fanOutNode>) =>
     JSON.stringify(await job.logs()).match(/has reached its maxFailures[^"]*/g) ?? [];
-  const [ordered, ...others] = await logOf(
-    await pacedNode("aAbcd", { perKey: { ordered: true } }, 1),
+  const [paced, ...others] = await logOf(
+    await pacedNode("aAbcd", RATE, { maxFailures: 1 }),
   );
   assert.match(
-    ordered!,
-    /of 3 that are left.*even the next one in an ordered queue.*--only-failed/,
+    paced!,
+    /of 3 that are left.*started by now finish.*--only-failed/,
   );
   assert.deepEqual(others, []);
   for (const [text, lines] of [["aAbcd", 1], ["abA", 0]] as const) {
@@ -61,6 +97,6 @@ Deno.test("the job's log says that a fan-out has stopped, unless nothing was lef
     await node.pass("1m");
     const log = await logOf(node);
     assert.equal(log.length, lines);
-    assert.doesNotMatch(log.join(), /ordered queue/);
+    assert.doesNotMatch(log.join(), /started by now/);
   }
 });

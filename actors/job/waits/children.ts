@@ -40,7 +40,6 @@ import {
   type ChildEnd,
   childlessItemsOf,
   type FanOut,
-  hasFailedBefore,
   hasOldOutcome,
   isStopped,
   itemsLeftOf,
@@ -195,7 +194,7 @@ function take(change: WaitsChange, end: ChildEnd, context: Origin): "taken" | "l
     const stream = outcomesStream(batch, Math.floor(index / OUTCOMES_PER_PAGE));
     if (!change.mayWrite(stream)) return "later";
     change.writeCounted(stream, JSON.stringify({ index, ...end } satisfies ItemOutcome));
-    const next = withoutActive(withOutcome(fanOut, index, end), index);
+    const next = withoutActive(withOutcome(fanOut, end), index);
     change.replace(wait, {
       ...wait,
       ...(largeChars(end.result ?? "") > 0 && { hasLargeResult: true }),
@@ -212,16 +211,14 @@ function take(change: WaitsChange, end: ChildEnd, context: Origin): "taken" | "l
   return "unknown"; // (waits.W7)
 }
 
-function unfinishedItemsOf({ total, created, active }: FanOut): number {
-  return total - created + active.length;
+function unfinishedItemsOf({ total, created, active, repair }: FanOut): number {
+  return total - created - (repair?.uncopied ?? 0) + active.length;
 }
 
 /** What the parent's log says when its fan-out has reached `maxFailures`. */
 function stopLineOf(id: ActorId, name: string, fanOut: FanOut): string {
-  const others = fanOut.active.length === 0
-    ? ""
-    : " Children that have started by now finish, even the next one in an ordered queue; " +
-      "to stop exactly at a failure, give the fan-out a concurrency of 1.";
+  const others = fanOut.active.length === 0 ? "" : " Children that have started by now finish; " +
+    "to stop exactly at a failure, give the fan-out a concurrency of 1.";
   return `the fan-out ${
     JSON.stringify(name)
   } has reached its maxFailures of ${fanOut.maxFailures}, ` +
@@ -241,13 +238,10 @@ function withoutActive(fanOut: FanOut, index: number): FanOut {
   };
 }
 
-function withOutcome(fanOut: FanOut, index: number, end: ChildEnd): FanOut {
-  const { failed, revoked = 0, maxFailures, repair } = fanOut;
+function withOutcome(fanOut: FanOut, end: ChildEnd): FanOut {
+  const { failed, revoked = 0 } = fanOut;
   if (end.state === "completed") return fanOut;
-  if (isSkipped(end)) return { ...fanOut, revoked: revoked + 1 };
-  const counted = { ...fanOut, failed: failed + 1 };
-  if (!repair || maxFailures === undefined || !hasFailedBefore(fanOut, index)) return counted;
-  return { ...counted, repair: { ...repair, failedAgain: (repair.failedAgain ?? 0) + 1 } }; // (waits.R5)
+  return isSkipped(end) ? { ...fanOut, revoked: revoked + 1 } : { ...fanOut, failed: failed + 1 };
 }
 
 function takeCall(change: WaitsChange, wait: OpenWait, end: ChildEnd): "taken" | "later" {

@@ -103,8 +103,8 @@ export class ChildNewsDriver {
   /** The parent is read now, because a repair may have begun since the entry was made. */
   async #revokeChildren(id: ActorId, stopLine: string | undefined): Promise<void> {
     const waits = (await this.#read(id))?.waits;
-    // The last ones go first, so that in an ordered queue none gets the turn of one that is cancelled.
-    const children = childrenToSkipOf(waits).reverse();
+    // A repair takes them in the order of their ends.
+    const children = childrenToSkipOf(waits);
     if (!hasLargeChild(waits)) await Promise.all(children.map((one) => this.#send(one, REVOKE)));
     else for (const one of children) await this.#send(one, REVOKE);
     if (stopLine) await this.#send(id, { kind: "amend", amendment: { log: [stopLine] } });

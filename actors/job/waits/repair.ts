@@ -10,8 +10,8 @@
  * waits.R2. A page of old outcomes is deleted in the commit that takes its last line, so repairs add no storage.
  * waits.R3. An old failure that the outbox delivers again is no outcome: it only repeats the retry of its child.
  * waits.R4. A deleted child is created again with its old idempotency keys, unless it had run undos.
- * waits.R5. `maxFailures` counts from 0 again, and only the items that had been skipped. So every failed item runs again,
- * and items that always fail can't keep a repair from the others.
+ * waits.R5. `maxFailures` counts from 0 again, and counts every failure. It holds back only the items that had been
+ * skipped: every failed item runs again.
  * Not here: which fan-outs are repaired (services/jobs/rerun/failed_items.ts), and the reads (repair_driver.ts).
  * @module
  */

@@ -113,8 +113,6 @@ export interface Repair {
   readonly sinceMs: number;
   /** The old outcomes end before this item. Absent: every item has one. */
   readonly firstSkipped?: FirstSkipped | undefined;
-  /** With `maxFailures`: how many of the fan-out's failed items had failed before the repair too. */
-  readonly failedAgain?: number | undefined;
   /** The active items whose old outcome says that they were skipped. */
   readonly wereSkipped?: readonly number[] | undefined;
 }
@@ -140,8 +138,8 @@ export function completedItemsOf({ created, active, failed, revoked = 0, repair 
 }
 
 /** Tells whether `maxFailures` is reached (waits.MF1, waits.R5). */
-export function isStopped({ failed, maxFailures = Infinity, repair }: FanOut): boolean {
-  return failed - (repair?.failedAgain ?? 0) >= maxFailures;
+export function isStopped({ failed, maxFailures = Infinity }: FanOut): boolean {
+  return failed >= maxFailures;
 }
 
 /** The last items, which get no child because the fan-out is stopped. A repair still takes all old outcomes. */
@@ -161,7 +159,7 @@ export function itemsLeftOf(fanOut: FanOut): number {
   return fanOut.total - fanOut.created - childlessItemsOf(fanOut);
 }
 
-/** Tells whether this active item had failed before the present repair, so that `maxFailures` is not about it (waits.R5). */
+/** Tells whether this active item had failed before the present repair, so that it is never skipped (waits.R5). */
 export function hasFailedBefore(fanOut: FanOut, index: number): boolean {
   return hasOldOutcome(fanOut, index) && !fanOut.repair!.wereSkipped?.includes(index);
 }

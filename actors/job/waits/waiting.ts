@@ -7,12 +7,14 @@
  * memory, and counts for no backlog.
  *
  * Invariants: waits.W4. A report from an attempt that lacks an outcome changes no wait: its handler may go another way
- * once it has that. waits.W5. A job has no more steps and waits than its journal keeps.
+ * once it has that. waits.W5. A job has no more steps and waits than its journal keeps. waits.MF2. A fan-out with `maxFailures`
+ * begins in an ordered key only with a `concurrency` of 1. Otherwise it would cancel children, whose repair keeps no order.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import type { IsOrdered } from "../../order/turns.ts";
 import { itemsStream } from "../submitting/child_ids.ts";
 import {
   checkOf,
@@ -37,10 +39,21 @@ interface Moment extends Pick<ReducerContext, "id" | "nowMs"> {
   readonly steps?: number | undefined;
 }
 
+/** What decides whether a job can begin waits. */
+interface Conditions {
+  /** How many steps it has stored. */
+  readonly steps: number;
+  readonly isOrdered: IsOrdered;
+}
+
 const STALE = "the attempt is no longer the current one";
 
-/** Why a job that has stored so many steps can't begin the report's waits; null: it can (waits.W5). */
-function whyRefused(job: JobState, report: WaitReport, steps: number): string | null {
+/** Why a job can't begin the report's waits; null: it can (waits.W5). */
+function whyRefused(
+  job: JobState,
+  report: WaitReport,
+  { steps, isOrdered }: Conditions,
+): string | null {
   const { begun, ended } = job.waits ?? NO_WAITS;
   if (report.known !== ended) return null;
   const added = newWaitsOf(job, report);
@@ -49,7 +62,20 @@ function whyRefused(job: JobState, report: WaitReport, steps: number): string | 
       `${job.spec.queue}, so each would wait for the other for ever: give it another ` +
       "concurrencyKey or queue, or use ctx.submit to run it after this job";
   }
+  const [disorder] = added.flatMap((wait) => whyOutOfOrder(wait, isOrdered) ?? []);
+  if (disorder !== undefined) return disorder;
   return added.length === 0 || steps + begun + added.length <= JOURNAL_LINES_MAX ? null : TOO_MANY;
+}
+
+/** (waits.MF2) */
+function whyOutOfOrder(wait: NewWait, isOrdered: IsOrdered): string | undefined {
+  if (wait.kind !== "each" || wait.maxFailures === undefined || wait.concurrency === 1) return;
+  const child = wait.child?.job;
+  if (child === undefined || child.concurrencyKey === null || !isOrdered(child.queue)) return;
+  return `the fan-out ${JSON.stringify(wait.name)} has maxFailures, and its children have the ` +
+    `ordered key "${child.concurrencyKey}" in the queue ${child.queue}, so it could neither stop ` +
+    "nor be repaired in their order: give it a concurrency of 1. Each item then joins the key " +
+    "when the one before it has ended";
 }
 
 /** Tells whether a wait is for children that need the ordered key which their parent has. */
@@ -63,7 +89,11 @@ const TOO_MANY = `a job can have ${JOURNAL_LINES_MAX} steps and waits at most: u
   "for many children, and let a long loop go on with ctx.continueAsNew";
 
 /** Why the job can't be suspended with this report; null: it can. */
-export function whyNoSuspension(job: JobState, report: WaitReport, steps: number): string | null {
+export function whyNoSuspension(
+  job: JobState,
+  report: WaitReport,
+  conditions: Conditions,
+): string | null {
   const { open, ended } = job.waits ?? NO_WAITS;
   const awaited = new Set(report.awaited);
   const isAwaited = (wait: WaitKey) => awaited.has(waitId(wait));
@@ -71,7 +101,9 @@ export function whyNoSuspension(job: JobState, report: WaitReport, steps: number
   if (report.known > ended) {
     return `known is ${report.known}, but the job has only ${ended} outcomes`;
   }
-  if (open.some(isAwaited) || report.begin.some(isAwaited)) return whyRefused(job, report, steps);
+  if (open.some(isAwaited) || report.begin.some(isAwaited)) {
+    return whyRefused(job, report, conditions);
+  }
   return "the attempt ended as waiting, but awaits none of its job's waits, so nothing could wake it";
 }
 
@@ -80,10 +112,11 @@ export function reportWaits(
   job: JobState,
   { token, report, steps }: Extract<JobMessage, { kind: "wait" }>,
   { id, nowMs }: Moment,
+  { isOrdered }: Pick<Conditions, "isOrdered">,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
   const change = new WaitsChange(job, nowMs);
-  const refusal = whyRefused(job, report, steps);
+  const refusal = whyRefused(job, report, { steps, isOrdered });
   if (refusal !== null) return unchanged(job, { kind: "done", refusal });
   const isApplied = apply(change, report, { id, nowMs, steps });
   const { begun, ended, mailbox } = change.waits;

@@ -90,7 +90,8 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
       "It is faster to retry the failed child jobs first",
     limited &&
     `these fan-outs keep the maxFailures with which they began: ${limited}. ` +
-      "If that many of their skipped items fail, they stop again, and need another repair",
+      "Items that fail again count too, so they may stop again. To get past items that always fail, " +
+      "let their handler return for them, or rerun all items with a higher maxFailures, without onlyFailed (--only-failed)",
     whole && `these fan-outs began later, so they run again with all their items: ${whole}`,
   ];
 }
