@@ -96,9 +96,12 @@ export class RetryWarnings {
     const fanOut = this.#ofParents.get(submittedBy)!.find(({ child }) => child === base);
     if (fanOut === undefined || fanOut.active?.includes(itemIndexOf(id, base)!)) return [];
     const name = JSON.stringify(withoutKey(fanOut.name));
+    const [skipped, cure] = fanOut.hasSkippedItems
+      ? [", whose skipped items don't run", " and run those items"]
+      : ["", ""];
     return [
-      `the parent job keeps the failure of this item of its fan-out ${name}. To give it the new ` +
-      `outcome, retry the parent with ${repairOptionsOf(name)}`,
+      `the parent job keeps the failure of this item of its fan-out ${name}${skipped}. To give it ` +
+      `the new outcome${cure}, retry the parent with ${repairOptionsOf(name)}`,
       ...retention.completedMs < SHORT_RETENTION_MS ? [SOON_DELETED] : [],
     ];
   }

@@ -143,7 +143,8 @@ Deno.test("a failure counts although its child is retried by hand, and the repai
   const node = fanOutNode("wBc", { concurrency: 2 });
   await node.start();
   node.terms.isDown = false;
-  await node.orrery(`retry ${(await node.child(1)).id}`);
+  const { err } = await node.orrery(`retry ${(await node.child(1)).id}`);
+  assert.match(err, /keeps the failure.*whose skipped items don't run.*run those items/);
   await (await node.child(0)).signal("go");
   await node.pass("1s");
   assert.deepEqual([node.ran(), await node.result()], ["BBw", counts(1, 1, 1)]);

@@ -75,7 +75,7 @@ Deno.test("with an ordered key, maxFailures needs a concurrency of 1, and then k
 
 Deno.test("an ordered queue takes any concurrency without maxFailures, or without a key", async () => {
   for (const limits of [{ maxFailures: undefined }, { concurrencyKey: undefined }]) {
-    const { ran } = await pacedNode("abc", ORDERED, limits);
+    const { ran } = await pacedNode("abc", ORDERED, limits as CallEachOptions<string>);
     assert.equal(ran(), "abc");
   }
 });
@@ -88,7 +88,7 @@ Deno.test("the job's log says that a fan-out has stopped, unless nothing was lef
   );
   assert.match(
     paced!,
-    /of 3 that are left.*started by now finish.*--only-failed/,
+    /3 of its items unfinished.*started by now finish, and any others.*--only-failed/,
   );
   assert.deepEqual(others, []);
   for (const [text, lines] of [["aAbcd", 1], ["abA", 0]] as const) {

@@ -217,15 +217,14 @@ function unfinishedItemsOf({ total, created, active, repair }: FanOut): number {
 
 /** What the parent's log says when its fan-out has reached `maxFailures`. */
 function stopLineOf(id: ActorId, name: string, fanOut: FanOut): string {
-  const others = fanOut.active.length === 0 ? "" : " Children that have started by now finish; " +
-    "to stop exactly at a failure, give the fan-out a concurrency of 1.";
-  return `the fan-out ${
-    JSON.stringify(name)
-  } has reached its maxFailures of ${fanOut.maxFailures}, ` +
-    `so it skips the items that haven't started, of ${
-      unfinishedItemsOf(fanOut)
-    } that are left.${others} ` +
-    `To run the failed and skipped items later, retry ${id} from this fan-out with --only-failed`;
+  const left = unfinishedItemsOf(fanOut);
+  const effect = fanOut.active.length === 0
+    ? `so it skips the items that haven't started, of ${left} that are left.`
+    : `with ${left} of its items unfinished. Those that have started by now finish, and any others are ` +
+      "skipped; to stop exactly at a failure, give the fan-out a concurrency of 1.";
+  return `the fan-out ${JSON.stringify(name)} has reached its maxFailures of ` +
+    `${fanOut.maxFailures}, ${effect} To run the failed items and any skipped ones later, ` +
+    `retry ${id} from this fan-out with --only-failed`;
 }
 
 function withoutActive(fanOut: FanOut, index: number): FanOut {
