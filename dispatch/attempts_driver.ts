@@ -456,6 +456,11 @@ export class Attempts implements AttemptReports {
     for (const attempt of this.#onThisNode()) this.#abort(attempt, "drain");
   }
 
+  /** The ids of the jobs that run on this node. */
+  jobsOnThisNode(): string[] {
+    return this.#onThisNode().map(({ id }) => id);
+  }
+
   /** The queues of the attempts that run on this node. */
   queuesOnThisNode(): string[] {
     return [...new Set(this.#onThisNode().map(({ lane }) => queueOfLane(lane) ?? ""))];

@@ -39,6 +39,8 @@ const REQUEST_KEPT_MS = 4_000;
 const LOST_TAKE_KEPT_MS = 20_000;
 /** Characters of each list in the session: every node reads it each second. */
 const NOTED_CHARS_MAX = 64 * 1024;
+/** So many jobs are named in the log. */
+const NAMED_JOBS_MAX = 10;
 /** Members answer pings more often than this, ms. */
 const SILENCE_MS_MAX = 1_000;
 
@@ -122,6 +124,16 @@ export class Standby implements Workload {
     this.#options.endPolls();
   }
 
+  costOfExclusion(): string | undefined {
+    const ids = this.#options.attempts.jobsOnThisNode();
+    if (ids.length === 0) return undefined;
+    const more = ids.length > NAMED_JOBS_MAX ? ` and ${ids.length - NAMED_JOBS_MAX} more` : "";
+    return "Unless they end within moments, the jobs that run on this node are interrupted and " +
+      `repeated elsewhere, or fail if they are at-most-once: ${
+        ids.slice(0, NAMED_JOBS_MAX).join(", ")
+      }${more}`;
+  }
+
   async windDown(): Promise<void> {
     const { attempts } = this.#options;
     await this.#rest(FINISH_MS);
@@ -132,7 +144,7 @@ export class Standby implements Workload {
   notes({ isStandby, hasNoStore }: SessionKind): WorkNotes | undefined {
     const lostTakes = this.#lostTakes.newest();
     if (!isStandby) return lostTakes.length === 0 ? undefined : { lostTakes };
-    // Without the store its handlers get no signal, and would hold up their queues for as long as they run.
+    // Without the store its handlers may get no signal, and would hold up their queues for as long as they run.
     const queues = hasNoStore ? [] : this.#options.attempts.queuesOnThisNode();
     return { queues, workers: this.#workers.newest(), ends: this.#ends.newest(), lostTakes };
   }

@@ -46,6 +46,8 @@ export interface SessionKind {
 export interface Workload {
   /** This node is excluded from now on. */
   excluded(): void;
+  /** A sentence for the log on what an exclusion does to the work that runs here; undefined: none does. */
+  costOfExclusion(): string | undefined;
   /** Ends what runs here, as far as that is possible within moments. */
   windDown(): Promise<void>;
   /** See `Notes.work`. */
@@ -305,7 +307,7 @@ export class Participation implements SessionHooks {
     const isNew = exclusion !== undefined && exclusion.reason !== this.#exclusion?.reason;
     this.#exclusion = exclusion;
     if (isNew) this.#workload?.excluded();
-    this.#log.own(this.view.own, exclusion);
+    this.#log.own(this.view.own, exclusion, () => this.#workload?.costOfExclusion());
   }
 
   #lookAfter(delayMs: number): void {

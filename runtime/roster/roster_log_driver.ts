@@ -5,7 +5,7 @@
 import type { InstanceId } from "../ids.ts";
 import type { CheckedClock } from "./checked_clock.ts";
 import { causeOf, explain, skewText, titleOf } from "./explanation.ts";
-import type { Exclusion } from "./roster.ts";
+import { type Exclusion, keepsOut } from "./roster.ts";
 import type { RosterView } from "./roster_view_driver.ts";
 import type { ListedNode } from "./session_notes.ts";
 
@@ -34,14 +34,16 @@ export class RosterLog {
     this.#options = options;
   }
 
-  own(own: ListedNode, exclusion: Exclusion | undefined): void {
+  /** `cost`: a sentence on the work that is lost if the exclusion keeps this node out. */
+  own(own: ListedNode, exclusion: Exclusion | undefined, cost: () => string | undefined): void {
     const { log } = this.#options;
     const reason = exclusion?.reason;
     const hasCause = exclusion !== undefined && causeOf(own, exclusion) !== undefined;
     if (reason === this.#own?.reason && (this.#own?.hasCause || !hasCause)) return;
     this.#own = reason && { reason, hasCause };
     if (exclusion === undefined) return log("info", "node takes part", { event: "node.admitted" });
-    const message = `node takes no part: ${explain(own, exclusion)}`;
+    const lost = keepsOut(exclusion) ? cost() : undefined;
+    const message = `node takes no part: ${explain(own, exclusion)}${lost ? `. ${lost}` : ""}`;
     log("warn", message, { event: "node.excluded", reason });
   }
 

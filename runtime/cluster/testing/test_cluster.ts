@@ -35,6 +35,8 @@ export interface TestClusterNode {
   readonly effects: string[];
   /** The events that its runtime has logged. */
   readonly events: unknown[];
+  /** Their messages. */
+  readonly messages: string[];
   /** The faults that its store calls meet from now on. */
   storeFaults: DecideFault;
   /** Ends it without notice to others. */
@@ -85,6 +87,7 @@ export class TestCluster {
       after: (delayMs, fire) => this.clock.after(delayMs, fire),
     });
     const events: unknown[] = [];
+    const messages: string[] = [];
     const effects: string[] = [];
     const transport = this.#losing(this.hub.open({ node, boot, address }));
     let faults: DecideFault = () => ({});
@@ -117,7 +120,10 @@ export class TestCluster {
       }),
       remoteNodes: cluster,
       checkedClock: clock,
-      log: (_level, _message, { event }) => events.push(event),
+      log: (_level, message, { event }) => {
+        events.push(event);
+        messages.push(message);
+      },
     });
     system.register(counter, (effect, { id }) => {
       effects.push(`${id} ${effect}`);
@@ -136,6 +142,7 @@ export class TestCluster {
       cluster,
       effects,
       events,
+      messages,
       get storeFaults() {
         return faults;
       },
