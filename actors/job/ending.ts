@@ -269,7 +269,7 @@ function givenUp(
   const ending = { id, job, running, nowMs, chance, terms };
   const error = {
     name: LOST_ERROR_NAME,
-    message: `node ${running.node} went down while running the attempt`,
+    message: `node ${running.node} went down or was excluded while running the attempt`,
   };
   // Clocks of two nodes may differ by more than the arming span, so for at-most-once jobs this is no proof (job.J8).
   if (context.nowMs < running.startedAtMs && job.spec.delivery === "at-least-once") {

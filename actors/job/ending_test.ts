@@ -245,7 +245,7 @@ Deno.test("adopted() takes an attempt of an ended instance for lost", () => {
   const job =
     adopted(jobIn("running"), { ...context, boot: "boot-2" as InstanceId }, PLAIN_TERMS).state;
   assert.deepEqual([job.state, job.lost, job.attempts[0]?.outcome], ["pending", 1, "lost"]);
-  assert.match(job.error?.message ?? "", /node a went down/);
+  assert.match(job.error?.message ?? "", /node a went down or was excluded/);
 });
 
 Deno.test("adopted() tells the node of a lost attempt to stop it, in case that node is alive (dispatch.X7)", () => {
