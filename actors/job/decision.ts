@@ -14,6 +14,7 @@ import { settleList } from "./collect/additions.ts";
 import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
 import { noteExpiredItems } from "./collect/late_items.ts";
 import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import { warnOfFreedKey } from "./freed_key.ts";
 import { noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
@@ -65,6 +66,7 @@ const STAGES: readonly Stage[] = [
   decideSuccessor,
   tellRelatives,
   logUnreadSignals,
+  warnOfFreedKey,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,
   discardChunks,

@@ -86,6 +86,8 @@ export type UniqueKeyMessage =
     readonly jobId: string;
     readonly over: boolean;
     readonly isDeleted?: boolean;
+    /** The key is remembered meanwhile, so that its next job can be warned. */
+    readonly isUndoing?: boolean;
     readonly startedAtMs?: number;
   }
   /** A job with the key has ended. */
@@ -292,7 +294,7 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
 /** An unneeded key (checks come after `keptToMs`) expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
-  { jobId, over, isDeleted, startedAtMs = -Infinity }: Extract<
+  { jobId, over, isDeleted, isUndoing, startedAtMs = -Infinity }: Extract<
     UniqueKeyMessage,
     { readonly kind: "looked" }
   >,
@@ -305,7 +307,7 @@ function looked(
   // The job may have been read before its retry.
   const isEarly = holder?.retriedVersion !== undefined &&
     nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
-  const isFree = over && !isEarly && holder?.jobId === jobId &&
+  const isFree = over && !isUndoing && !isEarly && holder?.jobId === jobId &&
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   // A deleted job may have started a moment ago.
   const forgottenAtMs = nowMs + (isDeleted ? KEPT_AFTER_START_MS : 0);

@@ -13,6 +13,7 @@ import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { isPassingOn } from "../job/waits/key_signal_state.ts";
+import { isUndoing } from "../job/waits/state.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
 import { isNamedAfterKey, isOfKey } from "./names_driver.ts";
@@ -54,7 +55,8 @@ export function performUniqueKeys(
           const over = isOver(found) && !(state && isPassingOn(state)); // (unique.Q9)
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
-          send(id, { kind: "looked", jobId, over, ...started, ...deleted });
+          const undoing = state && isUndoing(state) && { isUndoing: true };
+          send(id, { kind: "looked", jobId, over, ...started, ...deleted, ...undoing });
         }).catch(reportIfBug);
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {

@@ -5,6 +5,7 @@
  * flow, reaches each of its flows at least once, in any order.
  * @module
  */
+import { countsAsFailed } from "../../job/deadlines/cancel_time.ts";
 import { priorityPassedBy } from "../../job/passed_priority.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Draft } from "../../../runtime/snapshot.ts";
@@ -75,7 +76,11 @@ export function reportOf(
 ): JobReport {
   const { state, finishedAtMs, result, error, place, spec: { retention } } = job;
   if (finishedAtMs === null) return { jobId, version };
-  const status = state === "completed" || state === "failed" ? NODE[state] : NODE.cancelled;
+  const status = state === "completed"
+    ? NODE.completed
+    : countsAsFailed(job)
+    ? NODE.failed
+    : NODE.cancelled;
   const keptMs = status === NODE.completed ? retention.completedMs : retention.failedMs;
   const detail = status === NODE.completed
     ? result

@@ -24,6 +24,7 @@ import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
+import { logInJob } from "../job_log.ts";
 import type { JobRecord } from "../requests.ts";
 import type { SubmitOutcome, TokenTry } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
@@ -38,6 +39,7 @@ import {
   outcomeOfOtherTry,
 } from "./earlier_try.ts";
 import { deleteDisplaced } from "./displaced_job.ts";
+import { whyKeptInVain, whyOverlapping } from "./ending_holder.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -155,10 +157,15 @@ async function trySubmit(
             ? admit(deps, gated, { found, verdict })
             : admitNamed(deps, { ...gated, own }, { found, holder: verdict.holder }),
       });
-      if (verdict.displaces && typeof outcome !== "string" && outcome.kind === "accepted") {
+      if (typeof outcome === "string" || outcome.kind !== "accepted") return outcome;
+      if (verdict.displaces) {
         await deleteDisplaced(deps, { id: found.job!.id, job: job!, onBehalfOf }); // (submit.DJ1)
       }
-      return outcome;
+      if (gate.mode !== "unique" || job === null || job.finishedAtMs === null) return outcome;
+      const warning = await whyOverlapping(deps, found.job);
+      if (warning === undefined) return outcome;
+      await logInJob(deps, outcome.record.id, warning);
+      return { ...outcome, warning };
     }
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
@@ -180,9 +187,10 @@ async function trySubmit(
         if (outcome.reply.kind !== "admitted") return "outrun";
       }
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
-      return record
-        ? { kind: "kept", record, ...otherHandler(record.job.spec, spec, "kept") }
-        : "outrun";
+      if (!record) return "outrun";
+      const warning = gate.mode === "unique" && job && whyKeptInVain(job, nowMs);
+      const warned = warning ? { warning } : otherHandler(record.job.spec, spec, "kept");
+      return { kind: "kept", record, ...warned };
     }
     case "refuse":
       return { kind: "key-held", id: found.holder?.jobId ?? "", why: verdict.why };

@@ -279,13 +279,17 @@ class SignalsOfKey implements Rounds {
     const job = withFirstSignals(newJob(spec, asked.atMs), { mailbox, keySignals });
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
-    this.#answerFirst({ kind: "accepted", record: recordOfState(job, place, { nowMs, queues }) });
+    const record = recordOfState(job, place, { nowMs, queues });
+    this.#answerFirst({ kind: "accepted", record }, found.job);
   }
 
   /** Answers a job's first signal. The later ones don't wait for its warning. */
-  #answerFirst(outcome: Extract<SubmitOutcome, { readonly kind: "accepted" | "merged" }>): void {
+  #answerFirst(
+    outcome: Extract<SubmitOutcome, { readonly kind: "accepted" | "merged" }>,
+    previous: Snapshot | null = null,
+  ): void {
     const { deps, spec, answer } = this.waiting.shift()!;
-    const warned = firstSignalWarning(deps, outcome, spec);
+    const warned = firstSignalWarning(deps, outcome, { asked: spec, previous });
     answer.resolve(warned.then((warning) => ({ ...outcome, ...warning })));
   }
 
