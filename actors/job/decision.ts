@@ -13,7 +13,11 @@ import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./afte
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
 import { noteExpiredItems } from "./collect/late_items.ts";
-import { noteLongerDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import {
+  noteLongerDeadline,
+  noteScheduleDeadline,
+  takeDeclaredDeadline,
+} from "./deadlines/declared_deadline.ts";
 import { warnOfFreedKey } from "./freed_key.ts";
 import { noteLapse } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
@@ -50,8 +54,9 @@ const STAGES: readonly Stage[] = [
   // This comes before `keepCancelTime`, which begins to count.
   takeDeclaredDeadline,
   keepCancelTime,
-  // This comes before `tellRelatives` and `tellSubscribers`, which pass the error on.
+  // These two come before `tellRelatives` and `tellSubscribers`, which pass the error on.
   noteLongerDeadline,
+  noteScheduleDeadline,
   noteLateCompletion,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,

@@ -17,7 +17,8 @@ groups:
       - record: orrery:job_failures:ratio_15m
         expr: >-
           sum by (queue, name) (increase(orrery_job_failures_total[15m]))
-          / sum by (queue, name) (increase(orrery_job_transitions_total{state=~"completed|failed"}[15m]))
+          / (sum by (queue, name) (increase(orrery_job_failures_total[15m]))
+          + sum by (queue, name) (increase(orrery_job_transitions_total{state="completed"}[15m])))
 
   - name: orrery-nodes
     rules:
@@ -123,7 +124,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the jobs {{ $labels.name }} in {{ $labels.queue }} fail with no retries left"
-          description: GET /jobs?state=failed&name={{ $labels.name }} lists them with their errors.
+          description: GET /jobs?state=failed&name={{ $labels.name }} lists them with their errors. Those that sla.cancelAfter has ended have the state cancelled.
       - alert: OrreryAttemptsLost
         expr: >-
           sum by (queue, name) (increase(orrery_job_retries_total{cause="lost"}[15m]))

@@ -305,7 +305,7 @@ tests:
           - exp_labels: { severity: warning, queue: q, name: bad }
             exp_annotations:
               summary: 25% of the jobs bad in q fail with no retries left
-              description: GET /jobs?state=failed&name=bad lists them with their errors.
+              description: GET /jobs?state=failed&name=bad lists them with their errors. Those that sla.cancelAfter has ended have the state cancelled.
       - eval_time: 14m
         alertname: OrreryAttemptsLost
       - eval_time: 20m

@@ -7,6 +7,7 @@
  * @module
  */
 import { wasPostponed } from "../../actors/job/attempt/postponement.ts";
+import { isCancelledByDeadline } from "../../actors/job/deadlines/cancel_time.ts";
 import { stepRetriesIn } from "../../actors/job/waits/step_backoff.ts";
 import type { JobEvent } from "../../actors/job/events.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../../actors/job/state.ts";
@@ -85,6 +86,7 @@ export class JobMetrics {
     if (!moved) return;
     series.transitions[job.state]++;
     if (job.state === "failed") series.failures[causeOf(job, before)]++;
+    else if (isCancelledByDeadline(job)) series.failures.timeout++;
     // An attempt that never began left no trace, and its repetition is not counted.
     const again = job.state === "retrying" || job.state === "pending" && !wasPostponed(job);
     if (again && before.running !== null && job.attempts !== before.attempts) {
@@ -125,7 +127,8 @@ export class JobMetrics {
       }),
       this.#counter({
         name: "orrery_job_failures_total",
-        help: "Jobs that failed with no retries left, by the outcome of their last attempt.",
+        help: "Jobs that failed with no retries left, by the outcome of their last attempt. " +
+          "Those that their `sla.cancelAfter` has cancelled count as `timeout`.",
         by: "cause",
         keys: CAUSES,
         of: ({ failures }) => failures,

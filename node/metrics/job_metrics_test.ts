@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { draftOfJob } from "../../actors/job/codec.ts";
 import { ended } from "../../actors/job/ending.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
+import { cancel } from "../../actors/job/commands/commands.ts";
+import { cancelLate } from "../../actors/job/deadlines/cancel_after.ts";
 import { checkpoint } from "../../actors/job/reports.ts";
 import { start } from "../../actors/job/start.ts";
 import type { JobStep } from "../../actors/job/step.ts";
@@ -73,6 +75,15 @@ Deno.test("changed() counts failed jobs by what ended their last attempt", async
   assert.equal(await value("orrery_job_failures_total", { ...OF, cause: "error" }), 1);
   assert.equal(await value("orrery_job_failures_total", { ...OF, cause: "lost" }), 1);
   assert.equal(await value("orrery_job_retries_total", { ...OF, cause: "lost" }), 0);
+});
+
+Deno.test("changed() counts a job as failed that its deadline has cancelled, and no other cancelled one", async () => {
+  const { metrics, value } = setup();
+  const before = jobIn("pending", { spec: specOf({ sla: { cancelAfterMs: 10 } }) });
+  for (const end of [cancelLate, cancel]) {
+    metrics.changed([{ before, after: end(before, contextOf()).state }]);
+    assert.equal(await value("orrery_job_failures_total", { ...OF, cause: "timeout" }), 1);
+  }
 });
 
 Deno.test("changed() counts a missed service level once", async () => {

@@ -137,3 +137,30 @@ Deno.test("a deadline's error says if the handler declares a longer one, also af
   }
   assert.doesNotMatch((await job("b")).error!.message, /declares/);
 });
+
+for (const change of ["lowered", "removed", "kept"] as const) {
+  Deno.test(`a schedule's run tells of its old cancelAfter unless that is kept: ${change}`, async () => {
+    const { ask, job, pass, workerOf } = await deadlineNode();
+    await workerOf("w", { handlers: [{ name: "greet", sla }] }).poll();
+    await pass(2_000);
+    await ask("PUT /schedule/s", { cron: "0 2 * * *", job: { name: "greet" } });
+    const next = { lowered: { sla: { cancelAfter: "1s" } }, removed: {}, kept: { sla } }[change];
+    await pass(120_000);
+    const worker = workerOf("new", { handlers: [{ name: "greet", ...next }], leaseMs: 60_000 });
+    await worker.poll();
+    await pass(2_000);
+    await ask("POST /schedule/s/trigger");
+    const attempt = only(await worker.poll());
+    await pass(SPAN_MS + 2_000);
+    await worker.report(attempt, { kind: "cancelled" });
+    const id = String(attempt.jobId);
+    const { error } = await job(id);
+    const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(id)}/logs`));
+    assert.equal(error?.name, "JobDeadlineExceeded");
+    assert.equal(
+      /declares no such time.*schedule s again/.test(error.message),
+      change === "removed",
+    );
+    assert.equal(/outlasted the 1s that greet.*schedule s again/.test(log), change === "lowered");
+  });
+}

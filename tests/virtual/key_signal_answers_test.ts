@@ -189,3 +189,13 @@ Deno.test("so they are in the declaration and the reports of its worker", async 
   const wait = { token: "t", seq: 2, kind: "wait", known: 0, begin, awaited: [] };
   assert.match(await work({}, [wait]), /as milliseconds/);
 });
+
+Deno.test("a signal is warned if its job has another queue or concurrency key", async () => {
+  const { add } = shop();
+  const own = { name: "cart", queue: "a", concurrencyKey: "ann" };
+  const warningsOf = async (more: Json) => (await add("tea", { ...own, ...more })).warnings;
+  assert.equal(await warningsOf({}), undefined);
+  assert.match(String(await warningsOf({ queue: "b" })), /has another queue than/);
+  assert.match(String(await warningsOf({ concurrencyKey: undefined })), /another concurrencyKey/);
+  assert.equal(await warningsOf({}), undefined);
+});

@@ -11,7 +11,7 @@ import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobChange, type JobStep, withLogLine, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
-import { firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
+import { cancelAtMs, firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
 
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
@@ -42,6 +42,34 @@ export function noteLongerDeadline(
   return withState(step, { ...step.state, error: { ...error, message } });
 }
 
+/**
+ * Says that a schedule's run has the schedule's time, where that has made a difference: in its error if its handler
+ * declares none, and in its log if it has outlasted the handler's.
+ */
+export function noteScheduleDeadline(
+  step: JobStep,
+  { before, context }: JobChange,
+  { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
+): JobStep {
+  const { error, spec, finishedAtMs } = step.state;
+  const keptMs = spec.sla.cancelAfterMs;
+  if (keptMs === undefined || !spec.scheduleId) return step;
+  const declaredMs = cancelAfterOf(spec);
+  const note = "a schedule keeps the sla.cancelAfter with which it was stored, also one from its " +
+    `handler. Unless its own sla names that time, store the schedule ${spec.scheduleId} again`;
+  if (declaredMs === undefined) {
+    const isLate = error?.name === DEADLINE_ERROR_NAME && before.error?.name !== error.name;
+    if (!isLate) return step;
+    const message = `${error.message}. ${spec.name} declares no such time, but ${note}`;
+    return withState(step, { ...step.state, error: { ...error, message } });
+  }
+  if (declaredMs >= keptMs || finishedAtMs === null || before.finishedAtMs !== null) return step;
+  if (finishedAtMs <= (cancelAtMs(before) ?? Infinity) - keptMs + declaredMs) return step;
+  const text = `the job has outlasted the ${writtenDuration(declaredMs)} that ${spec.name} ` +
+    `declares, because it had ${writtenDuration(keptMs)}: ${note}`;
+  return withLogLine(step, `${new Date(context.nowMs).toISOString()} ${text}`);
+}
+
 /** (job.CA4) */
 export function takeDeclaredDeadline(
   step: JobStep,
@@ -55,9 +83,9 @@ export function takeDeclaredDeadline(
   if (cancelAfterMs === undefined) return step;
   const sla = { ...spec.sla, cancelAfterMs };
   const taken = withBody(withState(step, { ...step.state, spec: { ...spec, sla } }));
-  const cancelAtMs = firstChanceMs(step.state, context.nowMs) + cancelAfterMs;
+  const atMs = firstChanceMs(step.state, context.nowMs) + cancelAfterMs;
   const effects = taken.effects.map((one) =>
-    one.kind === "run" ? { ...one, order: { ...one.order, cancelAtMs } } : one
+    one.kind === "run" ? { ...one, order: { ...one.order, cancelAtMs: atMs } } : one
   );
   const line = `${new Date(context.nowMs).toISOString()} the job was accepted without the ` +
     `sla.cancelAfter that ${spec.name} declares, so its ${

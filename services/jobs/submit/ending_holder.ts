@@ -6,7 +6,7 @@
  * @module
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
-import { isPastCancelTime } from "../../../actors/job/deadlines/cancel_after.ts";
+import { isBeingCancelled } from "../../../actors/job/deadlines/being_cancelled.ts";
 import { CHILD_ADVICE, childrenLeftBy, UNDO_ADVICE } from "../../../actors/job/freed_key.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { isUndoing } from "../../../actors/job/waits/state.ts";
@@ -20,7 +20,7 @@ const CHILDREN_READ_MAX = 16;
 
 /** Why the job that is kept in place of a submission won't do its work; undefined: it will. */
 export function whyKeptInVain(job: JobState, nowMs: number): string | undefined {
-  if (!job.running?.cancelling && !isPastCancelTime(job, nowMs)) return undefined;
+  if (!isBeingCancelled(job, nowMs)) return undefined;
   return "no job was created, because the job that has this unique key hasn't ended. But that job " +
     "is being cancelled, so the work may not get done: submit it again when that job has ended. " +
     'With onConflict: "queue-one", a new job would wait for that end';

@@ -235,11 +235,13 @@ class SignalsOfKey implements Rounds {
     if (reply.kind === "refused" && reply.reason === "being-cancelled") return reply.reason;
     if (reply.kind !== "done") return;
     const record = recordOf(asked.snapshot, { nowMs: clock.wallMs(), queues })!;
-    const warning = whyNotReadSoon(record, clock.wallMs());
-    const outcome = { kind: "merged", how: "kept", record, ...(warning && { warning }) } as const;
-    const isFirst = job.keySignals === undefined;
-    if (isFirst) this.#answerFirst(outcome);
-    this.#answer(reply.taken! - Number(isFirst), outcome);
+    const heldUp = whyNotReadSoon(record, clock.wallMs());
+    for (const [at, { spec }] of requests.slice(0, reply.taken!).entries()) {
+      const warning = [heldUp, whyElsewhere(spec, job.spec)].filter(Boolean).join(". Also, ");
+      const outcome = { kind: "merged", how: "kept", record, ...(warning && { warning }) } as const;
+      if (at === 0 && job.keySignals === undefined) this.#answerFirst(outcome);
+      else this.#answer(1, outcome);
+    }
   }
 
   /** Has the key admit a new job with this signal. */
@@ -320,6 +322,15 @@ function whyNoSignals(
   if (!option) return undefined;
   return `the job that has this key was submitted with ${option}, so it can't get signals by its ` +
     "key. Submit it without that, or send the signal to its id";
+}
+
+/** The warning for a signal that asks for another queue or concurrency key than its job has. */
+function whyElsewhere(asked: JobSpec, own: JobSpec): string | undefined {
+  const names = (["queue", "concurrencyKey"] as const).filter((name) => asked[name] !== own[name]);
+  if (names.length === 0) return undefined;
+  return `the job that has got this signal has another ${names.join(" and ")} than this ` +
+    "submission, and keeps its own. A successor would take those of the latest submission, also " +
+    "for other senders' signals. Use the same for all signals of a unique key";
 }
 
 function contentOf({ deps, signal: { name, body } }: Request) {
