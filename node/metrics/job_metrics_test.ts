@@ -79,7 +79,9 @@ Deno.test("changed() counts failed jobs by what ended their last attempt", async
 
 Deno.test("changed() counts a job as failed that its deadline has cancelled, and no other cancelled one", async () => {
   const { metrics, value } = setup();
-  const before = jobIn("pending", { spec: specOf({ sla: { cancelAfterMs: 10 } }) });
+  const before = jobIn("pending", {
+    spec: specOf({ sla: { ...specOf().sla, cancelAfterMs: 10 } }),
+  });
   for (const end of [cancelLate, cancel]) {
     metrics.changed([{ before, after: end(before, contextOf()).state }]);
     assert.equal(await value("orrery_job_failures_total", { ...OF, cause: "timeout" }), 1);
