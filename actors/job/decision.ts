@@ -7,7 +7,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
-import { holdBesideRelays } from "../order/beside_relays.ts";
+import { orderBesideRelays } from "../order/beside_relays.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
@@ -93,8 +93,9 @@ const STAGES: readonly Stage[] = [
   // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
   joinOrLeaveKey,
   // A new job needs its key from `passOnKey` to take a place.
-  holdBesideRelays,
   holdNewJobs,
+  // This needs the tickets from `holdNewJobs`.
+  orderBesideRelays,
   // This follows all stages that make a job's draft anew.
   lendPlace,
   wakeInPlace,

@@ -1,98 +1,94 @@
 /**
- * BesideRelays: keeps the order of what one attempt submits for an ordered key, if some of it goes through relays: items,
- * and jobs with an id or a unique key.
+ * BesideRelays: the order of what one attempt submits for an ordered key, if some of it goes through relays: items, and
+ * jobs with an id or a unique key.
  *
- * Intuition: those relays run one after another, and a job that joined the key at once would get ahead of them. So such a
- * job is held, and the relay next to it has it join.
+ * Intuition: a plain job joins its key at once, and a relay a moment later. Nothing waits for a relay, because what the
+ * next job submits would then get ahead of it.
  *
- * Invariant: order.BI1. The jobs and items that an attempt submits for one ordered key take their places in the order of
- * the calls. If its job continues as new, the next round may get ahead of the relays, and the job's log says so.
+ * Invariants: order.BI1. The jobs and items that an attempt submits for one ordered key take their places in the order of
+ * the calls, or its job's log says that they may not. order.BI2. Relays delay no plain job, and only those of items wait
+ * for each other.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
-import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, draftOfState, JOB_KIND, queueOfLane } from "../job/codec.ts";
 import { isItem } from "../job/collect/list.ts";
-import { type JobChange, type JobStep, withState } from "../job/step.ts";
+import type { JobState } from "../job/state.ts";
+import { type JobChange, type JobStep, withLogLine, withState } from "../job/step.ts";
 import { isChildId } from "../job/submitting/child_ids.ts";
-import { inLine, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
-import { ticketOf } from "./ids.ts";
-import { draftOfNews } from "./outbox.ts";
+import { behindJobs, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import type { Place } from "./page.ts";
-import { heldDraft, type IsOrdered, keyIdOf, takesPlace } from "./turns.ts";
+import { type IsOrdered, keyIdOf, takesPlace } from "./turns.ts";
 
-/** When such jobs join by themselves, ms: their relay may have been cancelled, or run by a version before 0.10.0. */
-const JOIN_ANYWAY_AFTER_MS = 300_000;
-
-const ROUNDS_WARNING =
-  "this job continues as new, and submits plain jobs for an ordered key beside " +
-  "items or jobs with an id or unique. Those take their places later, so the key's jobs may not " +
-  "run in the order of the calls. For strict order, submit only one of the two kinds for that key";
-
-type NewActor = Omit<Draft, "shard">;
+const NAMED_WARNING =
+  "this job submits jobs with an id or unique for an ordered key. Each of those takes its place " +
+  "by itself, a moment after plain jobs, so the key's jobs may not run in the order of the calls. " +
+  "For strict order, leave out id and unique, or submit the jobs with a client inside a step";
+const ITEMS_WARNING =
+  "this job submits both items and plain jobs for an ordered key. Items take their places " +
+  "a moment after plain jobs, so the key's jobs may not run in the order of the calls. " +
+  "For strict order, submit only one of the two kinds, or submit them with a client inside a step";
 
 /** A job, or a relay with something, that is to take a place in `key`. `at` is its index among the commit's inserts. */
 interface Call {
   readonly at: number;
+  readonly id: ActorId;
+  readonly job: JobState;
   readonly key: ActorId;
-  readonly kind: "job" | "item" | "other-relay";
+  readonly kind: "job" | "item" | "named";
 }
 
-/** (order.BI1) The new jobs must have their keys, and no places yet. */
-export function holdBesideRelays(
+/** (order.BI1) The new jobs must have their tickets. */
+export function orderBesideRelays(
   step: JobStep,
-  { context: { id: owner, nowMs, unique } }: JobChange,
+  { context: { nowMs } }: JobChange,
   { isOrdered }: { readonly isOrdered: IsOrdered },
 ): JobStep {
   const drafts = step.carries?.inserts;
   if (!drafts?.some(({ index }) => queueOfLane(index.lane) === RELAY_QUEUE)) return step;
-  // The relays need an outbox entry too.
-  if (drafts.length + 2 > ATOMIC_INSERTS_MAX) return step;
   const calls = drafts.flatMap((draft, at) => callOf(draft, { at, isOrdered }) ?? []);
-  const ticket = ticketOf(`${unique} beside`);
+  const continues = step.state.finishedAtMs === null;
   const inserts = [...drafts];
-  const news: { readonly key: ActorId; readonly join: readonly Place[] }[] = [];
-  let { state } = step;
-  for (const key of new Set(calls.flatMap((call) => call.kind === "job" ? [] : call.key))) {
-    const relays = calls.filter((call) => call.key === key && call.kind !== "job");
-    const others = calls.filter((call) => call.key === key && call.kind === "job");
-    const continues = state.finishedAtMs === null;
-    if (!continues && relays.length + others.length === 1) continue;
-    if (continues && others.length > 0 && state.keyWarning === undefined) {
-      state = { ...state, keyWarning: `${new Date(nowMs).toISOString()} ${ROUNDS_WARNING}` };
-    }
-    // A job that isn't held stays ahead of the next round's jobs (order.T4).
-    const jobs = continues && !relays.some(({ kind }) => kind === "item") ? [] : others;
-    const placesBetween = (from: number, to = Infinity) =>
-      jobs.filter(({ at }) => from < at && at < to).map((
-        { at },
-      ): Place => [drafts[at]!.id, ticket]);
-    for (const { at } of jobs) inserts[at] = heldDraft(drafts[at]!, ticket);
-    for (const [number, { at }] of relays.entries()) {
-      const relay = decodeJob(drafts[at] as Snapshot);
-      const spec = inLine(relay.spec, {
-        before: number === 0 ? placesBetween(-1, at) : [],
-        after: placesBetween(at, relays[number + 1]?.at),
-      });
-      inserts[at] = draftOfState({ ...relay, spec }, drafts[at]!.id);
-    }
-    if (jobs.length > 0) news.push({ key, join: placesBetween(-1) });
+  let warning: string | undefined;
+  for (const ofKey of Map.groupBy(calls, ({ key }) => key).values()) {
+    warning ??= warningOf(ofKey, { continues });
+    const item = ofKey.find(({ kind }) => kind === "item");
+    const places = ofKey.flatMap(({ kind, id, job: { turn } }): Place[] =>
+      kind === "job" && turn ? [[id, turn.ticket]] : []
+    );
+    if (item === undefined || places.length === 0) continue;
+    // The news of those places may be slower than the relay (collect.C4).
+    const spec = behindJobs(item.job.spec, places);
+    inserts[item.at] = draftOfState({ ...item.job, spec }, item.id);
   }
-  if (news.length > 0) {
-    inserts.push(draftOfNews(news, { owner, ticket, nowMs, afterMs: JOIN_ANYWAY_AFTER_MS }));
-  }
-  return withState({ ...step, carries: { ...step.carries, inserts } }, state);
+  const next = { ...step, carries: { ...step.carries, inserts } };
+  if (warning === undefined) return next;
+  const line = `${new Date(nowMs).toISOString()} ${warning}`;
+  if (!continues) return withLogLine(next, line);
+  // It is kept, so that not every round repeats it.
+  return withState(next, { ...step.state, keyWarning: step.state.keyWarning ?? line });
+}
+
+/** For the calls of one key. If the job `continues` as new, the calls of its next round follow these. */
+function warningOf(
+  calls: readonly Call[],
+  { continues }: { readonly continues: boolean },
+): string | undefined {
+  const kinds = calls.map(({ kind }) => kind);
+  if (kinds.includes("named") && (continues || kinds.length > 1)) return NAMED_WARNING;
+  if (!kinds.includes("item")) return undefined;
+  return kinds.includes("job", continues ? 0 : kinds.indexOf("item")) ? ITEMS_WARNING : undefined;
 }
 
 function callOf(
-  draft: NewActor,
+  draft: Omit<Draft, "shard">,
   { at, isOrdered }: { readonly at: number; readonly isOrdered: IsOrdered },
 ): Call | undefined {
   if (draft.kind !== JOB_KIND || isChildId(draft.id)) return undefined;
-  const own = decodeJob(draft as Snapshot).spec;
-  const spec = relayTaskOf(own)?.spec ?? own;
+  const job = decodeJob(draft as Snapshot);
+  const spec = relayTaskOf(job.spec)?.spec ?? job.spec;
   if (!takesPlace(spec) || !isOrdered(spec.queue)) return undefined;
-  const kind = spec === own ? "job" : isItem(spec) ? "item" : "other-relay";
-  return { at, key: keyIdOf(spec), kind };
+  const kind = spec === job.spec ? "job" : isItem(spec) ? "item" : "named";
+  return { at, id: draft.id, job, key: keyIdOf(spec), kind };
 }

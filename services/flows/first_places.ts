@@ -1,19 +1,21 @@
 /**
  * FirstPlaces: gives a new flow's first jobs their places in their ordered keys, before the flow is acknowledged.
  *
- * Intuition: the flow does this by itself a moment later. Only a job's first place counts, so both may do it.
+ * Intuition: the flow does this by itself a moment later. Only a job's first place counts, so both may do it. The
+ * jobs of an upfront flow join when it releases them (order.T6), so there the answer only waits for that.
  *
  * Invariant: flow.FP1. No later submission overtakes a job without parents of an acknowledged flow, or the answer warns.
- * Not here: upfront flows, whose jobs join when they are released (actors/order/turns.ts).
  * @module
  */
-import { FLOW_KIND } from "../../actors/flow/codec.ts";
+import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { flowActorId, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import type { FlowPlan } from "../../actors/flow/spec.ts";
+import { NODE } from "../../actors/flow/upfront/nodes.ts";
 import { decodeJob } from "../../actors/job/codec.ts";
 import { joinKeys } from "../../actors/order/join_driver.ts";
 import type { IsOrdered } from "../../actors/order/turns.ts";
+import { delay } from "../../runtime/async.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -28,11 +30,14 @@ export interface FirstPlacesDeps {
   readonly isOrdered: IsOrdered;
 }
 
+/** The pauses before the looks at an upfront flow, ms. */
+const PAUSES_MS = [5, 10, 20, 40, 80, 160, 320, 640, 1_280];
+
 /** It shows no data, so a key that may not read gets it too. */
 export const WITHOUT_PLACES =
   "some of the flow's first jobs have no place in their ordered keys yet, so jobs that you submit " +
-  "now may overtake them. That happens when about 100 jobs start a flow, or a node doesn't " +
-  "answer. If their order matters, wait until they have started";
+  "now may overtake them. That happens when about 100 jobs start a flow, or a node is " +
+  "slow or doesn't answer. If their order matters, wait until they have started";
 
 /** (flow.FP1) Returns the warnings for the answer. */
 export async function takeFirstPlaces(
@@ -40,14 +45,37 @@ export async function takeFirstPlaces(
   { nodes, jobIds }: FlowPlan,
   { id, flow }: FlowRecord,
 ): Promise<string[]> {
-  if (jobIds !== undefined || flow.state !== "running") return [];
-  const ids = nodes.filter(({ job }, at) =>
+  if (flow.state !== "running") return [];
+  const first = nodes.flatMap(({ job, key }, at) =>
     job.concurrencyKey !== null && deps.isOrdered(job.queue) &&
-    flow.spec.nodes[at]?.edges.length === 0
-  ).map(({ key }) => flowJobId(id, key));
-  if (ids.length === 0) return [];
+      flow.spec.nodes[at]?.edges.length === 0
+      ? { key, at }
+      : []
+  );
+  if (first.length === 0) return [];
+  const placing = jobIds === undefined
+    ? haveJoined(deps, id, first.map(({ key }) => flowJobId(id, key)))
+    : areReleased(deps, id, first.map(({ at }) => at));
   // The flow is stored, so a fault must not look like a refusal.
-  return await haveJoined(deps, id, ids).catch(reportIfBug) ? [] : [WITHOUT_PLACES];
+  return await placing.catch(reportIfBug) ? [] : [WITHOUT_PLACES];
+}
+
+async function areReleased(
+  { system, clock }: FirstPlacesDeps,
+  flowId: string,
+  first: readonly number[],
+): Promise<boolean> {
+  for (const pauseMs of PAUSES_MS) {
+    await delay(pauseMs, { clock });
+    const [stored] = await system.readAll([flowActorId(flowId)]);
+    // It has ended, and is deleted.
+    if (!stored) return true;
+    const { nodes } = decodeFlow(stored);
+    if (first.every((at) => nodes[at] !== NODE.waiting && nodes[at] !== NODE.releasing)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 async function haveJoined(

@@ -18,6 +18,7 @@ import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
+import { OwnWorkers } from "./own_workers.ts";
 import type { JobService, QueueSettings } from "./service.ts";
 
 const LOOK_EVERY_MS = 2_000;
@@ -36,7 +37,7 @@ export interface WeightWarningsOptions {
   readonly queues: Pick<QueueSettingsCache, "all" | "settings" | "namespaceSlotsOf" | "onChange">;
   readonly versions: Pick<VersionGate, "refusal">;
   readonly slots: Pick<Slots, "isIdle">;
-  readonly registry: Pick<WorkerRegistry, "get">;
+  readonly registry: Pick<WorkerRegistry, "get" | "all" | "isPaused">;
   readonly isForWorkers: (job: JobKind) => boolean;
   readonly jobs: Pick<JobService, "counts" | "list">;
 }
@@ -53,12 +54,14 @@ interface Crowding {
 export function warnOfWeights(options: WeightWarningsOptions): void {
   const { clock, queues } = options;
   const [limited, crowded] = [new LimitedWeights(options), new CrowdedQueues(options)];
+  const ownWorkers = new OwnWorkers(options);
   let isLooking = false;
   const look = async () => {
     const weighted = queues.all().filter(hasWeight);
     limited.look(weighted);
     // The session reports an unreachable store, and the next look tries again.
     await crowded.look(weighted).catch(reportIfBug);
+    await ownWorkers.look().catch(reportIfBug);
     isLooking = false;
     lookLater(queues.all());
   };

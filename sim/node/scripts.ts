@@ -126,14 +126,13 @@ function itemOf(sender: string, number: number): object {
   return { name: "quick", collect: { key: "gathered", wait: 500, size }, payload };
 }
 
-/** Every third is a plain job. */
+/** The first two are plain jobs. Later ones would get ahead of the items (order.BI1). */
 function orderedItemOf(sender: string, number: number): object {
   const size = GATHERED_SIZE;
   const item: ItemPayload = { sender, number, group: `quick ${ORDERED_QUEUE} ann gathered`, size };
   const job = { name: "quick", queue: ORDERED_QUEUE, concurrencyKey: "ann" };
-  const named = number % 6 === 5 && { id: `${ORDERED_GATHERER}-own-${number}` };
-  return number % 3 === 2
-    ? { ...job, ...named, collect: false, payload: [{ ...item, isPlain: true }] }
+  return number < 2
+    ? { ...job, collect: false, payload: [{ ...item, isPlain: true }] }
     : { ...job, collect: { key: "gathered", wait: 500, size }, payload: item };
 }
 

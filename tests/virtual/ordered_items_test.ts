@@ -1,4 +1,4 @@
-/** Items among the other jobs of an ordered key (collect.C4, order.BI1). */
+/** Items among the other jobs of an ordered key (collect.C4, order.BI1, order.BI2). */
 import assert from "node:assert/strict";
 import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { orderedKeyId } from "../../actors/order/ids.ts";
@@ -86,9 +86,12 @@ const WAYS: Record<string, (scene: Scene, calls: Call[]) => Promise<unknown>> = 
     Array.fromAsync(calls, (call) => call.name === "remove" ? send([call]) : submit(call)),
 };
 
+/** In one attempt, plain jobs get ahead of earlier items, and the job's log says so. */
+const MIXING_WAYS = Object.entries(WAYS).filter(([way]) => way !== "one attempt");
+
 for (const defaults of [undefined, ...DEFAULTS_NAMES]) {
   Deno.test(`no item overtakes a job of its ordered key, with the defaults ${defaults}`, async () => {
-    for (const [way, submitAll] of Object.entries(WAYS)) {
+    for (const [way, submitAll] of MIXING_WAYS) {
       const made = await scene(defaults);
       const last = remove({ expires: "1d" });
       await submitAll(made, [
@@ -117,7 +120,7 @@ Deno.test("several lists of one ordered key fill side by side, and say so once",
 });
 
 Deno.test("a plain job behind other lists closes each of them", async () => {
-  for (const [way, submitAll] of Object.entries(WAYS)) {
+  for (const [way, submitAll] of MIXING_WAYS) {
     const made = await scene();
     await submitAll(made, [digest("a1"), digest("b1"), remove(), digest("a2"), digest("b2")]);
     assert.deepEqual(await made.outcome(), [["a1"], ["b1"], "remove", ["a2"], ["b2"]], way);
@@ -148,21 +151,64 @@ Deno.test("a list fills behind any number of lists, unless a plain job is among 
   }
 });
 
-Deno.test("jobs with an id or a unique key keep their order among an attempt's calls (order.BI1)", async () => {
-  const named = [
-    (id: string) => remove({ payload: id, id }),
-    (key: string) => remove({ payload: key, unique: { key } }),
-  ];
-  for (const job of named) {
-    for (const other of [upsert, (payload: string) => remove({ payload }), job]) {
-      for (const kinds of [[other, job], [job, other]]) {
-        const { send, outcome } = await scene();
-        const payloads = ["p1", "p2", "p3", "p4", "p5", "p6"];
-        await send(payloads.map((payload, at) => kinds[at % 2]!(payload)));
-        assert.deepEqual((await outcome()).flat(), payloads);
+const KINDS = {
+  plain: (payload: string) => remove({ payload }),
+  item: (payload: string) => upsert(payload),
+  id: (id: string) => remove({ payload: id, id }),
+  unique: (key: string) => remove({ payload: key, unique: { key } }),
+};
+
+Deno.test("an attempt's calls keep their order, or its job's log says that they may not (order.BI1)", async () => {
+  for (const [first, one] of Object.entries(KINDS)) {
+    for (const [second, other] of Object.entries(KINDS)) {
+      const pair = `${first} ${second}`;
+      const { client, send, outcome } = await scene();
+      await send([one("p1"), other("p2")]);
+      const [ran, lines] = [(await outcome()).flat(), await linesOfJobs(client)];
+      if (["plain plain", "plain item", "item item"].includes(pair)) {
+        assert.deepEqual([ran, lines], [["p1", "p2"], []], pair);
+      } else {
+        assert.deepEqual(ran.toSorted(), ["p1", "p2"], pair);
+        assert.match(only(lines), /may not run in the order of the calls. For strict order/, pair);
       }
     }
   }
+});
+
+Deno.test("jobs with an id are not announced if each has an ordered key to itself, or none", async () => {
+  const { client, send, outcome } = await scene();
+  const unordered = ["c", "d"].map((id) => remove({ id, queue: "other" }));
+  await send([...["a", "b"].map((id) => remove({ id, concurrencyKey: id })), ...unordered]);
+  assert.deepEqual([(await outcome()).length, await linesOfJobs(client)], [4, []]);
+});
+
+Deno.test("what successive jobs of an ordered key submit is not interleaved (order.BI2)", async () => {
+  const numbers = [0, 1, 2, 3, 4, 5, 6, 7];
+  const ranOf = async (callsOf: (event: number) => Call[]) => {
+    const { client, outcome } = await scene();
+    await client.queues.put("events", { perKey: { ordered: true } });
+    const event = { name: "sender", queue: "events", concurrencyKey: "k" };
+    await client.submitMany(numbers.map((at) => ({ ...event, payload: callsOf(at) })));
+    return (await outcome()).flat().map(String);
+  };
+  for (const make of [KINDS.id, KINDS.unique]) {
+    const ran = await ranOf((event) => numbers.map((at) => make(`${event}-${at}`)));
+    assert.deepEqual(ran.map(parseFloat), numbers.flatMap((event) => numbers.map(() => event)));
+  }
+  for (const make of [KINDS.id, KINDS.unique, KINDS.item]) {
+    const ran = await ranOf((event) => [
+      ...event % 2 === 0 ? numbers.map((at) => make(`relayed-${event}-${at}`)) : [],
+      KINDS.plain(`${event}`),
+    ]);
+    assert.deepEqual(ran.filter((one) => !one.startsWith("relayed")), numbers.map(String));
+  }
+});
+
+Deno.test("an item stays behind its attempt's earlier job, even if a list is open", async () => {
+  const { submit, send, outcome } = await scene();
+  await submit(upsert("v1"));
+  await send([remove(), upsert("v2")]);
+  assert.deepEqual(await outcome(), [["v1"], "remove", ["v2"]]);
 });
 
 Deno.test("a job whose id is taken holds up none of the attempt's other calls", async () => {
@@ -179,7 +225,7 @@ Deno.test("rounds keep the order of their plain jobs, and say that others may lo
   const [first, second] = [remove({ payload: "first" }), remove({ payload: "second" })];
   await client.submit("rounds", [[...named, first], [second]], { queue: "other" });
   assert.deepEqual((await outcome()).filter((one) => one !== "remove"), ["first", "second"]);
-  assert.match(only(await linesOfJobs(client)), /continues as new.*order of the calls/);
+  assert.match(only(await linesOfJobs(client)), /with an id or unique.*order of the calls/);
 });
 
 Deno.test("a job's log says when a replay may have changed the order of its calls", async () => {
@@ -215,7 +261,7 @@ Deno.test("the calls of a full attempt keep their order, also with an inherited 
   const { client, send, outcome } = await scene("0.8");
   await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
   const calls = Array.from({ length: SUBMITTED_ACTORS_MAX }, (_, at) => ({
-    name: at % 2 === 0 ? "remove" : "upsert",
+    name: at < SUBMITTED_ACTORS_MAX / 2 ? "remove" : "upsert",
     payload: `${at}`,
   }));
   await send(calls, KEY);

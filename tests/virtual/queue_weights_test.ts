@@ -244,3 +244,25 @@ Deno.test("a light queue is named for holding slots only of workers that the hea
     assert.equal(crowded.length, queues.length - 1);
   }
 });
+
+Deno.test("the node says once when a queue's own worker costs it its share of the shared ones", async () => {
+  const cases = [
+    { second: ["a"], filled: ["a", "b"], named: ["a"] },
+    { second: ["b"], filled: ["a", "b"], named: ["b"] },
+    { second: ["a", "b"], filled: ["a", "b"], named: [] },
+    { second: ["a"], filled: ["a"], named: [] },
+    { first: ["a"], second: ["b"], filled: ["a", "b"], named: [] },
+  ];
+  for (const { first = ["a", "b"], second, filled, named } of cases) {
+    const { client, work, wait, limited } = await start({ queues: { a: { weight: 4 } } });
+    const terms = { handlers: [{ name: "far" }], leaseMs: 600_000, concurrency: 2 };
+    const workers = [first, second].map((queues, at) => ({ ...terms, id: `w${at}`, queues }));
+    for (const worker of workers) await work({ worker });
+    for (const queue of filled) await client.submitMany(Array(9).fill({ name: "far", queue }));
+    for (const worker of workers) {
+      await work({ worker, poll: { number: 1, free: 2, waitMs: 1_000 } });
+    }
+    await wait(30);
+    assert.deepEqual(limited, named, JSON.stringify({ first, second, filled }));
+  }
+});

@@ -43,13 +43,8 @@ export interface RelayTask {
   readonly spec: JobSpec;
   /** When the relay was made, ms. */
   readonly atMs: number;
-  readonly neighbours?: Neighbours;
-}
-
-/** The held jobs that join an ordered key just before what a relay makes, and just after it (order/beside_relays.ts). */
-export interface Neighbours {
-  readonly before: readonly Place[];
-  readonly after: readonly Place[];
+  /** The jobs that join the ordered key before what it makes (order/beside_relays.ts). */
+  readonly behind?: readonly Place[];
 }
 
 /** An errand as the relay's payload has it: `body` is a job's stored body, written for `atMs`. */
@@ -100,12 +95,10 @@ function lineOf({ submittedBy }: JobSpec): string {
   return `items-${fnv1a(submittedBy ?? "") >>> 0}`;
 }
 
-/** The relay, in line with the others of its submitting job. It has these jobs join too. */
-export function inLine(relay: JobSpec, neighbours: Neighbours): JobSpec {
-  const task: StoredRelayTask = { ...JSON.parse(relay.payload), neighbours };
-  const hasNeighbours = neighbours.before.length + neighbours.after.length > 0;
-  const payload = hasNeighbours ? JSON.stringify(task) : relay.payload;
-  return { ...relay, payload, concurrencyKey: lineOf(relay) };
+/** The relay, which first makes sure that these jobs have joined. */
+export function behindJobs(relay: JobSpec, behind: readonly Place[]): JobSpec {
+  const task: StoredRelayTask = { ...JSON.parse(relay.payload), behind };
+  return { ...relay, payload: JSON.stringify(task) };
 }
 
 /** What a job is to make; undefined: it is no relay. */

@@ -48,13 +48,8 @@ export function relayHandler(
   };
   return async (_ctx, payload) => {
     const errand = readRelayTask(payload);
-    const { neighbours } = errand;
-    if (neighbours === undefined) return await make(errand);
-    const key = keyIdOf(errand.spec);
-    await joinKey(deps, key, neighbours.before); // (order.BI1)
-    const result = await make(errand);
-    await joinKey(deps, key, neighbours.after);
-    return result;
+    if (errand.behind) await joinKey(deps, keyIdOf(errand.spec), errand.behind); // (order.BI1)
+    return await make(errand);
   };
 }
 
