@@ -134,20 +134,3 @@ Deno.test("nothing overtakes the first jobs of an acknowledged flow, or its answ
   const wide = await client.flows.submit(flowOf(Array.from({ length: 150 }, (_, at) => at)));
   assert.match(wide.warnings!.join(), /no place in their ordered keys yet/);
 });
-
-Deno.test("nothing overtakes the first jobs of an acknowledged upfront flow (flow.FP1)", async () => {
-  const ran: unknown[] = [];
-  const run = (_: unknown, payload: unknown) => void ran.push(payload);
-  const { client, pass } = start({ plain: run }, ORDERED);
-  for (const payloads of [[0, 1], [3, 4], [6, 7]]) {
-    const jobs = payloads.map((payload) => ({
-      key: `job-${payload}`,
-      jobId: `job-${payload}`,
-      job: { name: "plain", payload, ...ACME },
-    }));
-    assert.equal((await client.flows.submit({ upfront: true, jobs })).warnings, undefined);
-    await client.submit("plain", payloads[1]! + 1, ACME);
-  }
-  await pass("1m");
-  assert.deepEqual(ran, [0, 1, 2, 3, 4, 5, 6, 7, 8]);
-});

@@ -6,6 +6,7 @@ import { PAGE_PLACES } from "../../actors/order/page.ts";
 import { decodeJob } from "../../actors/job/codec.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import { defineJob } from "../../mod.ts";
+import { delay } from "../../runtime/async.ts";
 import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { createTestNode } from "../../testing.ts";
@@ -331,5 +332,29 @@ Deno.test("behind any backlog, a list fills until a job follows it, even if it j
     const next = await add();
     assert.notEqual(next, id);
     assert.equal(await add(), next);
+  }
+});
+
+Deno.test("an upfront flow is answered when its first job has its place, or the answer warns (flow.FP1)", async () => {
+  for (const slowMs of [100, 4_000]) {
+    const { world, ask, pass, until } = await protocolNode();
+    await ask("PUT /queue/default", { paused: true, perKey: { ordered: true } });
+    const { system, clock } = world;
+    const create = system.create.bind(system);
+    system.create = async (draft) => {
+      if (draft.id === "first") await delay(slowMs, { clock });
+      return await create(draft);
+    };
+    const plain = { name: "greet", ...KEY };
+    const jobs = [{ key: "a", jobId: "first", job: plain }];
+    const { warnings } = await ask<{ warnings?: string[] }>("POST /flow", { upfront: true, jobs });
+    await ask("POST /job", { ...plain, id: "later" });
+    await pass(10_000);
+    if (slowMs > 100) assert.match(only(warnings), /no place in their ordered keys yet/);
+    else {
+      assert.equal(warnings, undefined);
+      const { turn } = decodeJob((await until(system.read(actorId("later"))))!);
+      assert.equal(turn?.isHeld, true);
+    }
   }
 });
