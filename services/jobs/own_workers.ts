@@ -60,7 +60,7 @@ export class OwnWorkers {
     )
       .slice(0, QUEUES_READ_MAX);
     if (this.#weightOf(names[0]!) === 1) return;
-    this.#warn(await Array.fromAsync(names, (name) => this.#backlogOf(name, workers)));
+    this.#warn(await Promise.all(names.map((name) => this.#backlogOf(name, workers))));
   }
 
   #weightOf(queue: string): number {
@@ -79,8 +79,8 @@ export class OwnWorkers {
   #warn(backlogs: readonly Backlog[]): void {
     for (const own of backlogs.filter(({ queue }) => !this.#warned.has(queue))) {
       const other = backlogs.find(({ weight, workers }) =>
-        Math.max(weight, own.weight) > 1 && !own.workers.isDisjointFrom(workers) &&
-        !own.workers.isSubsetOf(workers)
+        Math.max(weight, own.weight) > 1 && [...own.workers].some((one) => workers.has(one)) &&
+        [...own.workers].some((one) => !workers.has(one))
       );
       if (other === undefined) continue;
       this.#warned.add(own.queue);
