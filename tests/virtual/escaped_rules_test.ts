@@ -5,6 +5,8 @@ import { commandNode } from "../support/command_node.ts";
 const ACME = { concurrencyKey: "acme" };
 const ORDERED = { defaults: "0.10", queues: { default: { perKey: { ordered: true } } } };
 const noop = () => {};
+const fail = () => Promise.reject(new Error("down"));
+const backoff = (base: string) => ({ attempts: 3, base, max: base });
 
 function start(runs: Parameters<typeof commandNode>[0], config: Record<string, unknown> = {}) {
   const events: string[] = [];
@@ -47,11 +49,9 @@ Deno.test("a job that has only inherited its place says that it blocks its key w
       await ctx.sleep("1m");
     },
     polls: (ctx) => ctx.postpone("2m"),
-    fails: () => Promise.reject(new Error("down")),
-    retriesStep: (ctx) =>
-      ctx.step("call", () => Promise.reject(new Error("down")), {
-        retry: { attempts: 3, base: "1m", max: "1m" },
-      }),
+    fails: { retry: backoff("1m"), run: fail },
+    failsBriefly: { retry: backoff("2s"), run: fail },
+    retriesStep: (ctx) => ctx.step("call", fail, { retry: backoff("1m") }),
     plain: noop,
   }, ORDERED);
   let keys = 0;
@@ -62,13 +62,17 @@ Deno.test("a job that has only inherited its place says that it blocks its key w
     assert.equal(jobs[0]!.submittedBy, order.id);
     return (await log(jobs[0]!.id)).filter((line) => /inherited the ordered key/.test(line)).length;
   };
-  for (const name of ["plain", "fails", "retriesStep"]) assert.equal(await warningsOf(name), 0);
+  for (const name of ["plain", "failsBriefly"]) {
+    assert.equal(await warningsOf(name), 0, name);
+  }
   for (const options of [{ concurrencyKey: "named" }, { inheritKey: false }]) {
-    assert.equal(await warningsOf("sleeps", options), 0);
+    for (const name of ["sleeps", "fails", "undeployed"]) {
+      assert.equal(await warningsOf(name, options), 0, name);
+    }
   }
   const blocked = () => events.filter((one) => one.startsWith("job.key-blocked"));
   assert.deepEqual(blocked(), []);
-  const names = ["waits", "sleeps", "polls"];
+  const names = ["waits", "sleeps", "polls", "fails", "retriesStep", "undeployed"];
   for (const name of names) assert.equal(await warningsOf(name), 1, name);
   assert.equal(await warningsOf("waits", { id: "through-a-relay" }), 1);
   assert.deepEqual(blocked(), names.map((name) => `job.key-blocked ${name}`));

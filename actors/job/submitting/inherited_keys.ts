@@ -9,7 +9,7 @@
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
  * pause, may block its ordered key, or take no place in its order. The last two also go to the node's log.
  * With its items, it says that their inherited key splits their list. submit.IK4. A job that has only inherited its place
- * says in both logs that it blocks its key when it waits.
+ * says in both logs that it blocks its key when it waits: by its own choice, in a long backoff, or for a missing handler.
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
@@ -18,6 +18,7 @@ import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
 import type { HandlerWarning } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
+import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, withNodeWarning, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
 import { isInStepBackoff } from "../waits/step_backoff.ts";
@@ -41,10 +42,19 @@ interface KeyTerms {
   readonly keyRules: KeyRules;
 }
 
+/** What a job needs of its node to tell whether it blocks its key. */
+export interface BlockingTerms {
+  /** Tells whether no live node or worker runs such jobs. */
+  readonly isHandlerMissing: (job: Pick<JobSpec, "name" | "queue">) => boolean;
+}
+
 /** How a call says that its job is to take no place in the order of its creator's key. */
 const WITHOUT_PLACE =
   "submit them with inheritKey: false (Python: concurrency_key=orrery.NO_KEY, " +
   "Go: NoConcurrencyKey), or start them as detached children, which keep the key and its limits";
+
+/** A backoff up to this long holds up an ordered key no more than an ordinary job does, ms. */
+const UNANNOUNCED_BACKOFF_MS_MAX = 5_000;
 
 type NewActor = Omit<Draft, "shard">;
 
@@ -166,22 +176,41 @@ function whyEscaping(
     `Or give the key a ${restraint} in ${queue} too. If you mean it, name the key in the call`;
 }
 
-/** (submit.IK4) Its submitter couldn't know that it would wait. A retry is no choice of the program. */
-export function noteBlockedKey(step: JobStep, { before, context }: JobChange): JobStep {
+/** (submit.IK4) Its submitter couldn't know that it would wait. */
+export function noteBlockedKey(step: JobStep, change: JobChange, terms: BlockingTerms): JobStep {
   const job = step.state;
   const { keyOrigin, concurrencyKey, queue } = job.spec;
-  if (keyOrigin !== "submitter" || job.turn === undefined || before.running === null) return step;
-  const waits = isBlockedBy(job, "waits") || job.state === "scheduled";
-  if (!waits || isInStepBackoff(job)) return step;
+  if (keyOrigin !== "submitter" || job.turn === undefined) return step;
+  const wait = blockingWaitOf(job, change, terms);
+  if (wait === undefined) return step;
   const text =
     `this job has inherited the ordered key "${concurrencyKey}" in the queue ${queue}, ` +
-    "and now waits, so the key's later jobs wait until it has ended. If it waits for one of " +
-    `them, it never ends. If such jobs need no order, ${WITHOUT_PLACE}. If you mean it, name ` +
+    `and now ${wait}. If such jobs need no order, ${WITHOUT_PLACE}. If you mean it, name ` +
     "the key in the call that submits them";
   const warned = withNodeWarning(step, { event: "job.key-blocked", text });
   if (job.keyWarning !== undefined) return warned;
-  const keyWarning = `${new Date(context.nowMs).toISOString()} ${text}`;
+  const keyWarning = `${new Date(change.context.nowMs).toISOString()} ${text}`;
   return withState(warned, { ...job, keyWarning });
+}
+
+/** What a job with a place waits for, and what follows for its key; undefined: nothing that is worth a warning. */
+function blockingWaitOf(
+  job: JobState,
+  { before, context: { nowMs } }: JobChange,
+  { isHandlerMissing }: BlockingTerms,
+): string | undefined {
+  const effect = "so the key's later jobs wait until it has ended";
+  const isNext = job.state === "pending" && !isBlockedBy(job, "turn");
+  if (isNext && job.waiting === "handler" && isHandlerMissing(job.spec)) {
+    return `waits for its handler, which no node or worker has for that queue, ${effect}`;
+  }
+  if (before.running === null) return undefined;
+  if (job.state === "retrying" || isInStepBackoff(job)) {
+    const isLong = job.runAtMs - nowMs > UNANNOUNCED_BACKOFF_MS_MAX;
+    return isLong ? `waits for a retry, ${effect}` : undefined;
+  }
+  const waits = isBlockedBy(job, "waits") || job.state === "scheduled";
+  return waits ? `waits, ${effect}. If it waits for one of them, it never ends` : undefined;
 }
 
 /** For a submitted job that takes no place with its inherited key. */

@@ -36,6 +36,7 @@ import {
   itemIdOf,
   listKeyHash,
   type Receipt,
+  RECEIPT_KEPT_MIN_MS,
   receiptId,
   receiptKeptMs,
 } from "../../../actors/job/collect/receipts_driver.ts";
@@ -51,7 +52,7 @@ import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.t
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
-import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId, isActorId, timeOfId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
@@ -76,6 +77,8 @@ interface Request extends Item, Waiting {
   readonly naming: JobNaming;
   /** The id of its receipt, if it has an `id`. */
   readonly receipt: ActorId | undefined;
+  /** It has no receipt, but a purge may have deleted that. */
+  mayRunTwice?: true;
 }
 
 /** It holds nothing for a key without items under way. */
@@ -126,6 +129,22 @@ async function mayBePurged({ deps: { receipts }, spec, naming }: Request): Promi
   return await receipts?.mayBePurged(tried) ?? false;
 }
 
+/**
+ * Marks those of these items without receipts that may be late repetitions. A call with an error's `idempotencyKey` comes
+ * as a first try, so only the time in its id tells. That is of the client's clock, which is too unsure for a refusal.
+ */
+async function markLateItems(
+  { receipts, clock }: SubmissionDeps,
+  items: readonly Request[],
+): Promise<void> {
+  const triedAtMs = clock.wallMs() - RECEIPT_KEPT_MIN_MS;
+  const late = items.filter(({ naming }) =>
+    naming.kind === "own" && naming.isOfClient && timeOfId(naming.id) <= triedAtMs
+  );
+  if (late.length === 0 || !await receipts?.mayBePurged({ triedAtMs, keptMs: 0 })) return;
+  for (const item of late) item.mayRunTwice = true;
+}
+
 /** One that can't be read fails only the repetitions of its own item. */
 function receiptIn(stored: Snapshot): Receipt | Error {
   try {
@@ -167,6 +186,7 @@ class ListsOfKey implements Rounds {
     const latest = this.#latest ??= await this.#readKey(deps);
     const items = await this.#withoutRepetitions(deps, this.#nextItems()); // (collect.C2)
     if (items.length === 0) return;
+    await markLateItems(deps, items);
     this.sent = items.length;
     const isBusy = latest.mayBeOpen
       ? await this.#offer(deps, latest, items) === "busy"
@@ -355,7 +375,10 @@ class ListsOfKey implements Rounds {
 
   /** (collect.C1) */
   #answer(count: number, outcomeOf: (at: number) => SubmitOutcome): void {
-    this.waiting.splice(0, count).forEach(({ answer }, at) => answer.resolve(outcomeOf(at)));
+    this.waiting.splice(0, count).forEach(({ answer, mayRunTwice }, at) => {
+      const outcome = outcomeOf(at);
+      answer.resolve(mayRunTwice ? withLateWarning(outcome) : outcome);
+    });
   }
 }
 
@@ -419,6 +442,16 @@ const LIST_IS_GONE = "this item is a repetition of one with the same idempotency
   "not added again. Its list no longer exists. If that list has completed and passed its " +
   "retention, the item has run, and there is nothing to do. If it was cancelled, failed or was " +
   "purged early, give the item another idempotency key to have it run";
+
+const MAY_RUN_TWICE = "this item was added, but may run twice: by its client's clock, its first " +
+  "try was over ten minutes ago, and lists have been purged. If that try had arrived, a purge has " +
+  "deleted the record of it. If you repeat calls that late, give the items idempotency keys of " +
+  "your own, which a purge leaves alone";
+
+function withLateWarning(outcome: SubmitOutcome): SubmitOutcome {
+  if (outcome.kind !== "accepted" && outcome.kind !== "merged") return outcome;
+  return { ...outcome, warning: [MAY_RUN_TWICE, outcome.warning].filter(Boolean).join(". Also, ") };
+}
 
 function repeatedOutcome(
   { spec, naming }: Request,
