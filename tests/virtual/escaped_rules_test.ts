@@ -1,6 +1,8 @@
 /** What gets past an expiry, a key's limit or a cooldown, or holds up an ordered key, is announced at the time. */
 import assert from "node:assert/strict";
+import { defineJob } from "../../mod.ts";
 import { commandNode } from "../support/command_node.ts";
+import { protocolNode } from "../support/protocol_node.ts";
 
 const ACME = { concurrencyKey: "acme" };
 const ORDERED = { defaults: "0.10", queues: { default: { perKey: { ordered: true } } } };
@@ -76,6 +78,19 @@ Deno.test("a job that has only inherited its place says that it blocks its key w
   for (const name of names) assert.equal(await warningsOf(name), 1, name);
   assert.equal(await warningsOf("waits", { id: "through-a-relay" }), 1);
   assert.deepEqual(blocked(), names.map((name) => `job.key-blocked ${name}`));
+});
+
+Deno.test("it says nothing if it only waits for a busy worker", async () => {
+  const order = defineJob({ name: "order", run: (ctx, name: string) => ctx.submit(name, null) });
+  const { workerOf, submit, ask, pass } = await protocolNode(ORDERED, [order]);
+  await workerOf("busy", { leaseMs: 30_000 }).poll(1, 0);
+  for (const [name, warns] of [["greet", false], ["undeployed", true]] as const) {
+    await submit({ name: "order", payload: name, concurrencyKey: name });
+    await pass(2_000);
+    const { jobs } = await ask<{ jobs: { id: string }[] }>(`GET /jobs?name=${name}`);
+    const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(jobs[0]!.id)}/logs`));
+    assert.equal(/waits for its handler/.test(log), warns, name);
+  }
 });
 
 Deno.test("a job says once that its new jobs escape its key's limit in another queue", async () => {
