@@ -32,6 +32,8 @@ interface Start {
   readonly isInPlace: boolean;
   readonly key: string | null;
   readonly priority: number;
+  /** Its priority is that of its work, which it has only with the setting. */
+  readonly followsPriority: boolean;
   /** The workflow or flow that it is a part of, or else the job itself. */
   readonly work: string;
   readonly flow: string | undefined;
@@ -128,6 +130,7 @@ function startOf(
     isInPlace: place !== undefined && place.starts > 0 && place.atMs < runAtMs,
     key: spec.concurrencyKey,
     priority: spec.priority,
+    followsPriority: spec.followsPriority === true,
     work: waits === undefined && caller || id,
     flow: spec.flowId ?? upfront?.flows[0]?.id,
   };
@@ -140,7 +143,7 @@ function isTooLate({ state, error }: JobState): boolean {
 
 function hasOvertaken(one: Start, other: Start): boolean {
   return one.isInPlace && one.dueMs > other.dueMs && one.key === other.key &&
-    one.priority === other.priority;
+    (one.priority === other.priority || one.followsPriority && one.priority > other.priority);
 }
 
 /** Counts the jobs of its own flow that a job has waited for, and that had become due together before it. */
@@ -163,7 +166,8 @@ function textOfKeys({ spec }: JobState): string {
   return `despite jobs.finishStartedFirst, this job has waited for the turns of ${MANY} or more ` +
     `concurrency keys in the queue ${spec.queue}. Places order only the work of one key, so the ` +
     "workflows of different keys still advance together. If they should finish one by one, " +
-    "submit them without a concurrencyKey, or with the same one";
+    "submit them without a concurrencyKey, or with the same one. But keep the keys if they " +
+    "give tenants their limits, turns or order, which that would remove";
 }
 
 function textOfOvertaken(job: JobState, queuedMs: number): string {
@@ -174,6 +178,6 @@ function textOfOvertaken(job: JobState, queuedMs: number): string {
     : [`this run of the schedule ${spec.scheduleId}`, " A schedule can miss its times that way."];
   return `${what} has waited for ${queuedMs} ms in the queue ${spec.queue}, where ` +
     `jobs.finishStartedFirst let newer jobs of earlier workflows or flows go first.${end}${risk} ` +
-    "If it mustn't wait, give it a higher priority or a queue of its own. If the order matters, use an " +
-    "ordered key";
+    "If it mustn't wait, give it a higher priority than theirs, or a queue of its own. If the order " +
+    "matters, use an ordered key";
 }

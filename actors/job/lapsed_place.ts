@@ -31,7 +31,8 @@ const BATCH_ADVICE = "Workflows that one job calls share its starts. To give eac
 const REASONS = {
   starts: `it has used its starts, or had too few for its children. ${SHARED_STARTS}. ${ADVICE}`,
   share: `it has used its part of its caller's starts. ${SHARED_STARTS}. ${BATCH_ADVICE}`,
-  caller: `its caller had no starts left for it. ${SHARED_STARTS}. ${ADVICE}. ${BATCH_ADVICE}`,
+  caller:
+    `its caller had no starts left for it, or made it before the setting was on. ${SHARED_STARTS}. ${ADVICE}. ${BATCH_ADVICE}`,
   part:
     `it has used its part of its flow's starts. A flow divides ${KEPT_STARTS_MAX} starts in its ` +
     `place equally among its jobs, and each call takes two. ${ADVICE}`,

@@ -26,9 +26,13 @@ export function limitedWeightWarning(
       "weight says even far below that rate, because it loses turns when more slots come free " +
       `at once than its burst allows. ${advice}`;
   }
+  if (queue.perKey.ordered) {
+    return `the queue "${queue.name}" has a weight and perKey.ordered. It can get fewer starts ` +
+      "than its weight says, because it loses turns until the next job of a key is ready, above " +
+      `all while few of its keys have jobs. ${advice}`;
+  }
   const causes = [
     hasAnyLimit(queue) && "limits",
-    queue.perKey.ordered && "perKey.ordered",
     sharesSlots && "a namespace with slots",
   ].filter(Boolean);
   if (isAlone || causes.length === 0) return undefined;

@@ -131,4 +131,6 @@ Deno.test("a weight beside a limit gets a warning if there are several nodes", a
   assert.equal(await warningsOf({ weight: 4, perKey: null }), undefined);
   const ordered = { perKey: { ordered: true } };
   assert.match(String(await warningsOf(ordered)), /a weight and perKey.ordered/);
+  node.nodes = () => Promise.resolve([own!]);
+  assert.match(String(await warningsOf({ weight: 5 })), /a weight and perKey.ordered/);
 });

@@ -29,10 +29,10 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
   const idle = { versions, nodes: { working: () => others }, slots: { isIdle: true } };
   warnOfWeights({ ...idle, clock, log, queues } as unknown as WeightWarningsOptions);
   await clock.pass(60_000);
-  assert.equal(named.length, 0);
+  assert.deepEqual([...named], ["ordered"]);
   others.push("b");
   await clock.pass(60_000);
-  assert.deepEqual(named, ["limited", "ordered", "team.paid"]);
+  assert.deepEqual(named, ["ordered", "limited", "team.paid"]);
   queues.stored.apply({ settings: queueOf("later", { weight: 4, perKey }), version: 1 });
   await clock.pass(60_000);
   assert.deepEqual(named.slice(3), ["later"]);

@@ -159,7 +159,7 @@ for (const keys of [2, 24]) {
     const { submit, pass, warnings } = setup(calls(3));
     await submit("main", 24, (at) => ({ concurrencyKey: `user${at % keys}` }));
     await pass("1m");
-    const line = /^job.place-among-keys .*without a concurrencyKey/;
+    const line = /^job.place-among-keys .*without a concurrencyKey.*But keep the keys if/;
     assertLines(warnings, ...keys > 2 ? [line, line] : []);
   });
 }
@@ -173,10 +173,21 @@ Deno.test("a plain job that workflows overtake is reported once, unless it has a
     await pass("1m");
     assertLines(
       warnings,
-      ...priority ? [] : [/^job.overtaken plain: .*a higher priority or a queue/],
+      ...priority ? [] : [/^job.overtaken plain: .*a higher priority than theirs, or a queue/],
     );
   }
 });
+
+for (const options of [{}, { expires: "2s" }]) {
+  Deno.test(`a job with ${JSON.stringify(options)} behind children that follow their workflow's priority is reported`, async () => {
+    const { submit, pass, warnings } = setup(calls(3));
+    await submit("main", 10, () => ({ priority: 5 }));
+    await pass("100ms");
+    await submit("plain", 1, () => ({ priority: 3, ...options }));
+    await pass("1m");
+    assertLines(warnings, /^job.overtaken plain: /);
+  });
+}
 
 Deno.test("a schedule's run that workflows overtake is reported, also if it is a workflow", async () => {
   const { client, submit, pass, warnings } = setup(calls(3));
