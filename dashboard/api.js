@@ -5,6 +5,7 @@
  * can read and no other site can use. EventSource can't send headers; streams are read with `fetch`.
  * @module
  */
+import { compareClocks } from "./clock_offset.js";
 import { createParser } from "./deps.js";
 import { clickEnded } from "./parts/press.js";
 
@@ -114,11 +115,14 @@ async function needKey(response, sentKey) {
  */
 async function send(path, init) {
   try {
-    return await fetch(here(path), {
+    const sentMs = Date.now();
+    const response = await fetch(here(path), {
       ...init,
       credentials: "same-origin",
       headers: headers(init.headers),
     });
+    compareClocks(response.headers.get("date"), { sentMs, receivedMs: Date.now() });
+    return response;
   } catch (error) {
     if (error.name === "AbortError") throw error;
     throw new ApiError(0, {

@@ -6,8 +6,9 @@
  * @module
  */
 import { get, setKeyPrompt, signedIn } from "./api.js";
+import { clockOffsetMs } from "./clock_offset.js";
 import { button, el, failure, find, loading, mustFind, show } from "./parts/dom.js";
-import { refreshMoments, timesSelect } from "./parts/format.js";
+import { refreshMoments, span, timesSelect } from "./parts/format.js";
 import {
   closedPage,
   closedSearch,
@@ -152,6 +153,23 @@ async function adoptKey() {
   if (areValuesHidden() !== wereHidden || groupWarnings().join() !== warned) location.reload();
 }
 
+/** Stands above every page if the browser's clock is wrong. */
+function clockNote() {
+  const offsetMs = clockOffsetMs();
+  return offsetMs !== 0 && el(
+    "p",
+    { class: "note" },
+    el(
+      "b",
+      {},
+      `Your clock is about ${span(Math.abs(offsetMs))} ${
+        offsetMs > 0 ? "ahead of" : "behind"
+      } the server's. `,
+    ),
+    "Ages and the times of unfinished jobs are wrong by as much. Set the clock that is wrong, and reload this page.",
+  );
+}
+
 /** Draws the page of the address; what was there ends. */
 function route() {
   leave.abort();
@@ -168,6 +186,7 @@ function route() {
       main,
       areValuesHidden() && hiddenValuesNote(),
       groupWarnings().map(groupWarningNote),
+      clockNote(),
       view,
     );
     markCurrent(section);

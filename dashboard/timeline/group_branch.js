@@ -62,7 +62,14 @@ export class GroupBranch {
   #unsearched = el(
     "span",
     { class: "muted" },
-    "A filter doesn't find children that were deleted, or that your key may not read.",
+    "A filter doesn't find children that were deleted, or that your key may not read. " +
+      "It goes by a child's present state, which its parent's counts don't follow after a retry by hand.",
+  );
+  #uncounted = el(
+    "span",
+    { class: "muted" },
+    "Slow leaves out a child's time before a retry or repair by hand, even that of steps which were kept, " +
+      "and before it continued as new under a version older than 0.10.0. Look for such children under All.",
   );
   #tools = el("div", { class: "branch-tools" });
   /** The place of the page's first job among all, or among those that match. */
@@ -224,6 +231,7 @@ export class GroupBranch {
         (this.#first > 0 || hasNext) && [this.#previous, this.#next],
         this.#told,
         isFiltered && this.#unsearched,
+        this.#view.value === "slow" && this.#uncounted,
       );
       this.level.show(items);
     });

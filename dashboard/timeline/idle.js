@@ -11,15 +11,19 @@
 /**
  * `start`: for its due time, its flow or a slot. `postponed`: for its new due time and a slot. `retry`: for its backoff,
  * and for a slot unless that follows by itself. `ended`: the same, or it had ended until somebody retried it.
- * `unknown`: no other row explains that time.
- * @typedef {"slot" | "delay" | "flow" | "start" | "postponed" | "retry" | "ended" | "unknown"} Cause
+ * `unknown`: no other row explains that time. `replaced`: the same, and a rerun or retry may have taken its rows away.
+ * `dropped`: it lies before the attempts that the job still has.
+ * @typedef {"slot" | "delay" | "flow" | "start" | "postponed" | "retry" | "ended" | "unknown" | "replaced" |
+ *   "dropped"} Cause
  */
 /** @typedef {{cause: Cause, fromMs: number, toMs: number | null}} Idle `toMs` is null while it lasts */
 /** @typedef {Pick<Idle, "fromMs" | "toMs">} Span */
-/** @typedef {Pick<api.JobTimeline, "entries" | "run" | "continuedAt">} History */
+/** @typedef {Pick<api.JobTimeline, "entries" | "run" | "continuedAt" | "rerun">} History */
 
 /** Shorter ones that have ended are the ordinary cost of a start, and would only hide the other rows. */
 export const IDLE_MS_MIN = 100;
+/** A job keeps the records of so many attempts. */
+export const ATTEMPTS_KEPT = 20;
 
 /**
  * Those of the job's present run, in their order in time.
@@ -31,6 +35,8 @@ export const IDLE_MS_MIN = 100;
 export function idleTimesOf(job, history, nowMs) {
   const known = [
     ...beforeStart(job, history, nowMs),
+    // Among a workflow's waits, such times are left over as gaps.
+    ...job.hasWaited ? [] : droppedAttemptsOf(job),
     ...betweenAttempts(job, history, nowMs),
     ...history.entries.flatMap(afterTimer),
   ];
@@ -38,6 +44,50 @@ export function idleTimesOf(job, history, nowMs) {
   const waits = apart(known, workOf(job, history));
   return [...waits, ...unexplained(job, history, waits)].sort(byStart)
     .filter(({ fromMs, toMs }) => toMs === null || toMs - fromMs >= IDLE_MS_MIN);
+}
+
+/**
+ * The time of the attempts whose records the job no longer has, if there may be any.
+ * @param {api.Job} job
+ * @returns {{cause: "dropped", fromMs: number, toMs: number}[]}
+ */
+export function droppedAttemptsOf({ attempts, firstStartedAt, createdAt, run }) {
+  // An older version hasn't stored the first start.
+  const fromMs = msOf(firstStartedAt ?? (run > 1 ? null : createdAt));
+  if (attempts.length < ATTEMPTS_KEPT || fromMs === null) return [];
+  const toMs = Date.parse(attempts[0].startedAt);
+  return fromMs < toMs ? [{ cause: "dropped", fromMs, toMs }] : [];
+}
+
+/**
+ * When the job was last rerun, or ended an attempt, before this fan-out's start; null if never. The fan-out may then
+ * have been begun again, which replaces its start.
+ * @param {api.TimelineEntry} entry
+ * @param {api.Job} job
+ * @param {History} history
+ */
+export function restartBefore({ kind, startedAt }, { attempts, firstStartedAt }, { rerun }) {
+  if (kind !== "each" || startedAt === null) return null;
+  const ends = attempts.filter(({ outcome }) => outcome !== "interrupted" && outcome !== "lost")
+    .map(({ finishedAt }) => finishedAt);
+  return msOf(
+    [...ends, ...rerun ? [rerun.at] : []]
+      .filter((at) => at > (firstStartedAt ?? "") && at <= startedAt).sort().at(-1),
+  );
+}
+
+/**
+ * Whether the handler waited during this attempt. Short waits, such as a step's backoff, don't end its replay.
+ * @param {{startedAt: string, finishedAt: string | null}} attempt
+ * @param {readonly api.TimelineEntry[]} entries
+ */
+export function includesWait({ startedAt, finishedAt }, entries) {
+  return entries.some((entry) => {
+    if (entry.kind === "step" || entry.kind === "undo" || entry.startedAt === null) return false;
+    const fromMs = Math.max(Date.parse(startedAt), Date.parse(entry.startedAt));
+    const waitEndMs = endOf(entry) ?? (entry.state === "abandoned" ? fromMs : Infinity);
+    return Math.min(msOf(finishedAt) ?? Infinity, waitEndMs) - fromMs >= IDLE_MS_MIN;
+  });
 }
 
 /**
@@ -159,7 +209,8 @@ function beforeLastReplay({ hasWaited, state, runAt, startedAt, attempts }, know
  * @param {readonly Idle[]} known
  * @returns {Idle[]}
  */
-function unexplained(job, { entries }, known) {
+function unexplained(job, history, known) {
+  const { entries, rerun } = history;
   const { hasWaited, attempts, state, startedAt, firstStartedAt } = job;
   if (!hasWaited) return [];
   const spans = [
@@ -174,11 +225,17 @@ function unexplained(job, { entries }, known) {
     ...state === "running" && startedAt ? [{ fromMs: Date.parse(startedAt), toMs: null }] : [],
     ...known,
   ].sort(byStart);
+  const droppedToMs = droppedAttemptsOf(job)[0]?.toMs ?? 0;
+  const replacedToMs = entries.reduce(
+    (ms, one) => Math.max(ms, restartBefore(one, job, history) ?? 0),
+    msOf(rerun?.at) ?? 0,
+  );
   /** @type {Idle[]} */
   const gaps = [];
   let lastMs = msOf(firstStartedAt) ?? spans[0]?.fromMs;
   for (const { fromMs, toMs } of spans) {
-    if (fromMs > lastMs) gaps.push({ cause: "unknown", fromMs: lastMs, toMs: fromMs });
+    const cause = lastMs < replacedToMs ? "replaced" : lastMs < droppedToMs ? "dropped" : "unknown";
+    if (fromMs > lastMs) gaps.push({ cause, fromMs: lastMs, toMs: fromMs });
     lastMs = Math.max(lastMs, toMs ?? Infinity);
   }
   return gaps;

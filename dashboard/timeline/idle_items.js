@@ -4,7 +4,7 @@
  */
 import { el } from "../parts/dom.js";
 import { clock, LOCAL_ZONE } from "../parts/format.js";
-import { idleTimesOf } from "./idle.js";
+import { ATTEMPTS_KEPT, idleTimesOf } from "./idle.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Cause } from "./idle.js" */
@@ -12,7 +12,10 @@ import { idleTimesOf } from "./idle.js";
 
 /** @type {Record<Cause, [name: string, meaning: string]>} */
 const CAUSES = {
-  slot: ["for a slot", "The job was due, and waited for a free slot, a limit or a pause."],
+  slot: [
+    "for a slot",
+    "The job was due, and waited for a worker, a free slot, a limit or a pause.",
+  ],
   delay: [
     "until it is due",
     "The job was not due yet, for example because it was delayed or postponed.",
@@ -38,6 +41,14 @@ const CAUSES = {
     "outside of steps",
     "What the job did is not recorded. Usually it ran code outside of steps, or waited for a slot.",
   ],
+  replaced: [
+    "in an earlier try",
+    "The job was rerun or retried later. This may be the time of steps or children that were then begun again.",
+  ],
+  dropped: [
+    `before the last ${ATTEMPTS_KEPT} attempts`,
+    "Earlier attempts are not kept, so it isn't known when the job ran and when it waited.",
+  ],
 };
 
 /**
@@ -49,7 +60,8 @@ export function idleItems(job, timeline) {
   return idleTimesOf(job, timeline, Date.now()).map(({ cause, fromMs, toMs }) => {
     const [name, meaning] = CAUSES[cause];
     const isOpen = toMs === null;
-    const isGap = cause === "unknown" || cause === "ended";
+    const hasLostRows = cause === "replaced" || cause === "dropped";
+    const isGap = hasLostRows || cause === "unknown" || cause === "ended";
     const due = ["delay", "retry", "ended"].includes(cause) &&
       `Due ${clock(job.runAt)} ${LOCAL_ZONE}`;
     const note = isOpen && (job.waiting?.detail ?? due);
@@ -64,8 +76,8 @@ export function idleItems(job, timeline) {
       fromMs,
       toMs,
       isOpen,
-      note: () => note,
-      more: () => el("p", {}, meaning),
+      note: () => hasLostRows ? meaning : note,
+      more: () => hasLostRows ? null : el("p", {}, meaning),
     };
   });
 }

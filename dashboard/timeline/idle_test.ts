@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { endOf, idleTimesOf } from "./idle.js";
+import { ATTEMPTS_KEPT_MAX } from "../../actors/job/state.ts";
+import { endOf, idleTimesOf, includesWait } from "./idle.js";
 
 type Fields = Record<string, unknown>;
 
@@ -134,4 +135,32 @@ Deno.test("no wait shares its time with a step, an attempt or another wait", () 
   ];
   const job = { due: 8, first: 0, last: 11, end: 13, hasWaited: true, attempts: [attempt(11, 13)] };
   assert.deepEqual(idle(job, { entries }), ["slot 7-9", "slot 9-11"]);
+});
+
+Deno.test("the time of a fan-out that was begun again isn't put outside of steps", () => {
+  const attempts = [attempt(6, 7, "error"), attempt(12, 13)];
+  const job = { due: 12, first: 0, last: 12, end: 13, hasWaited: true, attempts };
+  const gaps = ["replaced 0-6", "retry 7-11"];
+  assert.deepEqual(idle(job, { entries: [entry("each", 11, 12)] }), gaps);
+  const entries = [entry("step", 11, 12)];
+  assert.deepEqual(idle(job, { entries, rerun: { at: at(11) } }), gaps);
+  assert.deepEqual(idle(job, { entries }), ["unknown 0-6", "retry 7-11"]);
+});
+
+Deno.test("the time of attempts that are no longer kept is a gap of its own", () => {
+  const attempts = Array.from({ length: ATTEMPTS_KEPT_MAX }, (_, n) => attempt(30 + n, 31 + n));
+  const job = { first: 0, last: 49, end: 50, attempts };
+  assert.deepEqual(idle(job), ["dropped 0-30"]);
+  assert.deepEqual(idle({ ...job, first: 30, due: 30 }), ["delay 0-30"]);
+  const entries = [entry("call", 0, 10)];
+  assert.deepEqual(idle({ ...job, due: 49, hasWaited: true }, { entries }), ["dropped 10-30"]);
+});
+
+Deno.test("an attempt includes the waits that didn't end its replay", () => {
+  const includes = (one: Fields) => includesWait(attempt(5, 12) as never, [one as never]);
+  assert.equal(includes(entry("sleep", 6, 9, { until: at(9) })), true);
+  assert.equal(includes(entry("signal", 6, null)), true);
+  assert.equal(includes(entry("sleep", 0, 6, { until: at(4) })), false);
+  assert.equal(includes(entry("call", 12, 20)), false);
+  assert.equal(includes(entry("step", 6, 9)), false);
 });

@@ -13,7 +13,7 @@ import { errorText } from "../parts/job_error.js";
 import { childLinks, progressText, waitText } from "../parts/job_waits.js";
 import { shortWorkerId } from "../parts/worker_failures.js";
 import { areValuesHidden } from "../settings.js";
-import { endOf, msOf } from "./idle.js";
+import { endOf, includesWait, msOf, restartBefore } from "./idle.js";
 import { idleItems } from "./idle_items.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -76,9 +76,10 @@ const ERROR_CHARS = 1_000;
  */
 export function itemsOf(job, timeline, { signal, reload }) {
   const { entries, signals } = timeline;
-  const attempts = attemptItems(job, entries.some(({ kind }) => !["step", "undo"].includes(kind)));
+  const attempts = attemptItems(job, entries);
   const items = entries.flatMap((entry) => {
-    const item = entryItem(entry, { job, entries, signal, reload });
+    const mayBeRestarted = restartBefore(entry, job, timeline) !== null;
+    const item = entryItem(entry, { job, entries, signal, reload }, { mayBeRestarted });
     // Open waits come before the attempt under way, and undos after the last one.
     const byMs = item.toMs ?? (entry.kind === "undo" ? Infinity : item.fromMs ?? -Infinity);
     const earlier = attempts.filter(({ toMs }) => (toMs ?? Infinity) < byMs).length;
@@ -131,13 +132,14 @@ function submittedItems({ id, submitted }) {
 
 /**
  * @param {api.Job} job
- * @param {boolean} hasWaits
+ * @param {readonly api.TimelineEntry[]} entries
  * @returns {Item[]}
  */
 function attemptItems(
   { attempts, state, attempt, node, worker, startedAt, valuesHidden },
-  hasWaits,
+  entries,
 ) {
+  const hasWaits = entries.some(({ kind }) => !["step", "undo"].includes(kind));
   const running = state === "running" && startedAt !== null
     ? [{
       number: attempt,
@@ -152,13 +154,14 @@ function attemptItems(
   return [...attempts, ...running].map((one) => {
     const { number, outcome, node, worker, error, startedAt, finishedAt } = one;
     const pause = outcome === "interrupted" && PAUSES.get(error?.name);
+    const activity = includesWait(one, entries) ? "unknown" : activityOf(one);
     return {
       id: `attempt ${number} ${startedAt}`,
-      source: [one, hasWaits],
+      source: [one, hasWaits, activity],
       kind: "Attempt",
       name: hasWaits ? `${number}, last replay` : String(number),
       state: pause || outcome,
-      activity: activityOf(one),
+      activity,
       brief: worker ? `on worker ${shortWorkerId(worker)}` : `on node ${node ?? "–"}`,
       fromMs: msOf(startedAt),
       toMs: msOf(finishedAt),
@@ -187,9 +190,10 @@ export function activityOf({ outcome }) {
 /**
  * @param {api.TimelineEntry} entry
  * @param {Context} context
+ * @param {{mayBeRestarted: boolean}} fanOut
  * @returns {Item}
  */
-function entryItem(entry, context) {
+function entryItem(entry, context, { mayBeRestarted }) {
   const { kind, name, turn, state, startedAt, endedAt, childId, children, error, result } = entry;
   const isOpen = startedAt !== null && ["waiting", "running"].includes(state);
   const opener = () =>
@@ -204,7 +208,7 @@ function entryItem(entry, context) {
   const isUndoing = kind === "undo" && state === "running";
   return {
     id: `${kind} ${turn} ${entry.try} ${name}`,
-    source: entry,
+    source: [entry, mayBeRestarted],
     kind: KINDS[kind],
     name: name + (turn > 1 ? ` #${turn}` : "") + (entry.try > 1 ? `, try ${entry.try}` : ""),
     state: isLeft ? "not awaited" : isUndoing ? "waiting" : state,
@@ -221,6 +225,8 @@ function entryItem(entry, context) {
           isLeft && "As last recorded: ",
           progressText(children),
           childLinks(children),
+          mayBeRestarted &&
+          el("p", {}, "This is the time since its latest start. It leaves out any earlier try."),
           entry.state === "completed" && children.failed > 0 && repairButton(entry, context),
         ];
       }

@@ -6,7 +6,7 @@ import { part } from "../api.js";
 import { link } from "../parts/dom.js";
 import { span } from "../parts/format.js";
 import { stateOf } from "../parts/job_waits.js";
-import { msOf } from "./idle.js";
+import { droppedAttemptsOf, msOf } from "./idle.js";
 import { activityOf, errorLine } from "./items.js";
 import { beginningOf, tookMs } from "./job_pages.js";
 
@@ -73,7 +73,8 @@ export function jobItem(job, { id, index }) {
  * @param {number} sinceMs where its bar begins
  * @returns {Part[]}
  */
-function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, state }, sinceMs) {
+function partsOf(job, sinceMs) {
+  const { hasWaited, firstStartedAt, startedAt, finishedAt, attempts, state } = job;
   if (hasWaited && firstStartedAt) {
     const fromMs = Math.max(sinceMs, Date.parse(firstStartedAt));
     return [{ activity: "unknown", fromMs, toMs: msOf(finishedAt) }];
@@ -81,9 +82,14 @@ function partsOf({ hasWaited, firstStartedAt, startedAt, finishedAt, attempts, s
   const running = state === "running" && startedAt
     ? [{ startedAt, finishedAt: null, outcome: state }]
     : [];
-  return [...attempts, ...running].filter((one) => Date.parse(one.startedAt) >= sinceMs).map((
-    one,
-  ) => (
+  /** @type {Part[]} */
+  const dropped = droppedAttemptsOf(job).map(({ fromMs, toMs }) => ({
+    activity: "unknown",
+    fromMs,
+    toMs,
+  }));
+  const kept = [...attempts, ...running].map((one) => (
     { activity: activityOf(one), fromMs: Date.parse(one.startedAt), toMs: msOf(one.finishedAt) }
   ));
+  return [...dropped, ...kept].filter(({ fromMs }) => fromMs >= sinceMs);
 }

@@ -34,7 +34,7 @@ import { clock, span } from "../parts/format.js";
 /** Deeper levels have their number instead of more indentation. */
 const INDENTS_MAX = 6;
 /** What a screen reader says for the pattern of a bar. */
-const ACTIVITIES = { working: "working time", waiting: "waiting time", unknown: "time" };
+const ACTIVITIES = { working: "run time", waiting: "waiting time", unknown: "time" };
 
 export class Row {
   node = el("li", {});

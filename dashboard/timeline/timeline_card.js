@@ -21,7 +21,7 @@ const GROW_MS = 1_000;
 /** The page gets only the events of its own job, so open children are asked. */
 const POLL_MS = 2_000;
 const SCALES = [["compressed", "Long times compressed"], ["linear", "To scale"]];
-const PATTERNS = [["working", "Working"], ["waiting", "Waiting"], [
+const PATTERNS = [["working", "Running"], ["waiting", "Waiting"], [
   "unknown",
   "Both, or not known",
 ]];
@@ -36,6 +36,11 @@ export class TimelineCard {
     PATTERNS.map(([activity, label]) =>
       el("span", {}, el("span", { class: "track" }, el("i", { class: `is-${activity}` })), label)
     ),
+  );
+  #caveat = el(
+    "p",
+    { class: "muted timeline-foot" },
+    "An attempt lasts until a node records its end, so its time includes any outage of the nodes or the store.",
   );
   #foot = el("p", { class: "muted timeline-foot" });
   #body = el("div", {}, loading(2));
@@ -95,7 +100,7 @@ export class TimelineCard {
     if (items.length === 0) {
       show(this.#body, empty("No attempt yet", `Due ${clock(job.runAt)}`), this.#foot);
     } else if (this.#root.node.parentNode === null) {
-      show(this.#body, this.#axis, this.#root.node, this.#legend, this.#foot);
+      show(this.#body, this.#axis, this.#root.node, this.#legend, this.#caveat, this.#foot);
     }
     this.#draw(() => this.#root.show(items, this.#startMs));
   }

@@ -59,6 +59,7 @@ type Client struct {
 	ends    *endWatcher
 
 	noSerialUntilMs *atomic.Int64 // set when a node has refused a serial batch
+	hasToldOfHidden *atomic.Bool  // set when the log has said that values are hidden
 }
 
 // NewClient checks the options. It opens no connection.
@@ -71,7 +72,8 @@ func NewClient(options ClientOptions) (*Client, error) {
 		return nil, errors.New("orrery: the key contains a line break or another control character")
 	}
 	client := &Client{
-		url: urls[0],
+		hasToldOfHidden: new(atomic.Bool),
+		url:             urls[0],
 		authorize: func(request *http.Request) {
 			if options.Key != "" {
 				request.Header.Set("Authorization", "Bearer "+options.Key)
@@ -248,6 +250,7 @@ func (c *Client) read(res response, out any) error {
 	if out == nil || len(res.body) == 0 {
 		return nil
 	}
+	c.warnOfHidden(res.body)
 	if err := decodeGuarded(res.body, out); err != nil {
 		return fmt.Errorf("orrery: can't read the response from %s: %w", c.url.Redacted(), err)
 	}

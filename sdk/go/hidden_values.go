@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 )
 
@@ -18,6 +19,16 @@ var (
 )
 
 const hiddenText = "(hidden from the scope observe)"
+
+// warnOfHidden tells the log, once for each client, that some fields of this answer only seem empty.
+func (c *Client) warnOfHidden(body []byte) {
+	if !bytes.Contains(body, hiddenMark) || !bytes.Contains(body, standIn) || c.hasToldOfHidden.Swap(true) {
+		return
+	}
+	slog.Warn("orrery: this client's key has the scope observe, so a job's Metadata, UniqueKey, Collected.Key and Stream, "+
+		"and an error's Code, Details and Stack, are empty even if the job has them. To read them, use a key with the scope read",
+		"url", c.url.Redacted())
+}
 
 // decodeGuarded decodes a node's answer. A hidden value fits only into a [json.RawMessage].
 func decodeGuarded(body []byte, out any) error {

@@ -3,6 +3,7 @@ package orrery
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 )
@@ -34,4 +35,17 @@ func TestAHiddenValueDecodesAsNoType(t *testing.T) {
 	}
 	err := client.Do(t.Context(), "GET", "/job/j", nil, new(struct{ Payload []string }))
 	equal(t, strings.Contains(fmt.Sprint(err), "use a key with the scope read"), true)
+}
+
+func TestAClientWarnsOnceThatHiddenFieldsAreEmpty(t *testing.T) {
+	var logged strings.Builder
+	before := slog.Default()
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
+	t.Cleanup(func() { slog.SetDefault(before) })
+	const hidden = `200 {"id":"j","payload":["(hidden from the scope observe)"],"valuesHidden":true}`
+	client, _ := scripted(`200 {"id":"j","payload":{"valuesHidden":true}}`, hidden, hidden)
+	for _, warnings := range []int{0, 1, 1} {
+		must(JobType[any, any]{Name: "mail"}.Job(client, "j").Get(t.Context()))
+		equal(t, strings.Count(logged.String(), "empty even if the job has them"), warnings)
+	}
 }

@@ -240,6 +240,10 @@ const CASES: Record<string, (shop: Shop) => Promise<void>> = {
       assert.equal(await observer.getWaitingCount(), await writer.getWaitingCount());
       await assert.rejects(observer.getJob(id!), /hidden.*scope read/);
       await assert.rejects(observer.getJobs(), /hidden.*scope read/);
+      await writer.upsertJobScheduler("yearly", { pattern: "0 0 1 1 *" }, { name: "digest" });
+      assert.deepEqual(await observer.getJobCounts(), await writer.getJobCounts());
+      assert.equal(await observer.getDelayedCount(), 1);
+      await assert.rejects(observer.getDelayed(), /hidden.*scope read/);
     } finally {
       await Promise.all([writer.close(), observer.close()]);
     }

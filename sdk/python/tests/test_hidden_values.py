@@ -32,3 +32,16 @@ def test_the_rest_of_the_job_can_be_used() -> None:
     assert (job.values_hidden, job.finished, job.error) == (True, True, SHOWN["error"])
     assert job == read_shown_job(SHOWN)
     assert "order-7" in repr(job)
+
+
+@pytest.mark.parametrize("name", ["code", "details", "stack"])
+def test_a_hidden_field_of_an_error_is_not_taken_for_none(name: str) -> None:
+    report = {"name": "CardError", "message": "(message hidden)"}
+    nested = {**report, "cause": report, "errors": [report]}
+    error = read_shown_job({**SHOWN, "error": nested}).error
+    assert error is not None
+    for one in (error, error["cause"], error["errors"][0]):
+        assert (one.get("name"), one.get("other", 1)) == ("CardError", 1)
+        for read in (one.get, one.__getitem__):
+            with pytest.raises(RefusedError, match=f"hidden: to read `error.{name}`, use a key"):
+                read(name)

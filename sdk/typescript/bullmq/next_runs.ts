@@ -108,7 +108,8 @@ async function nextRunOf(link: Link, schedule: Schedule): Promise<StoredJob | un
   if (nextAt === null || isAhead) return undefined;
   if (await unstartedRun(link, schedule) || await awaitsPromoted(link, schedule)) return undefined;
   const run = {
-    ...job,
+    // An observer may count the run, and `jobOf` refuses it by this mark.
+    ...job!.valuesHidden ? { name: job!.name, valuesHidden: true } : job,
     id: fireIdOf(id, Date.parse(nextAt)),
     tags: job!.tags ?? [],
     state: "scheduled",

@@ -109,8 +109,9 @@ async function findsGrandchild(visit: Visit, open: Open): Promise<void> {
   assert.deepEqual(asked.filter((path) => path.includes("~")), []);
   await row(page, /^Child ship/).click();
   await row(page, /^Child label/).click();
-  await row(page, /^Attempt 2 .* running working time/).waitFor();
+  await row(page, /^Attempt 2 .* running run time/).waitFor();
   await row(page, /^Step render .*completed/).waitFor();
+  await page.getByText("its time includes any outage of the nodes").waitFor();
   const [sleep, retry, render] = [
     /^Sleep until pickup/,
     /^Wait for a retry waiting time 300 ms/,
@@ -200,6 +201,7 @@ async function pagesFanOut(visit: Visit, open: Open): Promise<void> {
   const longest = Math.max(...jobs.map(took));
   const slowest = jobs.filter((job) => took(job) === longest).map((job) => String(job.payload));
   await view.selectOption("Slow");
+  await page.getByText("Slow leaves out a child's time before a retry or repair").waitFor();
   await page.getByLabel("Took at least").fill(String(longest / 1_000));
   await page.keyboard.press("Enter");
   await page.getByText(`${slowest.length} found`, { exact: true }).waitFor();
