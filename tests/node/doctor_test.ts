@@ -235,7 +235,7 @@ Deno.test("doctor --rollback lists what uses new features, and nothing else", as
   assert.match(text, /created through the API; move these keys to security.keys/);
   assert.deepEqual(
     text.match(/\(\d+\): .*/g),
-    ["(1): expiring", "(1): odd-mondays@schedule", "(1): valid/key@calendar"],
+    ["(1): expiring", "(1): odd-mondays@schedule", "(1): valid"],
     text,
   );
 });

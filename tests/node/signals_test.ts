@@ -65,11 +65,16 @@ const version = (number: number) =>
    } };`;
 
 /** Sends SIGHUP, and waits until the handlers were loaded again. */
-async function reload({ node }: SuiteContext): Promise<void> {
+async function reload({ node, client }: SuiteContext): Promise<void> {
   const loads = () => node().lines.filter(({ message }) => message === "handlers loaded").length;
   const before = loads();
   node().signal("SIGHUP");
   await eventually(() => loads() > before || undefined, { what: "the reload" });
+  // On a busy machine, a file may be read only after that line.
+  await eventually(async () => {
+    const { body } = await client.request<{ loading: string[] }>("/handlers");
+    return body.loading.length === 0 || undefined;
+  }, { what: "the files that were slow to read" });
 }
 
 /** A job that waits because its handler is missing. */

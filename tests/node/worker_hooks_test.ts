@@ -217,7 +217,9 @@ nodeSuite("the hooks of the worker library", {}, {
     await app.worker.stop();
     assert.deepEqual(seen, ["waits undefined", "deaf AbortError", "waits 7", "listened"]);
     assert.deepEqual(released, ["waits", "deaf"]);
-    assert.deepEqual([app.events.map(({ kind }) => kind), app.lines], [["completed"], []]);
+    assert.deepEqual(app.events.map(({ kind }) => kind), ["completed"]);
+    assert.equal(app.lines.length, 1);
+    assert.match(app.lines[0]!, /\(deaf\) was cancelled, but its handler still runs/);
   },
 
   "an end whose answer was lost has its event, and one that the node didn't store has none": async (

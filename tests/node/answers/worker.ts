@@ -41,14 +41,19 @@ const trusting = (name: string, texts: Texts) =>
       }),
   });
 
+const settings = { url: process.env["ORRERY_URL"]!, defaults: "0.10", concurrency: 50 } as const;
 const worker = createWorker({
-  url: process.env["ORRERY_URL"]!,
-  defaults: "0.10",
-  concurrency: 50,
+  ...settings,
   handlers: [
     await fromGuide("openai", "new OpenAI(", "mock"),
     await fromGuide("ai", "streamText(", models().chat),
     chat,
+  ],
+});
+const dropping = createWorker({
+  ...settings,
+  dropLateResults: true,
+  handlers: [
     trusting("trusting-openai", async function* (content, signal) {
       const parts = await new OpenAI().chat.completions.create(
         { model: "mock", messages: [{ role: "user", content }], stream: true },
@@ -62,5 +67,7 @@ const worker = createWorker({
     ),
   ],
 });
-await worker.start();
-process.once("SIGTERM", () => worker.stop({ timeout: "1ms" }));
+for (const one of [worker, dropping]) {
+  await one.start();
+  process.once("SIGTERM", () => one.stop({ timeout: "1ms" }));
+}
