@@ -22,7 +22,8 @@ export function logWhyNotReady({ clock, log, system }: ReadinessLogOptions): voi
     const { ready, reasons } = system.readiness();
     if (reasons.includes("draining")) return;
     const { exclusion, view } = system.participation;
-    const advice = exclusion ? `: ${explain(view.own, exclusion)}` : "";
+    const isReadOnly = reasons.includes("store: read-only");
+    const advice = exclusion ? `: ${explain(view.own, exclusion, { isReadOnly })}` : "";
     const text = `node is not ready (${reasons.join("; ")})${advice}`;
     const message = ready || wasReady ? undefined : text;
     if (message !== undefined && message !== logged) {

@@ -24,6 +24,8 @@ const CHECK_PROCESSOR = "check its CPU limit, and whether its machine is overloa
 const CHECK_MTU =
   "check the MTU of the network, VPN or overlay between them, and whether it loses packets";
 const CHECK_NETWORK = "check its network, also for a wrong MTU, and the password in its store.url";
+const CHECK_WRITES =
+  "the store is read-only for it: its store.url must lead to the primary, as a user who may write, and the store must be able to save to its disk";
 
 /** A pause of this length is named first, even a single one, ms. A process that has just begun has had no time for many. */
 const PAUSE_MS_MIN = SESSION_RENEW_MS / 3;
@@ -47,8 +49,13 @@ export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
   return `cluster: this node takes no part, because ${why}`;
 }
 
-/** Completes "the node takes no part: …". */
-export function explain(one: ListedNode, { reason, by }: Exclusion): string {
+/** Completes "the node takes no part: …". Only the node itself knows that its store `isReadOnly`. */
+export function explain(
+  one: ListedNode,
+  { reason, by }: Exclusion,
+  { isReadOnly = false } = {},
+): string {
+  if (reason === "store" && isReadOnly) return CHECK_WRITES;
   const names = by.map(titleOf).sort().join(", ");
   if (one.notes === undefined) {
     return `it can't reach ${names}, and a version before 0.6.0 keeps its shards even so: stop it`;

@@ -49,7 +49,7 @@ type addresses struct {
 	http    *http.Client
 	targets []*target
 
-	compareStores func() // begins that in the background, only the first time
+	stores *storeComparison
 
 	mu      sync.Mutex // also for the fields of the targets
 	current *target
@@ -126,7 +126,7 @@ func newAddresses(urls []*url.URL, client *http.Client) *addresses {
 		a.targets = append(a.targets, &target{at: at, url: address, open: map[*nodeVisit]struct{}{}})
 	}
 	a.current = a.targets[0]
-	a.compareStores = sync.OnceFunc(func() { go compareStores(context.Background(), client, urls, slog.Default()) })
+	a.stores = &storeComparison{http: client, toAsk: urls}
 	return a
 }
 
@@ -135,8 +135,8 @@ func (a *addresses) choose(ctx context.Context) {
 	a.mu.Lock()
 	wasAsked := a.current.wasAsked
 	a.mu.Unlock()
+	a.stores.askIfDue(context.Background(), slog.Default())
 	if !wasAsked {
-		a.compareStores()
 		a.check(ctx)
 	}
 }

@@ -7,43 +7,67 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"time"
 )
 
-// compareStores asks each of several addresses once for its Node-Store, and warns if two differ. It
-// returns when all have answered or failed.
-func compareStores(ctx context.Context, client *http.Client, urls []*url.URL, log *slog.Logger) {
-	if len(urls) < 2 {
+// The pause between two rounds of questions doubles from the first value to the second.
+const (
+	storePauseMin = time.Second
+	storePauseMax = time.Minute
+)
+
+// storeComparison asks each of several addresses for its Node-Store until it has answered once, and
+// warns if two differ.
+type storeComparison struct {
+	http   *http.Client
+	asking sync.WaitGroup
+
+	mu         sync.Mutex
+	toAsk      []*url.URL
+	due        time.Time
+	pause      time.Duration
+	first      *url.URL
+	firstStore string
+	hasWarned  bool
+}
+
+// askIfDue asks in the background.
+func (s *storeComparison) askIfDue(ctx context.Context, log *slog.Logger) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.toAsk) == 0 || time.Now().Before(s.due) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
-	defer cancel()
-	var (
-		mu         sync.Mutex
-		asking     sync.WaitGroup
-		first      *url.URL
-		firstStore string
-		hasWarned  bool
-	)
-	for _, address := range urls {
-		asking.Add(1)
+	s.pause = min(max(2*s.pause, storePauseMin), storePauseMax)
+	s.due = time.Now().Add(s.pause)
+	for _, address := range s.toAsk {
+		s.asking.Add(1)
 		go func() {
-			defer asking.Done()
-			res, _, err := askReady(ctx, client, address)
-			if err != nil {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			if store := res.Header.Get("Node-Store"); firstStore == "" {
-				first, firstStore = address, store
-			} else if store != "" && store != firstStore && !hasWarned {
-				hasWarned = true
-				log.Warn("orrery: one address has another store than another, and so other jobs. "+
-					"Give only the addresses of one cluster", "url", address.Redacted(), "other", first.Redacted())
-			}
+			defer s.asking.Done()
+			s.ask(ctx, address, log)
 		}()
 	}
-	asking.Wait()
+	s.toAsk = nil
+}
+
+func (s *storeComparison) ask(ctx context.Context, address *url.URL, log *slog.Logger) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	res, _, err := askReady(ctx, s.http, address)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// A proxy answers with a server's error for a node that is down.
+	if err != nil || res.Header.Get("Node-Store") == "" && res.StatusCode >= http.StatusInternalServerError {
+		s.toAsk = append(s.toAsk, address)
+		return
+	}
+	if store := res.Header.Get("Node-Store"); s.firstStore == "" {
+		s.first, s.firstStore = address, store
+	} else if store != "" && store != s.firstStore && !s.hasWarned {
+		s.hasWarned = true
+		log.Warn("orrery: one address has another store than another, and so other jobs. "+
+			"Give only the addresses of one cluster", "url", address.Redacted(), "other", s.first.Redacted())
+	}
 }
 
 // askReady returns a node's answer to GET /readyz, and its body. It needs no key, and counts towards no
@@ -62,10 +86,22 @@ func askReady(ctx context.Context, client *http.Client, address *url.URL) (*http
 	return res, body, nil
 }
 
+// compareStores goes on until ctx ends, because a worker has no calls that would begin the rounds.
 func (c *connection) compareStores(ctx context.Context, log *slog.Logger) {
-	var urls []*url.URL
-	for _, client := range c.clients {
-		urls = append(urls, client.url)
+	if len(c.clients) < 2 {
+		return
 	}
-	compareStores(ctx, c.clients[0].http, urls, log)
+	stores := &storeComparison{http: c.clients[0].http}
+	for _, client := range c.clients {
+		stores.toAsk = append(stores.toAsk, client.url)
+	}
+	defer stores.asking.Wait()
+	for {
+		stores.askIfDue(ctx, log)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(storePauseMin):
+		}
+	}
 }

@@ -10,13 +10,14 @@
  * if it hangs and the node isn't draining. client.N3. A write
  * is given up only after its `Arrive-By`, so that it does nothing if the network delivers it after its repetition.
  * client.N4. A write that came too late for that shows a slow link, and the next ones get twice the time that it took.
- * client.N5. The stores of all addresses are compared once, beside the first calls, which never wait for that.
+ * client.N5. The stores of all addresses are compared beside the calls, which never wait for that. An address is asked
+ * again, after growing pauses, until it has answered once.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
  */
 import { withoutPassword } from "./failures.ts";
-import { compareStores } from "./stores.ts";
+import { storeComparison } from "./stores.ts";
 import type { Exchange } from "./transport.ts";
 
 /** A node is checked while a request has been open for so long, with at least as long between checks, ms. */
@@ -91,7 +92,7 @@ export class Addresses {
   /** The latest node in use that has told its store. */
   #known: Pick<Target, "url" | "store"> | undefined;
   #storeChangedMs = -Infinity;
-  #comparingStores: Promise<void> | undefined;
+  readonly #askForStores: ReturnType<typeof storeComparison>;
   #wasUsed = true;
 
   constructor(urls: readonly string[], askReady: AskReady) {
@@ -99,6 +100,7 @@ export class Addresses {
     this.#targets = (urls.length > 0 ? urls : [""]).map((url) => ({ url, open: new Map() }));
     this.#current = this.#targets[0]!;
     this.#askReady = askReady;
+    this.#askForStores = storeComparison(urls, (text) => console.warn(`orrery: ${text}`));
   }
 
   get areSeveral(): boolean {
@@ -146,7 +148,7 @@ export class Addresses {
   /** Leaves the node in use if it isn't ready and another is. */
   check(target = this.#current): Promise<void> | undefined {
     if (!this.areSeveral) return; // (client.N1)
-    this.#comparingStores ??= this.#compareStores();
+    this.#compareStores();
     return target.checking ??= this.#compare(target).finally(() => {
       target.checking = undefined;
       target.checkedMs = Date.now();
@@ -156,8 +158,14 @@ export class Addresses {
   }
 
   /** See client.N5. */
-  async #compareStores(): Promise<void> {
+  #compareStores(): void {
     const asked: Exchange[] = [];
+    const round = this.#askForStores((url) => {
+      const exchange = this.#askReady(url, true);
+      asked.push(exchange);
+      return exchange.response;
+    });
+    if (!round) return;
     const timer = setInterval(() => {
       if (!this.#wasUsed && !this.#targets.some((one) => one.open.size > 0 || one.checking)) {
         clearInterval(timer);
@@ -165,12 +173,7 @@ export class Addresses {
       }
       this.#wasUsed = false;
     }, IDLE_MS);
-    await compareStores(this.urls, async (url) => {
-      const exchange = this.#askReady(url, true);
-      asked.push(exchange);
-      return (await exchange.response).headers.get("node-store");
-    }, (text) => console.warn(`orrery: ${text}`));
-    clearInterval(timer);
+    void round.then(() => clearInterval(timer));
   }
 
   #noteStore(): void {
@@ -182,7 +185,7 @@ export class Addresses {
     this.#storeChangedMs = Date.now();
     console.warn(withoutPassword(
       `orrery: the client goes on at ${url}, which has another store than ${before.url} had, ` +
-        "and so other jobs. Give the client only the addresses of one cluster",
+        "and so other jobs. Give only the addresses of one cluster",
     ));
   }
 
@@ -197,6 +200,7 @@ export class Addresses {
     const timer = setInterval(checkIfDue, CHECK_AFTER_MS);
     open.set(request, Date.now());
     this.#wasUsed = true;
+    this.#compareStores();
     return {
       url,
       end: (how) => {

@@ -4,19 +4,44 @@
  */
 import { withoutPassword } from "./failures.ts";
 
-/** Asks each address once for its `Node-Store`, and warns once if two differ. One that fails is left out. */
-export async function compareStores(
+/** The pause between two rounds of questions doubles from the first value to the second, ms. */
+export const PAUSE_MS_MIN = 1_000;
+const PAUSE_MS_MAX = 60_000;
+
+/** What counts of an answer to `GET /readyz`. */
+export interface ReadyAnswer {
+  readonly status: number;
+  readonly headers: { get(name: string): unknown };
+}
+
+/**
+ * Returns a function that asks the addresses which haven't answered yet, and warns once if two stores differ. That
+ * function returns undefined if nothing is due.
+ */
+export function storeComparison(
   urls: readonly string[],
-  storeOf: (url: string) => Promise<unknown>,
   warn: (text: string) => void,
-): Promise<void> {
+): (ask: (url: string) => Promise<ReadyAnswer>) => Promise<unknown> | undefined {
   const urlsByStore = new Map<unknown, string>();
-  await Promise.allSettled(urls.map(async (url) => {
-    const store = await storeOf(url);
-    if (!store || urlsByStore.has(store) || urlsByStore.set(store, url).size !== 2) return;
-    const [other] = urlsByStore.values();
-    warn(withoutPassword(
-      `${url} has another store than ${other}, and so other jobs. Give only the addresses of one cluster`,
-    ));
-  }));
+  const toAsk = [...urls];
+  let dueMs = 0;
+  let pauseMs = PAUSE_MS_MIN;
+  return (ask) => {
+    if (toAsk.length === 0 || Date.now() < dueMs) return;
+    dueMs = Date.now() + pauseMs;
+    pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    return Promise.all(
+      toAsk.splice(0).map(async (url) => {
+        const answer = await ask(url).catch(() => {});
+        const store = answer?.headers.get("node-store");
+        // A proxy answers with a server's error for a node that is down.
+        if (!answer || !store && answer.status >= 500) toAsk.push(url);
+        if (!store || urlsByStore.has(store) || urlsByStore.set(store, url).size !== 2) return;
+        const [other] = urlsByStore.values();
+        warn(withoutPassword(
+          `${url} has another store than ${other}, and so other jobs. Give only the addresses of one cluster`,
+        ));
+      }),
+    );
+  };
 }

@@ -329,6 +329,28 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     await until(() => /has another store than/.test(worker.errors), () => "the warning");
   },
 
+  "an address that was down is asked for its store later": async (scene) => {
+    for (const kind of ["client", "worker"] as const) {
+      const all = await ofStores(scene, ["one", "other"]);
+      const late = all[1]!;
+      const { refuses, refusalHeaders } = late;
+      let isDown = false;
+      late.refusalHeaders = {};
+      late.refuses = () => (isDown = true, 502);
+      const program = await scene[kind]({ urls: all.map(({ url }) => url) });
+      const callUntil = async (isDone: () => boolean) => {
+        for (let tries = 0; !isDone(); tries++) {
+          assert.ok(tries < 300, `the ${kind} hasn't asked`);
+          if (kind === "client") await program.call({ call: "get", id: "none" });
+          await pause(100);
+        }
+      };
+      await callUntil(() => isDown);
+      Object.assign(late, { refuses, refusalHeaders });
+      await callUntil(() => /has another store than/.test(program.errors));
+    }
+  },
+
   "a node without an API gets no call": async (scene) => {
     const [bare, other] = [await scene.balancer(), await scene.balancer()];
     bare.refuses = (request) => isCheck(request) ? 204 : 404;

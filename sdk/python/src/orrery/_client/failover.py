@@ -12,7 +12,7 @@ from typing import NamedTuple
 from .._errors import UnreachableError
 from .._protocol.http import Response, Transport, urls_of
 from .._protocol.per_process import PerProcess
-from .._protocol.stores import compare_stores
+from .._protocol.stores import StoreComparison
 from .._protocol.tls import TlsSettings
 from .addresses import SILENT_SECONDS, Addresses, Health
 
@@ -62,8 +62,7 @@ class Failover:
         self._store_changed = 0.0
         ask_ready = functools.partial(_ask_ready, self._checks, self._told)
         self._addresses = PerProcess(functools.partial(Addresses, urls, ask_ready))
-        self._first_use = [functools.partial(compare_stores, urls, tls)]
-        """What the first call begins; a list, because only one thread can pop it."""
+        self._stores = PerProcess(functools.partial(StoreComparison, urls, tls))
 
     def send(
         self,
@@ -148,6 +147,7 @@ class Failover:
         addresses = self._addresses()
         if not addresses.has_chosen:
             await asyncio.to_thread(self._chosen)
+        self._stores().ask_if_due()
         self._note_store()
         with addresses.visit(is_stream=True) as visit:
             transport = self._transports[visit.at]
@@ -163,9 +163,8 @@ class Failover:
     def _chosen(self) -> Addresses:
         """A node's first requests wait for a check, so that none is lost if it is silent."""
         addresses = self._addresses()
+        self._stores().ask_if_due()
         if not addresses.has_chosen:
-            with contextlib.suppress(IndexError):
-                self._first_use.pop()()
             addresses.check()
         self._note_store()
         return addresses
