@@ -6,8 +6,8 @@
  * next job submits would then get ahead of it.
  *
  * Invariants: order.BI1. The jobs and items that an attempt submits for one ordered key take their places in the order of
- * the calls, or its job's log says that they may not. order.BI2. Relays delay no plain job, and only those of items wait
- * for each other.
+ * the calls, or its job's log says that they may not. Nothing compares the rounds of a job that continues as new.
+ * order.BI2. Relays delay no plain job, and only those of items wait for each other.
  * @module
  */
 import { groupBy } from "../../runtime/group_by.ts";
@@ -18,7 +18,7 @@ import { isItem } from "../job/collect/list.ts";
 import type { JobState } from "../job/state.ts";
 import { type JobChange, type JobStep, withLogLine, withState } from "../job/step.ts";
 import { isChildId } from "../job/submitting/child_ids.ts";
-import { behindJobs, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
+import { besideJobs, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import type { Place } from "./page.ts";
 import { type IsOrdered, keyIdOf, takesPlace } from "./turns.ts";
 
@@ -43,7 +43,7 @@ interface Call {
 /** (order.BI1) The new jobs must have their tickets. */
 export function orderBesideRelays(
   step: JobStep,
-  { context: { nowMs } }: JobChange,
+  { before, context: { nowMs } }: JobChange,
   { isOrdered }: { readonly isOrdered: IsOrdered },
 ): JobStep {
   const drafts = step.carries?.inserts;
@@ -54,21 +54,29 @@ export function orderBesideRelays(
   let warning: string | undefined;
   for (const ofKey of groupBy(calls, ({ key }) => key).values()) {
     warning ??= warningOf(ofKey, { continues });
-    const item = ofKey.find(({ kind }) => kind === "item");
     const places = ofKey.flatMap(({ kind, id, job: { turn } }): Place[] =>
       kind === "job" && turn ? [[id, turn.ticket]] : []
     );
-    if (item === undefined || places.length === 0) continue;
-    // The news of those places may be slower than the relay (collect.C4).
-    const spec = behindJobs(item.job.spec, places);
-    inserts[item.at] = draftOfState({ ...item.job, spec }, item.id);
+    if (places.length === 0) continue;
+    const firstJob = ofKey.find(({ kind }) => kind === "job")!;
+    for (const { at, id, job } of ofKey.filter(({ kind }) => kind === "item")) {
+      // The news of those places may be slower than the relay (collect.C4).
+      const spec = besideJobs(job.spec, at < firstJob.at ? { isAhead: true } : { behind: places });
+      inserts[at] = draftOfState({ ...job, spec }, id);
+      if (at > firstJob.at) break;
+    }
   }
   const next = { ...step, carries: { ...step.carries, inserts } };
   if (warning === undefined) return next;
   const line = `${new Date(nowMs).toISOString()} ${warning}`;
   if (!continues) return withLogLine(next, line);
   // It is kept, so that not every round repeats it.
-  return withState(next, { ...step.state, keyWarning: step.state.keyWarning ?? line });
+  if (before.keyWarning !== undefined) return next;
+  const other = step.state.keyWarning;
+  return withState(next, {
+    ...step.state,
+    keyWarning: other ? `${other}. Also, ${warning}` : line,
+  });
 }
 
 /** For the calls of one key. If the job `continues` as new, the calls of its next round follow these. */

@@ -176,6 +176,22 @@ Deno.test("an attempt's calls keep their order, or its job's log says that they 
   }
 });
 
+Deno.test("an item that an attempt submits before a plain job joins the open list", async () => {
+  const { submit, send, outcome } = await scene();
+  await submit(upsert("v1"));
+  await send([upsert("v2"), upsert("v3"), remove(), upsert("v4")]);
+  assert.deepEqual(await outcome(), [["v1", "v2", "v3"], "remove", ["v4"]]);
+});
+
+Deno.test("a job that continues as new with its key's turn is also told of its calls' order", async () => {
+  const { client, outcome } = await scene();
+  const calls = ["a", "b", "c"].map((id) => [remove({ id }), remove()]);
+  await client.submit("rounds", calls, KEY);
+  await outcome();
+  const lines = (await linesOfJobs(client)).filter((line) => /order of the calls/.test(line));
+  assert.ok(lines.length > 0 && lines.length < 3, `${lines}`);
+});
+
 Deno.test("jobs with an id are not announced if each has an ordered key to itself, or none", async () => {
   const { client, send, outcome } = await scene();
   const unordered = ["c", "d"].map((id) => remove({ id, queue: "other" }));

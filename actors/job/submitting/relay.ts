@@ -45,6 +45,8 @@ export interface RelayTask {
   readonly atMs: number;
   /** The jobs that join the ordered key before what it makes (order/beside_relays.ts). */
   readonly behind?: readonly Place[];
+  /** Its item was submitted before plain jobs that have joined the key meanwhile, so these don't end the open list. */
+  readonly isAhead?: true;
 }
 
 /** An errand as the relay's payload has it: `body` is a job's stored body, written for `atMs`. */
@@ -95,9 +97,9 @@ function lineOf({ submittedBy }: JobSpec): string {
   return `items-${fnv1a(submittedBy ?? "") >>> 0}`;
 }
 
-/** The relay, which first makes sure that these jobs have joined. */
-export function behindJobs(relay: JobSpec, behind: readonly Place[]): JobSpec {
-  const task: StoredRelayTask = { ...JSON.parse(relay.payload), behind };
+/** The relay, which knows where its item stands among the plain jobs of its attempt. */
+export function besideJobs(relay: JobSpec, where: Pick<RelayTask, "behind" | "isAhead">): JobSpec {
+  const task: StoredRelayTask = { ...JSON.parse(relay.payload), ...where };
   return { ...relay, payload: JSON.stringify(task) };
 }
 

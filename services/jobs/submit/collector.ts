@@ -267,7 +267,9 @@ class ListsOfKey implements Rounds {
     const { system, clock, queues, quotas } = deps;
     const jobId = latest.jobId!;
     const { spec } = items[0]!;
-    const ordered = items.find((item) => keepsOrder(deps, item.spec))?.spec;
+    const ordered = items.find(({ spec, naming }) =>
+      keepsOrder(deps, spec) && (naming.kind === "gated" || !naming.isAhead)
+    )?.spec;
     const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };

@@ -188,9 +188,11 @@ async function trySubmit(
       }
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
       if (!record) return "outrun";
-      const warning = gate.mode === "unique" && job && whyKeptInVain(job, nowMs);
-      const warned = warning ? { warning } : otherHandler(record.job.spec, spec, "kept");
-      return { kind: "kept", record, ...warned };
+      const warning = [
+        gate.mode === "unique" && job && whyKeptInVain(job, nowMs),
+        otherHandler(record.job.spec, spec, "kept").warning,
+      ].filter(Boolean).join(". Also, ");
+      return { kind: "kept", record, ...warning !== "" && { warning } };
     }
     case "refuse":
       return { kind: "key-held", id: found.holder?.jobId ?? "", why: verdict.why };

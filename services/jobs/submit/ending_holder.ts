@@ -22,8 +22,7 @@ const CHILDREN_READ_MAX = 16;
 export function whyKeptInVain(job: JobState, nowMs: number): string | undefined {
   if (!isBeingCancelled(job, nowMs)) return undefined;
   return "no job was created, because the job that has this unique key hasn't ended. But that job " +
-    "is being cancelled, so the work may not get done: submit it again when that job has ended. " +
-    'With onConflict: "queue-one", a new job would wait for that end';
+    "is being cancelled, so the work may not get done: submit it again when that job has ended";
 }
 
 /** What the key's previous job still does beside a new one; undefined: nothing. Never rejects. */

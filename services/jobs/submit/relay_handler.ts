@@ -56,14 +56,14 @@ export function relayHandler(
 /** The item's receipt tells a repetition (submit.RH1). */
 async function collectRelayed(
   deps: SubmissionDeps,
-  { id, spec }: RelayTask,
+  { id, spec, isAhead }: RelayTask,
   { submissions, logged }: {
     readonly submissions: OrderedSubmissions;
     readonly logged: Set<string>;
   },
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
-  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
+  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id, isAhead } });
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
   await logWarning(deps, outcome, { spec, logged });
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
