@@ -54,7 +54,7 @@ export function watchAddress(
         ? "node.advertise, if that is set"
         : `node.peer (${formatEndpoint(listening)})`;
       return `has the address ${lost}, which its machine has lost since the node started: restart ` +
-        `the node, with the new address in ${settings}`;
+        `that node, with the new address in ${settings}`;
     }
     if (!isOnLoopback) return undefined;
     return `advertises ${host}, which on its machine stands for a loopback address: set ` +

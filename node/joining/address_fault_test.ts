@@ -16,8 +16,8 @@ Deno.test("watchAddress() asks for a restart once the machine has lost the adver
   const translated = watchAddress("203.0.113.7:7400", ALL_INTERFACES, machine);
   assert.deepEqual([chosen(), bound()], [undefined, undefined]);
   addresses[1] = "10.0.0.33";
-  assert.match(chosen()!, /10\.0\.0\.3, which its machine has lost.*restart the node/);
-  assert.match(bound()!, /restart the node, with the new address in node\.peer/);
+  assert.match(chosen()!, /10\.0\.0\.3, which its machine has lost.*restart that node/);
+  assert.match(bound()!, /restart that node, with the new address in node\.peer/);
   assert.equal(translated(), undefined);
 });
 

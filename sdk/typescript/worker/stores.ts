@@ -10,6 +10,8 @@ import { PAUSE_MS_MIN, type ReadyAnswer, storeComparison } from "../client/store
 import type { Settings } from "./settings.ts";
 import { untraced } from "./spans.ts";
 
+const ANSWER_MS_MAX = 10_000;
+
 /** Warns if the addresses have different stores. The returned function gives up what hasn't been answered. */
 export function checkStores({ urls, warn }: Pick<Settings, "urls" | "warn">): () => void {
   if (urls.length < 2) return () => {};
@@ -21,6 +23,7 @@ export function checkStores({ urls, warn }: Pick<Settings, "urls" | "warn">): ()
       const options = { agent: false, checkServerIdentity: serverCheck(checkServerIdentity) };
       const request = untraced(() => get(address, options));
       asked.add(request.on("close", () => asked.delete(request)));
+      request.setTimeout(ANSWER_MS_MAX, () => request.destroy(new Error("no answer")));
       request.on("error", reject).on("response", (response) => {
         response.on("error", reject).resume();
         const { statusCode = 500, headers } = response;
