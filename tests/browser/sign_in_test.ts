@@ -360,6 +360,7 @@ Deno.test({
       config: { node: { hosts: [url] }, security: { oidc, keys } },
       handlers: ["teller"],
       envOf: () => ({ ORRERY_OIDC_SECRET: CLIENT.secret }),
+      key: KEY,
     });
     await rig.untilBalanced();
     const browser = await startBrowser(PROGRAM!, [...THRIFTY, trusting(certificate.cert)]);
