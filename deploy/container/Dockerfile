@@ -14,15 +14,16 @@ COPY orrery-*.tgz /tmp/
 RUN set -- /tmp/orrery-*.tgz \
   && { [ $# = 1 ] || { echo "Keep only one of these packages beside the Dockerfile: $*"; exit 1; }; } \
   && npm install --ignore-scripts --no-audit --no-fund --no-save "$1"
-# Leaves one Deno, this machine's libzmq, TypeScript without its command line, and no types, sources, source maps
-# or READMEs and changelogs of dependencies.
+# Leaves one Deno, this machine's libzmq, TypeScript without its command line, and no types, sources, source maps,
+# builds for bundlers, manual, or READMEs and changelogs of dependencies.
 RUN cd node_modules \
   && cp "$(node -p 'require("deno/install_api.cjs").runInstall()')" /usr/bin/deno \
   && rm -rf deno @deno .bin cmake-ts node-addon-api \
   && find zeromq/build -name '*.node' ! -path "*/linux/$(node -p process.arch)/node/glibc-*" -delete \
   && rm -rf typescript/lib/_ts*.js typescript/lib/*/ \
   && find . -type f \( -name '*.map' -o -name '*.ts' -o -name '*.[cm]ts' \) -delete \
-  && rm -rf zeromq/src @opentelemetry/*/build/esnext \
+  && find orrery/docs orrery/design -type f \( -name '*.md' -o -name '*.png' \) -delete \
+  && rm -rf zeromq/src @opentelemetry/*/build/esnext @opentelemetry/*/build/esm \
   && find . -type f ! -path './orrery/*' \( -iname 'readme.md' -o -iname 'changelog.md' \) -delete
 
 FROM ${BASE}
