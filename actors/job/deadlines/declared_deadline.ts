@@ -9,6 +9,7 @@ import { writtenDuration } from "../../../runtime/duration.ts";
 import { hasList } from "../collect/list.ts";
 import { withBody } from "../commands/respec.ts";
 import type { JobSpec } from "../spec.ts";
+import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, withLogLine, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
 import { cancelAtMs, firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
@@ -28,7 +29,7 @@ export function noteLongerDeadline(
   const { error, spec, finishedAtMs } = step.state;
   const keptMs = spec.sla.cancelAfterMs;
   if (keptMs === undefined) return step;
-  const isLate = error?.name === DEADLINE_ERROR_NAME && before.error?.name !== DEADLINE_ERROR_NAME;
+  const isLate = isNewlyLate(error, before);
   const runsAgain = finishedAtMs === null && isCancelledByDeadline(before);
   const declaredMs = (isLate || runsAgain) && cancelAfterOf(spec) || 0;
   if (declaredMs <= keptMs) return step;
@@ -58,8 +59,7 @@ export function noteScheduleDeadline(
   const note = "a schedule keeps the sla.cancelAfter with which it was stored, also one from its " +
     `handler. Unless its own sla names that time, store the schedule ${spec.scheduleId} again`;
   if (declaredMs === undefined) {
-    const isLate = error?.name === DEADLINE_ERROR_NAME && before.error?.name !== error.name;
-    if (!isLate) return step;
+    if (!isNewlyLate(error, before)) return step;
     const message = `${error.message}. ${spec.name} declares no such time, but ${note}`;
     return withState(step, { ...step.state, error: { ...error, message } });
   }
@@ -92,4 +92,12 @@ export function takeDeclaredDeadline(
       writtenDuration(cancelAfterMs)
     } count from now`;
   return withLogLine({ ...taken, effects }, line);
+}
+
+/** Tells whether this change has given the job its deadline's error. */
+function isNewlyLate(
+  error: JobState["error"],
+  before: JobState,
+): error is NonNullable<JobState["error"]> {
+  return error?.name === DEADLINE_ERROR_NAME && before.error?.name !== DEADLINE_ERROR_NAME;
 }
