@@ -19,8 +19,7 @@ const (
 // storeComparison asks each of several addresses for its Node-Store until it has answered once, and
 // warns if two differ.
 type storeComparison struct {
-	http   *http.Client
-	asking sync.WaitGroup
+	http *http.Client
 
 	mu         sync.Mutex
 	toAsk      []*url.URL
@@ -41,11 +40,7 @@ func (s *storeComparison) askIfDue(ctx context.Context, log *slog.Logger) {
 	s.pause = min(max(2*s.pause, storePauseMin), storePauseMax)
 	s.due = time.Now().Add(s.pause)
 	for _, address := range s.toAsk {
-		s.asking.Add(1)
-		go func() {
-			defer s.asking.Done()
-			s.ask(ctx, address, log)
-		}()
+		go s.ask(ctx, address, log)
 	}
 	s.toAsk = nil
 }
@@ -84,24 +79,4 @@ func askReady(ctx context.Context, client *http.Client, address *url.URL) (*http
 	defer res.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(res.Body, smallAnswerMax))
 	return res, body, nil
-}
-
-// compareStores goes on until ctx ends, because a worker has no calls that would begin the rounds.
-func (c *connection) compareStores(ctx context.Context, log *slog.Logger) {
-	if len(c.clients) < 2 {
-		return
-	}
-	stores := &storeComparison{http: c.clients[0].http}
-	for _, client := range c.clients {
-		stores.toAsk = append(stores.toAsk, client.url)
-	}
-	defer stores.asking.Wait()
-	for {
-		stores.askIfDue(ctx, log)
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(storePauseMin):
-		}
-	}
 }

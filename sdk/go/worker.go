@@ -255,7 +255,6 @@ func (w *Worker) Start(ctx context.Context) error {
 	w.base = context.WithoutCancel(ctx)
 	ctx, w.endLoops = context.WithCancel(w.base)
 	loops := []func(context.Context){w.pollLoop, w.heartbeatLoop, w.repeatLoop}
-	loops = append(loops, func(ctx context.Context) { w.connection.compareStores(ctx, w.log) })
 	for range reportLoops {
 		loops = append(loops, w.reportLoop)
 	}

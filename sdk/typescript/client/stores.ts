@@ -1,15 +1,15 @@
 /**
- * Stores: finds out whether the addresses of a client or a worker belong to one cluster.
+ * Stores: finds out whether the addresses of a client belong to one cluster.
  * @module
  */
 import { withoutPassword } from "./failures.ts";
 
 /** The pause between two rounds of questions doubles from the first value to the second, ms. */
-export const PAUSE_MS_MIN = 1_000;
+const PAUSE_MS_MIN = 1_000;
 const PAUSE_MS_MAX = 60_000;
 
 /** What counts of an answer to `GET /readyz`. */
-export interface ReadyAnswer {
+interface ReadyAnswer {
   readonly status: number;
   readonly headers: { get(name: string): unknown };
 }

@@ -34,7 +34,6 @@ import { type LaneName, Outbox } from "./outbox.ts";
 import { type Answer, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { findSentryTracer } from "./spans.ts";
-import { checkStores } from "./stores.ts";
 import { watchRejections } from "./stray_rejections.ts";
 import { ANSWER_MS } from "./time_limits.ts";
 
@@ -72,7 +71,6 @@ export class Session {
   /** The async context of the worker's own work, which mostly begins in that of a job. */
   readonly #context = new AsyncResource("OrreryWorker");
   #unwatchRejections: (() => void) | undefined;
-  #endStoreCheck: (() => void) | undefined;
   #state: "working" | "stopping" | "stopped" = "working";
   #hasStarted = false;
   /** No node has accepted or refused the worker yet. */
@@ -137,7 +135,6 @@ export class Session {
       throw error;
     }
     this.#unwatchRejections = watchRejections(this.#settings.log);
-    this.#endStoreCheck = checkStores(this.#settings);
     this.#hasStarted = true;
     this.#schedule();
   }
@@ -174,7 +171,6 @@ export class Session {
     this.#state = "stopped";
     for (const pause of Object.values(this.#pauses)) pause?.cancel();
     this.#reporting?.abort();
-    this.#endStoreCheck?.();
     // Before they are forgotten: the node takes unlisted attempts for ones that never began.
     await this.#heartbeats.stop();
     attempts.forgetAll();

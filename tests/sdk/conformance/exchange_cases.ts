@@ -16,10 +16,7 @@ interface Work {
 }
 
 const workOf = ({ body }: Seen): Work => JSON.parse(body);
-/** A worker with several addresses also asks each one for `/readyz`. */
-const isForWork = ({ path }: Seen) => path !== "/readyz";
-const isWork = (seen: Seen) =>
-  isForWork(seen) && ("poll" in workOf(seen) || "reports" in workOf(seen));
+const isWork = (seen: Seen) => "poll" in workOf(seen) || "reports" in workOf(seen);
 
 const waits = ({ poll }: Work) => (poll?.waitMs ?? 0) > 0;
 
@@ -179,7 +176,7 @@ export async function workerWithTwoAddresses(
   // Only the worker's first address answers for now. On a busy machine, it also tries the other one, and may move there.
   let used: number | undefined;
   balancers.forEach((balancer, at) =>
-    balancer.refuses = (seen) => !isForWork(seen) || (used ??= at) === at ? undefined : 503
+    balancer.refuses = () => (used ??= at) === at ? undefined : 503
   );
   const urls = balancers.map(({ url }) => url);
   const worker = await scene.worker({ urls, concurrency: 1, leaseMs: 2_000 });
@@ -187,7 +184,7 @@ export async function workerWithTwoAddresses(
   const held = state === "busy" ? await scene.script([say("start"), ...reporting]) : undefined;
   if (held !== undefined) await worker.says(held, "start");
   await until(
-    () => balancers[used ?? 0]!.seen.filter(isForWork).slice(1).some((seen) => !isWork(seen)),
+    () => balancers[used ?? 0]!.seen.slice(1).some((seen) => !isWork(seen)),
     () => "the worker checks that its node answers",
   );
 

@@ -323,32 +323,24 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     assert.doesNotMatch(client.errors, /another store/);
   },
 
-  "a worker says if its addresses have different stores": async (scene) => {
-    const all = await ofStores(scene, ["one", "other"]);
-    const worker = await scene.worker({ urls: all.map(({ url }) => url) });
-    await until(() => /has another store than/.test(worker.errors), () => "the warning");
-  },
-
   "an address that was down is asked for its store later": async (scene) => {
-    for (const kind of ["client", "worker"] as const) {
-      const all = await ofStores(scene, ["one", "other"]);
-      const late = all[1]!;
-      const { refuses, refusalHeaders } = late;
-      let isDown = false;
-      late.refusalHeaders = {};
-      late.refuses = () => (isDown = true, 502);
-      const program = await scene[kind]({ urls: all.map(({ url }) => url) });
-      const callUntil = async (isDone: () => boolean) => {
-        for (let tries = 0; !isDone(); tries++) {
-          assert.ok(tries < 300, `the ${kind} hasn't asked`);
-          if (kind === "client") await program.call({ call: "get", id: "none" });
-          await pause(100);
-        }
-      };
-      await callUntil(() => isDown);
-      Object.assign(late, { refuses, refusalHeaders });
-      await callUntil(() => /has another store than/.test(program.errors));
-    }
+    const all = await ofStores(scene, ["one", "other"]);
+    const late = all[1]!;
+    const { refuses, refusalHeaders } = late;
+    let isDown = false;
+    late.refusalHeaders = {};
+    late.refuses = () => (isDown = true, 502);
+    const client = scene.client({ urls: all.map(({ url }) => url) });
+    const callUntil = async (isDone: () => boolean) => {
+      for (let tries = 0; !isDone(); tries++) {
+        assert.ok(tries < 300, "the client hasn't asked");
+        await client.call({ call: "get", id: "none" });
+        await pause(100);
+      }
+    };
+    await callUntil(() => isDown);
+    Object.assign(late, { refuses, refusalHeaders });
+    await callUntil(() => /has another store than/.test(client.errors));
   },
 
   "a node without an API gets no call": async (scene) => {

@@ -25,8 +25,7 @@ const LEASE_MS = 15_000;
 const ONCE = { delivery: "at-most-once" };
 const REPORTING = Array(1_000).fill([CHECKPOINT, { op: "sleep", ms: 500 }]).flat();
 
-/** A request for `/readyz` has no body. */
-const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body || "{}");
+const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body);
 const pollsAt = ({ seen }: Balancer) => seen.flatMap((one) => workOf(one).poll?.number ?? []);
 const renews = ({ seen }: Balancer) => seen.some((one) => workOf(one).heartbeat?.held.length);
 const isProbe = (body: string) => Object.keys(workOf({ body })).length === 1;

@@ -25,7 +25,7 @@ export const WAYS: Record<string, (scene: Scene, ends: Ends) => Way | Promise<Wa
     let used = 0;
     balancers.forEach((balancer, at) => {
       balancer.streams = true;
-      balancer.holds = ({ body }) => void (body && JSON.parse(body).poll && (used = at));
+      balancer.holds = ({ body }) => void (JSON.parse(body).poll && (used = at));
     });
     return { urls: balancers.map(({ url }) => url), failOver: () => targets[1 - used]![0] = other };
   },

@@ -12,9 +12,9 @@ from typing import NamedTuple
 from .._errors import UnreachableError
 from .._protocol.http import Response, Transport, urls_of
 from .._protocol.per_process import PerProcess
-from .._protocol.stores import StoreComparison
 from .._protocol.tls import TlsSettings
 from .addresses import SILENT_SECONDS, Addresses, Health
+from .stores import StoreComparison
 
 logger = logging.getLogger("orrery")
 

@@ -26,7 +26,6 @@ from .._handler.middleware import Middleware, hooks_of
 from .._handler.runners import Runners, Threads
 from .._protocol.http import Transport, urls_of
 from .._protocol.per_process import PerProcess
-from .._protocol.stores import StoreComparison
 from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
@@ -188,7 +187,6 @@ class Worker:
         note_worker(self._endpoint.urls)
         self._stop_seconds = milliseconds(stop_timeout, "stop_timeout") / 1000
         self._lock = threading.Lock()
-        self._stopped = threading.Event()
         self._capacity_lock = threading.RLock()
         """Not `_lock`, which a stop holds while handlers run."""
         self._is_paused = False
@@ -277,14 +275,11 @@ class Worker:
             )
             with self._changing_capacity():  # It may have changed during the start.
                 self._session = session
-            self._stopped = threading.Event()
-            StoreComparison(self._endpoint.urls, self._endpoint.tls).ask_until(self._stopped)
 
     def stop(self) -> None:
         """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
         with self._lock:
             if self._session is not None:
-                self._stopped.set()
                 self._session.stop(self._stop_seconds)
                 self._session = None
             if self._signals is not None:

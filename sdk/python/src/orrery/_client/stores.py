@@ -1,16 +1,15 @@
-"""Finds out whether the addresses of a client or a worker belong to one cluster."""
+"""Finds out whether the addresses of a client belong to one cluster."""
 
 import contextlib
-import functools
 import logging
 import ssl
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from .._errors import UnreachableError
-from .http import Transport
-from .tls import TlsSettings
+from .._protocol.http import Transport
+from .._protocol.tls import TlsSettings
 
 logger = logging.getLogger("orrery")
 
@@ -25,7 +24,6 @@ class StoreComparison:
     def __init__(self, urls: Sequence[str], tls: TlsSettings | ssl.SSLContext) -> None:
         self._tls = tls
         self._to_ask = list(urls) if len(urls) > 1 else []
-        self._unanswered = len(self._to_ask)
         self._urls_by_store: dict[str, str] = {}
         self._due = 0.0
         self._pause = _PAUSE_SECONDS_MIN
@@ -43,18 +41,9 @@ class StoreComparison:
             urls, self._to_ask = self._to_ask, []
         with contextlib.suppress(RuntimeError):  # No thread starts while the interpreter ends.
             for url in urls:
-                _in_background(functools.partial(self._ask, url))
-
-    def ask_until(self, stopped: threading.Event) -> None:
-        """For a worker, which has no calls that would begin the rounds."""
-
-        def repeat() -> None:
-            while self._unanswered and not stopped.wait(_PAUSE_SECONDS_MIN):
-                self.ask_if_due()
-
-        if self._unanswered:
-            self.ask_if_due()
-            _in_background(repeat)
+                threading.Thread(
+                    target=self._ask, args=(url,), name="orrery-checks", daemon=True
+                ).start()
 
     def _ask(self, url: str) -> None:
         store, has_answered = None, False
@@ -70,7 +59,6 @@ class StoreComparison:
             if not has_answered:
                 self._to_ask.append(url)
                 return
-            self._unanswered -= 1
             if not store or store in self._urls_by_store:
                 return
             self._urls_by_store[store] = url
@@ -83,7 +71,3 @@ class StoreComparison:
             url,
             other,
         )
-
-
-def _in_background(work: Callable[[], None]) -> None:
-    threading.Thread(target=work, name="orrery-checks", daemon=True).start()
