@@ -115,6 +115,13 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return name
 
 
+@pytest.mark.parametrize("text", ["http://a,http://b,", ",http://a, ,http://b"])
+def test_a_stray_comma_adds_no_address(text: str) -> None:
+    parser = argparse.ArgumentParser()
+    add_worker_arguments(parser)
+    assert worker_options(parser.parse_args(["--url", text]))["url"] == ["http://a", "http://b"]
+
+
 def test_the_flag_key_is_explained(project: str, caplog: pytest.LogCaptureFixture) -> None:
     with serving(LateNode(401)) as node, redirected(node.url):
         assert main([project, "--url", node.url, "--key", "hunter2"]) == 1

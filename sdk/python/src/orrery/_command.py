@@ -127,7 +127,8 @@ def worker_options(namespace: argparse.Namespace, is_whole_program: bool = True)
 
 
 def _urls(text: str) -> list[str]:
-    return [url.strip() for url in text.split(",")]
+    """An empty text means the default address. A stray comma doesn't add it to others."""
+    return [url.strip() for url in text.split(",") if url.strip()] or [""]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
