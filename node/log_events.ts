@@ -118,7 +118,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "[lost its place](queues.md#a-workflows-place). Logged once for each handler.",
     "job.place-among-keys":
       "A job in [a workflow's place](queues.md#a-workflows-place) has waited for the turns of " +
-      "many keys. Logged once for each handler.",
+      "several keys. Logged once for each handler.",
     "job.overtaken":
       "A plain job or a schedule's run has waited for a second or more, while newer jobs went " +
       "first in [their workflows' places](queues.md#a-workflows-place), or a job has missed its " +

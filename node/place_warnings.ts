@@ -18,13 +18,13 @@ import { handlerWarnings } from "./handler_warnings.ts";
 const STARTS_KEPT = 16;
 /** Of queues, and of overtaken jobs that run. */
 const REMEMBERED_MAX = 1_000;
-/** A wait matters if so many jobs of other work, or keys, had their turn meanwhile, or if it was this long, ms. */
+/** A wait matters if so many jobs of other work had their turn meanwhile, or if it was this long, ms. */
 const MANY = 10;
 const LONG_MS = 1_000;
 /** Jobs that became due within this time have come together, ms. */
 const TOGETHER_MS = 100;
-/** So many other branches of a flow must have gone first in a long wait, and twice as many in a short one. */
-const BRANCHES_MIN = 3;
+/** So many other keys, or branches of a flow, must have gone first in a long wait, and twice as many in a short one. */
+const RIVALS_MIN = 3;
 
 interface Start {
   readonly atMs: number;
@@ -76,18 +76,19 @@ export class PlaceWarnings implements JobSubscriber {
     const queuedMs = queuedMsOf(job, atMs);
     const meanwhile = queuedMs === 0 ? [] : latest.filter((one) => one.atMs > own.dueMs);
     if (latest.push(own) > STARTS_KEPT) latest.shift();
-    const branchesMin = queuedMs < LONG_MS ? 2 * BRANCHES_MIN : BRANCHES_MIN;
-    if (queuedMs > 0 && job.place && branchesBefore(job, own, meanwhile) >= branchesMin) {
+    const rivalsMin = queuedMs < LONG_MS ? 2 * RIVALS_MIN : RIVALS_MIN;
+    if (queuedMs > 0 && job.place && branchesBefore(job, own, meanwhile) >= rivalsMin) {
       this.#log(event, { event: "job.place-lapsed", text: textOfBranches(job, own, queuedMs) });
     }
     const others = meanwhile.filter((one) => one.work !== own.work);
-    if (others.length < (queuedMs < LONG_MS ? MANY : 1)) return;
-    const lapse = lapseOf(job, id);
+    const lapse = others.length === 0 ? undefined : lapseOf(job, id);
     if (lapse !== undefined) {
+      if (queuedMs < LONG_MS && others.length < MANY) return;
       this.#log(event, { event: "job.place-lapsed", text: textOfLapse(lapse, job, queuedMs) });
     } else if (own.isInPlace) {
       const keys = new Set(others.map(({ key }) => key));
-      if (keys.size >= MANY) {
+      keys.delete(own.key);
+      if (keys.size >= rivalsMin) {
         this.#log(event, { event: "job.place-among-keys", text: textOfKeys(job) });
       }
     } else if (queuedMs >= LONG_MS && others.some((one) => hasOvertaken(one, own))) {
@@ -97,7 +98,14 @@ export class PlaceWarnings implements JobSubscriber {
   }
 
   #stopped(event: JobEvent): void {
-    const { id, after: job } = event;
+    const { id, before, after: job } = event;
+    if (isLinkOfChain(job, id)) {
+      const waitedMs = queuedMsOf(before, before.running!.startedAtMs);
+      if (waitedMs >= LONG_MS) {
+        const text = textOfLapse("submitted", job, waitedMs);
+        this.#log(event, { event: "job.place-lapsed", text });
+      }
+    }
     const queuedMs = this.#overtaken.get(id);
     if (queuedMs === undefined) return;
     this.#overtaken.delete(id);
@@ -136,6 +144,12 @@ function startOf(
   };
 }
 
+/** Another job has submitted it, and it has submitted the next. A single follow-up is seldom a part of the same work. */
+function isLinkOfChain({ spec, submitted, place }: JobState, id: string): boolean {
+  return submitted !== undefined && spec.submittedBy !== undefined && place === undefined &&
+    !isChildId(id);
+}
+
 function isTooLate({ state, error }: JobState): boolean {
   return state === "cancelled" &&
     (error?.name === EXPIRED_ERROR_NAME || error?.name === DEADLINE_ERROR_NAME);
@@ -163,7 +177,7 @@ function textOfBranches({ spec }: JobState, { flow }: Start, queuedMs: number): 
 }
 
 function textOfKeys({ spec }: JobState): string {
-  return `despite jobs.finishStartedFirst, this job has waited for the turns of ${MANY} or more ` +
+  return `despite jobs.finishStartedFirst, this job has waited for the turns of several other ` +
     `concurrency keys in the queue ${spec.queue}. Places order only the work of one key, so the ` +
     "workflows of different keys still advance together. If they should finish one by one, " +
     "submit them without a concurrencyKey, or with the same one. But keep the keys if they " +

@@ -41,6 +41,9 @@ const REASONS = {
   continued: `it has continued as new. ${HURRY_ADVICE}`,
   early: "an attempt had ended before its first call or wait, and only those give a job a place. " +
     "To keep the place, give the step that can fail a retry of its own, or move it into a call",
+  submitted:
+    "a job from ctx.submit is new work, also in a chain of such jobs. If each chain should finish " +
+    "before later work begins, let one job call its stages with ctx.call, or submit them as a flow",
 } as const;
 
 export type Lapse = keyof typeof REASONS;
@@ -56,8 +59,9 @@ export function lapseOf(job: JobState, id: string): Lapse | undefined {
   const { place, runAtMs, waits, spec, attempts } = job;
   if (waits?.continuedAtMs !== undefined) return "continued";
   if (place === undefined) {
-    // One that has run before may have been retried by a user, which makes it new work.
-    if (job.startedAtMs !== null) return undefined;
+    // A job of steps is easily taken for a workflow.
+    const hasFailedInStep = isOwnRetry(job) && job.begun?.some(({ error }) => error !== undefined);
+    if (job.startedAtMs !== null) return hasFailedInStep ? "early" : undefined;
     if (isChildId(id)) return "caller";
     return spec.flowId !== undefined || job.upfront ? "flow" : undefined;
   }
@@ -69,6 +73,11 @@ export function lapseOf(job: JobState, id: string): Lapse | undefined {
     return undefined;
   }
   return job.state === "pending" && place.atMs < runAtMs ? undefined : "wait";
+}
+
+/** A user's retry adds attempts, and makes the job new work. */
+function isOwnRetry({ attempts, runAtMs, spec, maxAttempts }: JobState): boolean {
+  return attempts.length > 0 && runAtMs > spec.runAtMs && maxAttempts === spec.retry.attempts;
 }
 
 export function textOfLapse(lapse: Lapse, { spec }: JobState, queuedMs: number): string {
@@ -86,17 +95,15 @@ export function noteLapse(step: JobStep, change: JobChange, { settings }: JobTer
   const lapse = queuedMs === 0 ? undefined : lapseOf(before, id);
   // The node's log says it once for all such children.
   if (lapse === undefined || lapse === "caller") return step;
+  if (lapse === "early" && queuedMs < RETRY_QUEUED_MS_MIN) return step;
   return withWarning(step, textOfLapse(lapse, before, queuedMs), nowMs);
 }
 
 /** A plain job has no place, so a workflow's retry before its first call was at the back. That shows only now. */
 function noteEarlyRetry(step: JobStep, { before, context: { nowMs } }: JobChange): JobStep {
-  const { running, place, attempts, maxAttempts, spec, runAtMs } = before;
+  const { running, place } = before;
   if (running === null || place !== undefined || step.state.place === undefined) return step;
-  // A user's retry adds attempts, and makes it new work.
-  const isRetry = attempts.length > 0 && runAtMs > spec.runAtMs &&
-    maxAttempts === spec.retry.attempts;
-  const queuedMs = isRetry ? queuedMsOf(before, running.startedAtMs) : 0;
+  const queuedMs = isOwnRetry(before) ? queuedMsOf(before, running.startedAtMs) : 0;
   if (queuedMs < RETRY_QUEUED_MS_MIN) return step;
   return withWarning(step, textOfLapse("early", before, queuedMs), nowMs);
 }

@@ -154,10 +154,10 @@ for (const [shape, length, parentsOf, isReported] of SHAPES) {
   }
 }
 
-for (const keys of [2, 24]) {
+for (const [keys, count] of [[2, 24], [8, 8], [24, 24]] as const) {
   Deno.test(`the turns of ${keys} keys ${keys > 2 ? "are" : "aren't"} reported`, async () => {
     const { submit, pass, warnings } = setup(calls(3));
-    await submit("main", 24, (at) => ({ concurrencyKey: `user${at % keys}` }));
+    await submit("main", count, (at) => ({ concurrencyKey: `user${at % keys}` }));
     await pass("1m");
     const line = /^job.place-among-keys .*without a concurrencyKey.*But keep the keys if/;
     assertLines(warnings, ...keys > 2 ? [line, line] : []);
@@ -223,6 +223,37 @@ for (const isIdle of [false, true]) {
     if (!isIdle) await submit("plain", 100);
     await pass("1m");
     assertLines(await lines("main0"), ...isIdle ? [] : [/before its first call or wait/]);
+  });
+}
+
+for (const isIdle of [false, true]) {
+  Deno.test(`the retry of a job of steps is ${isIdle ? "no matter on an idle node" : "reported"}, unlike a plain one`, async () => {
+    for (const inStep of [false, true]) {
+      const { submit, pass, lines } = setup(async (ctx) => {
+        const work = () => {
+          if (ctx.attempt === 1) throw new Error("as planned");
+        };
+        await (inStep ? ctx.step("work", work) : work());
+      }, { isIdle });
+      await submit("main", 1);
+      if (!isIdle) await submit("plain", 100);
+      await pass("1m");
+      assertLines(await lines("main0"), ...inStep && !isIdle ? [/a retry of its own/] : []);
+    }
+  });
+}
+
+for (const stages of [2, 3]) {
+  Deno.test(`${stages} jobs in a chain of ctx.submit ${stages > 2 ? "are" : "aren't"} reported`, async () => {
+    for (const isIdle of [false, true]) {
+      const { submit, pass, warnings } = setup((ctx, stage: number | null) => {
+        if ((stage ?? 1) < stages) ctx.submit("main", (stage ?? 1) + 1);
+      }, { isIdle });
+      await submit("main", 30);
+      await pass("1m");
+      const line = /^job.place-lapsed main: .*from ctx.submit is new work.*with ctx.call/;
+      assertLines(warnings, ...stages > 2 && !isIdle ? [line] : []);
+    }
   });
 }
 
