@@ -304,9 +304,9 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     test: "is one small file without anything of a platform's own",
-    failure: /AssertionError: 13\d{4} characters/,
+    failure: /AssertionError: 14\d{4} characters/,
     reason:
-      "lifted: the client takes reruns, keys of signals, descendants, cooldowns, batches of unique jobs, counts of whole selections, collected items, streams and lists of addresses, which adds to its size",
+      "lifted: the client takes reruns, keys of signals, descendants, cooldowns, batches of unique jobs, counts of whole selections, collected items, streams, hidden values and lists of addresses, which adds to its size",
   },
   {
     releases: ["0.5.0"],
