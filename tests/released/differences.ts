@@ -38,6 +38,12 @@ function silentGuess(test: string, failure: RegExp, what: string): Difference {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
+    releases: ["0.6.0", "0.7.0", "0.8.0", "0.9.0"],
+    test: "a suspended or cancelled job is only released",
+    failure: /^\+ +'warn .*\(deaf\) was cancelled, but its handler still runs/m,
+    reason: "wrong: a cancelled job's handler ran on past its grace period without a warning",
+  },
+  {
     releases: ["0.9.0"],
     test: "an inherited key that blocks is logged once",
     failure: /did not match.*inherit\\\.ordered.*If they need no order/s,
