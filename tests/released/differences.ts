@@ -62,6 +62,11 @@ export const DIFFERENCES: readonly Difference[] = [
     /^\+ +text: '.* the job has been postponed 21 times/m,
     "a job passed its maxPostponements",
   ),
+  silentGuess(
+    "Python's recipe for a 429 ends only the job that is always refused",
+    /^\+ +"150 150 \{\('completed', 'the job has been postponed 21 times.*TooManyPostponements"$/m,
+    "a job passed its maxPostponements",
+  ),
   ...[
     "test_the_option_keeps_the_key_with_the_step",
     "test_only_a_keyword_that_the_step_could_take_is_in_doubt",
