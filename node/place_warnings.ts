@@ -16,7 +16,7 @@ import { handlerWarnings } from "./handler_warnings.ts";
 
 /** The starts that are remembered of each queue. */
 const STARTS_KEPT = 16;
-/** Of queues, and of overtaken jobs that run. */
+/** Of queues, and of running jobs that have waited at the back. */
 const REMEMBERED_MAX = 1_000;
 /** A wait matters if so many jobs of other work had their turn meanwhile, or if it was this long, ms. */
 const MANY = 10;
@@ -42,8 +42,8 @@ interface Start {
 /** For a node with the setting. */
 export class PlaceWarnings implements JobSubscriber {
   readonly #startsByQueue = new Map<string, Start[]>();
-  /** How long each has waited. Only its attempt's end shows that such a job is no workflow, which would profit in turn. */
-  readonly #overtaken = new Map<string, number>();
+  /** Only its attempt's end shows that such a job is no workflow, which would profit in turn, or that it is in a chain. */
+  readonly #waitedAtBack = new Map<string, { queuedMs: number; wasOvertaken: boolean }>();
   readonly #warn: ReturnType<typeof handlerWarnings>;
 
   constructor(log: Log) {
@@ -91,24 +91,24 @@ export class PlaceWarnings implements JobSubscriber {
       if (keys.size >= rivalsMin) {
         this.#log(event, { event: "job.place-among-keys", text: textOfKeys(job) });
       }
-    } else if (queuedMs >= LONG_MS && others.some((one) => hasOvertaken(one, own))) {
-      if (this.#overtaken.size >= REMEMBERED_MAX) this.#overtaken.clear();
-      this.#overtaken.set(id, queuedMs);
+    } else if (queuedMs >= LONG_MS && others.length > 0) {
+      if (this.#waitedAtBack.size >= REMEMBERED_MAX) this.#waitedAtBack.clear();
+      const wasOvertaken = others.some((one) => hasOvertaken(one, own));
+      this.#waitedAtBack.set(id, { queuedMs, wasOvertaken });
     }
   }
 
   #stopped(event: JobEvent): void {
-    const { id, before, after: job } = event;
+    const { id, after: job } = event;
+    const wait = this.#waitedAtBack.get(id);
+    if (wait === undefined) return;
+    this.#waitedAtBack.delete(id);
+    const { queuedMs, wasOvertaken } = wait;
     if (isLinkOfChain(job, id)) {
-      const waitedMs = queuedMsOf(before, before.running!.startedAtMs);
-      if (waitedMs >= LONG_MS) {
-        const text = textOfLapse("submitted", job, waitedMs);
-        this.#log(event, { event: "job.place-lapsed", text });
-      }
+      const text = textOfLapse("submitted", job, queuedMs);
+      this.#log(event, { event: "job.place-lapsed", text });
     }
-    const queuedMs = this.#overtaken.get(id);
-    if (queuedMs === undefined) return;
-    this.#overtaken.delete(id);
+    if (!wasOvertaken) return;
     const isPlain = job.place === undefined && job.state === "completed";
     if (isPlain || isTooLate(job) || job.spec.scheduleId !== undefined) {
       this.#log(event, { event: "job.overtaken", text: textOfOvertaken(job, queuedMs) });
@@ -146,7 +146,7 @@ function startOf(
 
 /** Another job has submitted it, and it has submitted the next. A single follow-up is seldom a part of the same work. */
 function isLinkOfChain({ spec, submitted, place }: JobState, id: string): boolean {
-  return submitted !== undefined && spec.submittedBy !== undefined && place === undefined &&
+  return Boolean(submitted?.length) && spec.submittedBy !== undefined && place === undefined &&
     !isChildId(id);
 }
 
@@ -177,8 +177,8 @@ function textOfBranches({ spec }: JobState, { flow }: Start, queuedMs: number): 
 }
 
 function textOfKeys({ spec }: JobState): string {
-  return `despite jobs.finishStartedFirst, this job has waited for the turns of several other ` +
-    `concurrency keys in the queue ${spec.queue}. Places order only the work of one key, so the ` +
+  return `despite jobs.finishStartedFirst, this job has waited while several other ` +
+    `concurrency keys had their turns in the queue ${spec.queue}. Places order only the work of one key, so the ` +
     "workflows of different keys still advance together. If they should finish one by one, " +
     "submit them without a concurrencyKey, or with the same one. But keep the keys if they " +
     "give tenants their limits, turns or order, which that would remove";

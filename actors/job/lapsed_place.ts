@@ -59,11 +59,11 @@ export function lapseOf(job: JobState, id: string): Lapse | undefined {
   const { place, runAtMs, waits, spec, attempts } = job;
   if (waits?.continuedAtMs !== undefined) return "continued";
   if (place === undefined) {
+    const isOfFlow = spec.flowId !== undefined || job.upfront !== undefined;
+    if (job.startedAtMs === null) return isChildId(id) ? "caller" : isOfFlow ? "flow" : undefined;
+    if (isOfFlow || isChildId(id) || !isOwnRetry(job)) return undefined;
     // A job of steps is easily taken for a workflow.
-    const hasFailedInStep = isOwnRetry(job) && job.begun?.some(({ error }) => error !== undefined);
-    if (job.startedAtMs !== null) return hasFailedInStep ? "early" : undefined;
-    if (isChildId(id)) return "caller";
-    return spec.flowId !== undefined || job.upfront ? "flow" : undefined;
+    return job.begun?.some(({ error }) => error !== undefined) ? "early" : undefined;
   }
   if (place.starts === 0 && (spec.flowId !== undefined || job.upfront)) return "part";
   if (place.starts === 0) return isChildId(id) && waits !== undefined ? "share" : "starts";

@@ -6,12 +6,15 @@ import { commandNode } from "../support/command_node.ts";
 type Run = (ctx: HandlerContext, payload: never) => unknown;
 
 /** The default queue starts ten jobs a second, unless it is idle. */
-function setup(main: Run, { isIdle = false, finishStartedFirst = true } = {}) {
+function setup(
+  main: Run,
+  { isIdle = false, finishStartedFirst = true, rate = { limit: 10, per: "second", burst: 1 } } = {},
+) {
   const warnings: string[] = [];
   const config = {
     jobs: { finishStartedFirst },
     inherit: { concurrencyKey: true },
-    queues: isIdle ? {} : { default: { rate: { limit: 10, per: "second", burst: 1 } } },
+    queues: isIdle ? {} : { default: { rate } },
   };
   const node = commandNode({ main, upload: calls(3), leaf() {}, plain() {} }, config, {
     log(level, message, { event, handler } = {}) {
@@ -242,6 +245,28 @@ for (const isIdle of [false, true]) {
     }
   });
 }
+
+Deno.test("a fan-out's item without a place isn't advised to retry its step", async () => {
+  const { submit, pass, warnings } = setup((ctx, isParent: boolean | null) =>
+    isParent ? ctx.callEach("main", Array(50).fill(false)) : ctx.step("work", () => {
+      if (ctx.attempt === 1) throw new Error("as planned");
+    })
+  );
+  await submit("main", 1, () => ({ payload: true }));
+  await pass("4s");
+  await submit("plain", 100);
+  await pass("1m");
+  assert.deepEqual(warnings.filter((line) => line.includes("a retry of its own")), []);
+});
+
+Deno.test("a chain of ctx.submit that waits for no other work gets no warning", async () => {
+  const { submit, pass, warnings } = setup((ctx, page: number | null) => {
+    if ((page ?? 1) < 5) ctx.submit("main", (page ?? 1) + 1);
+  }, { rate: { limit: 30, per: "minute", burst: 1 } });
+  await submit("main", 1);
+  await pass("1m");
+  assertLines(warnings);
+});
 
 for (const stages of [2, 3]) {
   Deno.test(`${stages} jobs in a chain of ctx.submit ${stages > 2 ? "are" : "aren't"} reported`, async () => {
