@@ -207,6 +207,40 @@ def test_a_step_that_lost_a_race_and_was_cancelled_is_not_run_again() -> None:
     assert (job.run()["result"], runs) == ('"fast"', ["slow", "fast"])
 
 
+def test_a_wait_that_has_lost_to_a_stored_step_asks_for_no_signal_in_a_busy_loop() -> None:
+    awaited_later: list[str] = []
+
+    class LateJob(Job):
+        """Answers a step after so many rounds of the event loop."""
+
+        rounds = 0
+
+        def report(self, report: Report) -> None:
+            if self.history:
+                awaited_later.extend(report.fields.get("awaited", ()))
+            if report.fields["kind"] == "step" and self.rounds > 0:
+                self.rounds -= 1
+                asyncio.get_running_loop().call_soon(self.report, report)
+            else:
+                super().report(report)
+
+    async def keep_busy() -> None:
+        while True:
+            await asyncio.sleep(0)
+
+    async def run(ctx: orrery.AsyncContext, payload: None) -> None:
+        racers = [keep_busy(), ctx.wait_for("stop"), ctx.step("book", int, "1")]
+        tasks = [asyncio.create_task(one) for one in racers]
+        _, losers = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        for loser in losers:
+            loser.cancel()
+
+    for rounds in range(80):
+        job = LateJob(run)
+        job.rounds = rounds
+        assert (job.run()["kind"], awaited_later) == ("completed", []), rounds
+
+
 def test_an_error_does_not_overtake_a_result_that_is_being_stored() -> None:
     class SlowJob(Job):
         def report(self, report: Report) -> None:

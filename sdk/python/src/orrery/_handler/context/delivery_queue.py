@@ -178,6 +178,9 @@ class DeliveryQueue:
             return
         if self._attempt.stop_report is not None:
             return self.close()
+        if self._storing:
+            # The step may be stored already, and win a race. Its losers must ask for no signal.
+            return
         now = time.monotonic()
         self._waits.advance(is_blocked=not self._requests)
         self._explain_lost_timeout()
