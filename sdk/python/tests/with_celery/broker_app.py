@@ -91,8 +91,21 @@ def limited() -> float:
     return time.time()
 
 
-@shared_task(name="flaky", bind=True, max_retries=2, orrery_tenant=lambda failures: f"t{failures}")
+def _mark_of_try(task: Any, number: int) -> Path:
+    return Path(os.environ["FOLDER"], f"retried-{task.request.id}-{number}")
+
+
+@shared_task(
+    name="flaky",
+    bind=True,
+    max_retries=2,
+    orrery_tenant=lambda failures: f"t{failures}",
+    on_retry=lambda self, *_: _mark_of_try(self, self.request.retries).touch(),
+)
 def flaky(self: Any, failures: int) -> Any:
+    # Celery sends the next try before it stores RETRY, which could overwrite that try's result.
+    while self.request.retries and not _mark_of_try(self, self.request.retries - 1).exists():
+        time.sleep(0.01)
     if self.request.retries < failures:
         raise self.retry(exc=KeyError("flaky"), countdown=0.05)
     return self.request.retries
