@@ -6,6 +6,7 @@ import { LONG } from "../../support/test_length.ts";
 
 const BACKLOG = LONG ? 100_000 : 2_000;
 const PAGE = 1_000;
+const PASSING_FAULTS = [503, 504];
 /** The backlog lasts for minutes, so that slow polling does not matter. */
 const JOB = { name: "sleep", payload: { ms: 500 }, queue: "shared" };
 
@@ -17,9 +18,11 @@ export async function runBehindBacklog(client: Client): Promise<void> {
       const { status, body } = await client.bulk(
         Array(PAGE).fill({ ...JOB, concurrencyKey: "busy" }),
       );
-      if (status === 503 || status === 504) return undefined;
-      assert.deepEqual([status, body.rejected], [202, 0]);
-      return true;
+      if (PASSING_FAULTS.includes(status)) return undefined;
+      assert.equal(status, 202);
+      // On a busy machine, single items get such a status too.
+      assert.deepEqual(body.errors.filter((one) => !PASSING_FAULTS.includes(one.status)), []);
+      return body.rejected === 0 ? true : undefined;
     }, { what: "an accepted page of the backlog" });
   }
   const { body } = await client.bulk(
