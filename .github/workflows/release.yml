@@ -25,7 +25,7 @@ jobs:
             echo "The tag is $GITHUB_REF_NAME, but deno.json has $wanted. Correct one of them."
             exit 1
           fi
-      - run: npx -y deno@2.9.6 task build --out "$RUNNER_TEMP/packages"
+      - run: npx -y deno@2.9.10 task build --out "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v7
         with:
           name: packages

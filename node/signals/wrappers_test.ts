@@ -8,8 +8,8 @@ const names = (listing: string) => wrappersOf(listing, 50).map(({ pid, name }) =
 Deno.test("wrappersOf() finds `npx … task node` up to npx, whatever started it", () => {
   const inside = `
    10     1 npm run dev
-   11    10 sh -c npx -y deno@2.9.6 task node
-   20    11 npm exec deno@2.9.6 task node --id a`;
+   11    10 sh -c npx -y deno@2.9.10 task node
+   20    11 npm exec deno@2.9.10 task node --id a`;
   const all = [[40, "deno task"], [30, "npx"], [20, "npx"]];
   assert.deepEqual(
     names(`${inside}
@@ -77,7 +77,7 @@ function setup() {
   const sent: [string, boolean][] = [];
   const parents = new Map([[20, 10], [30, 20], [40, 30], [50, 40]]);
   const commands: Readonly<Record<number, string>> = {
-    20: "npm exec deno@2.9.6 task node",
+    20: "npm exec deno@2.9.10 task node",
     30: "sh -c 'deno' task node",
     40: "deno task node",
     50: NODE,
