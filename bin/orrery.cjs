@@ -89,7 +89,7 @@ hideOtlpCompression(process.env);
 process.env.DENO_NO_UPDATE_CHECK = "1";
 const deno = findDeno();
 const args = argumentsOf(process.argv.slice(2));
-// Node.js 22.15 and later can become another program, so that nobody stands between it and who started it.
+// Node.js becomes Deno, so that nobody stands between a node and who started it. Windows can't do that.
 if (process.execve && process.platform !== "win32") {
   process.execve(deno, [deno, ...args], process.env);
 }

@@ -21,6 +21,6 @@ export function slotsOf(config: Pick<Config, "node">): number {
 /** How many nodes the command starts. */
 export function processCount({ processes }: Config["node"]): number {
   if (processes !== "auto") return processes;
-  // A test node in Node.js 20 has no `navigator`, and is one process anyway.
+  // A test node under Jest may have no `navigator`, and is one process anyway.
   return Math.min(globalThis.navigator?.hardwareConcurrency ?? 1, PROCESSES_MAX);
 }

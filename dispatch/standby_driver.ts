@@ -12,7 +12,6 @@
  * an idle worker sends no heartbeat that would show it.
  * @module
  */
-import { groupBy } from "../runtime/group_by.ts";
 import { delay } from "../runtime/async.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
@@ -94,7 +93,7 @@ export class Standby implements Workload {
   /** A worker has sent this node a heartbeat, or reports that it can't pass on (dispatch.SB2). */
   heard(sender: Sender, unsent: readonly Report[] = []): void {
     this.#workers.set(sender.id, sender.id);
-    for (const [token, reports] of groupBy(unsent, ({ token }) => token)) {
+    for (const [token, reports] of Map.groupBy(unsent, ({ token }) => token)) {
       // The worker waits for the verdict on any other report, and none could come back.
       const [last, ...earlier] = reports.map(({ kind }) => kind).reverse();
       const isEnd = last === "end" &&

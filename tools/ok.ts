@@ -108,8 +108,8 @@ function steps(): Step[] {
     { name: "types", remedy: "repair it; deno check FILE checks one file", run: checkTypes },
     { name: "dashboard", remedy: "repair the module or its JSDoc", run: checkDashboard },
     {
-      name: "node20",
-      remedy: "use what Node.js 20 has: arrays, runtime/group_by.ts, runtime/with_resolvers.ts",
+      name: "nodejs",
+      remedy: "use what Node.js has too, such as a module node:…",
       run: checkForNode,
     },
     { name: "format", remedy: "deno fmt", run: () => quiet(["fmt", "--check", "--quiet"]) },

@@ -10,8 +10,6 @@ const read = (name: string) => JSON.parse(textOf(name));
 /** The parts of the package. */
 const PART =
   /^(actors|cli|config|dashboard|executor|gateway|node|runtime|sdk|services)\/|^deps\.ts$/;
-/** Parts of GraphQL's packages, pinned to versions that support Node.js 20. */
-const HELD = /^@graphql-tools\//;
 /** Their files are copied into the package, so that users don't install them (tools/dist.ts says why). */
 const COPIED = ["@aws-sdk/client-sqs", "@platformatic/kafka", "amqplib", "swagger-ui-dist"];
 
@@ -26,7 +24,7 @@ Deno.test("package.json has the version of deno.json, and the packages that the 
   const pins = [...new Set(imported)].sort()
     .map((name) => [name, String(imports[name]).replace(`npm:${name}@`, "")]);
   const named = Object.entries({ ...dependencies, ...devDependencies })
-    .filter(([name]) => !HELD.test(name)).sort(([a], [b]) => a < b ? -1 : 1);
+    .sort(([a], [b]) => a < b ? -1 : 1);
   assert.deepEqual(Object.keys(devDependencies), COPIED);
   assert.ok(COPIED.every((name) => !(name in dependencies)));
   assert.deepEqual(named, pins);

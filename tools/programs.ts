@@ -28,13 +28,6 @@ export const BROWSER = {
   tests: "the dashboard in a browser",
 } as const satisfies Program;
 
-/** Django needs it from version 6.0 on. */
-export const RECENT_PYTHON = {
-  name: "python3.14",
-  or: ["python3.13", "python3.12"],
-  tests: "the app for Django",
-} as const satisfies Program;
-
 /** Those of `deno task test`. */
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },
@@ -131,9 +124,8 @@ export const DATABASE_PROGRAMS: readonly Program[] = [
   { name: "mongod", tests: "MongoDB as the store" },
   { name: "openssl", package: "openssl", tests: "databases with TLS" },
   { name: "redis-server", package: "redis-server", tests: "copies between stores" },
-  { name: "python3", package: "python3-pip", tests: "jobs from SQL with psycopg" },
+  { name: "python3", package: "python3-pip", tests: "jobs from SQL with psycopg, and Django" },
   { name: "go", tests: "jobs from SQL with database/sql" },
-  RECENT_PYTHON,
 ];
 
 /** Those of `deno task test:deploy`. */

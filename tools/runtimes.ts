@@ -8,20 +8,18 @@
 export interface Runtime {
   readonly title: string;
   readonly command: "node" | "bun" | "python";
-  /** The leading numbers: "20" stands for every 20.x.y. */
+  /** The leading numbers: "26" stands for every 26.x.y. */
   readonly version: string;
 }
 
 /** The oldest version of each comes first. */
 export const RUNTIMES: readonly Runtime[] = [
-  { title: "Node.js", command: "node", version: "20" },
   { title: "Node.js", command: "node", version: "26" },
   { title: "Bun", command: "bun", version: "1.4" },
-  { title: "Python", command: "python", version: "3.10" },
   { title: "Python", command: "python", version: "3.15" },
 ];
 
-/** Its name where several versions are installed, such as `node26` or `python3.10`. */
+/** Its name where several versions are installed, such as `node26` or `python3.15`. */
 export function programOf({ command, version }: Runtime): string {
   return command + version;
 }

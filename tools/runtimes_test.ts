@@ -42,7 +42,7 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     [".ci/run", `redis-server=${platform("Redis").oldest} `],
     [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
     [".ci/run", `mongodb=${platform("MongoDB").oldest} `],
-    [".ci/run", `go-nocgo=${platform("Go").oldest})`],
+    [".ci/run", `PYTHON_VERSION=${latest("Python")}\n`],
   ] as const;
   assert.deepEqual(expected.filter(([path, text]) => !textOf(path).includes(text)), []);
 });

@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The tests make network namespaces and mounts, and kill processes that have children.
       options: --privileged --init
     strategy:

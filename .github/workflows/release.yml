@@ -17,7 +17,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 20
+          node-version: 26
       - name: Compare the tag with the version
         run: |
           wanted="v$(jq -r .version deno.json)"

@@ -7,7 +7,6 @@
  */
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
-import { groupBy } from "../../runtime/group_by.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
@@ -95,7 +94,7 @@ export class HistoryDriver {
 
   async #addToRecords(all: readonly Delta[]): Promise<void> {
     for (const range of RANGE_NAMES) {
-      const steps = groupBy(all, ({ minuteMs }) => stepStartMs(range, minuteMs));
+      const steps = Map.groupBy(all, ({ minuteMs }) => stepStartMs(range, minuteMs));
       for (const [startMs, deltas] of steps) {
         if (stepExpiryMs(range, startMs) <= this.options.clock.wallMs()) continue;
         await this.#insert(draftOfRecord(range, startMs));

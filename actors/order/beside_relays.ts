@@ -10,7 +10,6 @@
  * order.BI2. Relays delay no plain job, and only those of items wait for each other.
  * @module
  */
-import { groupBy } from "../../runtime/group_by.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, draftOfState, JOB_KIND, queueOfLane } from "../job/codec.ts";
@@ -52,7 +51,7 @@ export function orderBesideRelays(
   const continues = step.state.finishedAtMs === null;
   const inserts = [...drafts];
   let warning: string | undefined;
-  for (const ofKey of groupBy(calls, ({ key }) => key).values()) {
+  for (const ofKey of Map.groupBy(calls, ({ key }) => key).values()) {
     warning ??= warningOf(ofKey, { continues });
     const places = ofKey.flatMap(({ kind, id, job: { turn } }): Place[] =>
       kind === "job" && turn ? [[id, turn.ticket]] : []

@@ -114,10 +114,7 @@ async function packCommit(commit: string, project: string): Promise<string> {
   }
 }
 
-/**
- * The command of Deno that the installed `orrery node` turns into. Before Node.js 22.15 it would run as a child, where
- * signals and measurements of memory would miss it.
- */
+/** The command of Deno that the installed `orrery node` turns into. */
 export async function installedCommand({ project }: Build): Promise<[string, ...string[]]> {
   const script = `process.execve = (_, words) => process.exit(console.log(JSON.stringify(words)));
     require(process.argv[1]);`;

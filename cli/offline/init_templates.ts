@@ -104,7 +104,7 @@ const TSCONFIG = `{
 }
 `;
 
-/** Node.js 20 can't run TypeScript by itself. */
+/** By itself, Node.js runs only TypeScript without enums, decorators and parameter properties. */
 const TSX = "node --import tsx";
 const TYPESCRIPT_SCRIPTS = {
   ...SCRIPTS,

@@ -10,7 +10,6 @@
  */
 import type { WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Timer } from "../../runtime/clock.ts";
@@ -166,7 +165,7 @@ export class Leases {
     let lease = find();
     if (lease?.state === "taking-over") return;
     if (lease === undefined) {
-      const { promise: ordered, resolve: ready } = withResolvers<unknown>();
+      const { promise: ordered, resolve: ready } = Promise.withResolvers<unknown>();
       const terms = { worker, lane, queue: queueOfLane(lane) ?? "", takeId: undefined, ready };
       slots.force(lane);
       lease = this.start({ order, repeated: true }, terms);

@@ -11,7 +11,6 @@
  * worker.LA5. Only large jobs lead to padding, and a worker that has lost large answers of two nodes gets none until one arrives.
  * @module
  */
-import { groupBy } from "../../runtime/group_by.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { LOST_ANSWERS_MIN } from "../../runtime/limits.ts";
 
@@ -86,7 +85,7 @@ export class LostAnswers {
         isConfirmed && 2 * all.filter((loss) => loss.via === via).length > all.length // (worker.LA1)
       )
     );
-    this.#counted = groupBy(counted.sort((a, b) => a.atMs - b.atMs), ({ via }) => via);
+    this.#counted = Map.groupBy(counted.sort((a, b) => a.atMs - b.atMs), ({ via }) => via);
   }
 
   /** How many answers of that node were lost, one after another, on the way to workers that get large ones from others. */

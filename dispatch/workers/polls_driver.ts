@@ -12,7 +12,6 @@
  * the job goes to the poll that follows it. worker.P4. Not every worker has room for suspects, so every new poll asks for them once.
  * @module
  */
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault, invariant } from "../../runtime/fault.ts";
@@ -124,7 +123,7 @@ export class Polls {
   }
 
   open({ worker, number, free, waits }: PollRequest): OpenPoll {
-    const { promise: attempts, resolve } = withResolvers<
+    const { promise: attempts, resolve } = Promise.withResolvers<
       readonly HandedAttempt[]
     >();
     const poll: Poll = {

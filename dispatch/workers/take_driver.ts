@@ -5,7 +5,6 @@
  * Invariant: worker.T3. Every attempt that is started for a take is in its answer, or is given back as never begun.
  * @module
  */
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { pushed } from "../../runtime/memory/short_lists.ts";
 import type { Run } from "../../runtime/wakeups/wake_admission.ts";
@@ -68,7 +67,7 @@ export class Take {
   woken = 0;
   wokenUnder: Map<string, number> | undefined;
   readonly #parts: TakeParts;
-  readonly #answer = withResolvers<HandedAttempt[]>();
+  readonly #answer = Promise.withResolvers<HandedAttempt[]>();
   #timer: Timer | undefined;
   /** Null once it is answered. */
   #attempts: HandedAttempt[] | null = [];

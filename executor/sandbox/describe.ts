@@ -42,7 +42,7 @@ export interface DescribeSettings extends ModuleOptions {
 
 /** Describes `files`. */
 export function describeFiles(files: readonly FileImport[]): void {
-  const start = (event: Event) =>
+  const start = (event: unknown) =>
     describeAll(files, (event as MessageEvent<DescribeSettings>).data);
   addEventListener("message", start, { once: true });
 }

@@ -3,7 +3,6 @@
  * @module
  */
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { z } from "../../deps.ts";
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
 import {
@@ -181,7 +180,7 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
     const mayWait = isPollOnly || readsEarly && refusals === undefined;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
     const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
-    const response = withResolvers<AnswerView | LateAnswer<AnswerView>>();
+    const response = Promise.withResolvers<AnswerView | LateAnswer<AnswerView>>();
     let late: LateAnswer<AnswerView> | undefined;
     const beginResponse = ({ abandon }: OpenPoll, verdicts: readonly Verdict[]) =>
       response.resolve(

@@ -28,7 +28,7 @@ export const CIRCULAR = new Unfit("a circular reference");
 export const METHOD = new Unfit("a function", undefined, "nothing");
 const NOT_FINITE = "use null or text";
 
-/** Node.js 20 lacks it. */
+/** Older browsers lack it. */
 const { isRawJSON } = JSON as { isRawJSON?(value: unknown): value is { rawJSON: string } };
 
 export interface WriterRules {

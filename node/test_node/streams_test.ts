@@ -24,13 +24,6 @@ const draft = defineJob({
 });
 const DRAFT = ["try 2", { done: true }];
 
-/** These tests also run on Node.js 20, which has no `Array.fromAsync`. */
-async function lastOf<Event>(events: AsyncIterable<Event>): Promise<Event | undefined> {
-  let last: Event | undefined;
-  for await (const event of events) last = event;
-  return last;
-}
-
 Deno.test("emitted() gives what counts now, and lets no time pass", async () => {
   const node = createTestNode({ handlers: [draft] });
   const job = await node.client.submit(draft, { timeout: "1d" }, { delay: "1h" });
@@ -62,10 +55,10 @@ Deno.test("time passes while stream() waits, and a stream without an end is an e
   const node = createTestNode({ handlers: [draft] });
   const startMs = node.now.getTime();
   const job = await node.client.submit(draft, { timeout: "30d" });
-  assert.equal((await lastOf(job.stream()))?.type, "end");
+  assert.equal((await Array.fromAsync(job.stream())).at(-1)?.type, "end");
   assert.equal(Math.round((node.now.getTime() - startMs) / DAY_MS), 30);
   const endless = await node.client.submit(draft, {});
-  await assert.rejects(lastOf(endless.stream()), /this wait would never end/);
+  await assert.rejects(Array.fromAsync(endless.stream()), /this wait would never end/);
 });
 
 Deno.test("only its option decides whether a step that has emitted keeps a late result", async () => {

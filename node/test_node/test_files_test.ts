@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { defineJob } from "../../mod.ts";
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import { createTestNode } from "../../testing.ts";
 
 Deno.test("a test node takes whole handler files and lists, and runs the hooks", async () => {
   const calls: string[] = [];
-  const mayStart = withResolvers<void>();
+  const mayStart = Promise.withResolvers<void>();
   const file = {
     send: defineJob({ name: "send", run: () => calls.push("send") }),
     unmarked: { name: "unmarked", run() {} },

@@ -34,7 +34,7 @@ function parseWithSources(text: string, reviver: Reviver): unknown {
   });
 }
 
-/** Node.js 20, which workers and users' tests may run on, lacks these functions: written numbers are plain there. */
+/** Older browsers, in which the client may run, lack these functions: written numbers are plain there. */
 const WITHOUT = {
   rawJSON: Number,
   isRawJSON: () => false,

@@ -15,7 +15,6 @@
  * Cost: O(processes²).
  * @module
  */
-import { groupBy } from "../group_by.ts";
 import type { InstanceId } from "../ids.ts";
 import { CLOCK_SKEW_MS_MAX, REFUSAL_KEPT_MS, SESSION_TTL_MS } from "../limits.ts";
 import { keysFit, type ListedNode, type Refusal } from "./session_notes.ts";
@@ -187,7 +186,7 @@ function conflict(one: ListedNode, linked: readonly ListedNode[]): Exclusion | u
 export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
   // Nodes before 0.7.0 must come to the same order.
   const troubleOf = nodes.every(({ notes }) => notes?.delays) ? signsOfTrouble : () => 0;
-  const tiers = groupBy(nodes, (one) => tierOf(one, nodes));
+  const tiers = Map.groupBy(nodes, (one) => tierOf(one, nodes));
   return [...tiers].sort(([one], [other]) => one - other).flatMap(([, tier]) => {
     // Silent links count too, so the order is final before the first of them has lasted long enough to exclude a node.
     const line = tier.map((one) => ({

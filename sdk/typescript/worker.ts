@@ -1,5 +1,5 @@
 /**
- * Worker: runs jobs inside your own application, in Node.js 20 or later, Deno and Bun.
+ * Worker: runs jobs inside your own application, in Node.js 26 or later, Deno and Bun.
  *
  *     const worker = createWorker({ url, key, handlers: [sendInvoice], concurrency: 50 });
  *     await worker.start();

@@ -19,7 +19,6 @@ import { JobStats } from "../../actors/history/job_stats.ts";
 import { type RangeName, RANGES, stepStartMs } from "../../actors/history/ranges.ts";
 import { OTHER, readSeries, type Series } from "../../actors/history/series_table.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { groupBy } from "../../runtime/group_by.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { assertQueueAccess, covers } from "../access/permissions.ts";
@@ -86,7 +85,7 @@ export class HistoryService {
     visitorOf: (step: number) => (series: Series) => void,
   ): Promise<void> {
     const { stepMs } = RANGES[range];
-    const deltas = groupBy(await this.#deltas(), ({ minuteMs }) => recordId(range, minuteMs));
+    const deltas = Map.groupBy(await this.#deltas(), ({ minuteMs }) => recordId(range, minuteMs));
     const last = Math.floor((toMs - fromMs) / stepMs);
     const unread = Array.from({ length: last + 1 }, (_, at) => last - at);
     while (unread.length > 0) {

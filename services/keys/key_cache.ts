@@ -18,7 +18,6 @@ import {
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import { type Principal, SCOPES } from "../access/permissions.ts";
 import { type KeyEntry, KeyRing, principalOf } from "./key_ring.ts";
 
@@ -79,7 +78,7 @@ export class KeyCache {
   #held: ReadonlyMap<string, ActiveKey> = new Map();
   #ring = new KeyRing([]);
   #asked: boolean;
-  readonly #firstKey = withResolvers<void>();
+  readonly #firstKey = Promise.withResolvers<void>();
 
   constructor(
     { clock, asked }: { readonly clock: Pick<Clock, "wallMs">; readonly asked: boolean },

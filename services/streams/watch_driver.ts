@@ -19,7 +19,6 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Turns } from "../../runtime/turns_driver.ts";
 import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unreadable.ts";
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import type { JobReader } from "../jobs/job_reader.ts";
 import type { JobFeed } from "../jobs/service.ts";
 import type { WatchedJob } from "./events.ts";
@@ -94,7 +93,7 @@ export class StreamWatch {
   /** Resolves when the job was read after this call. Rejects with `Fault`. */
   refresh(): Promise<void> {
     if (this.#nextRead !== undefined) return this.#nextRead.promise;
-    const { promise } = this.#nextRead = withResolvers<void>();
+    const { promise } = this.#nextRead = Promise.withResolvers<void>();
     promise.catch(() => {});
     this.#deps.onRefresh?.(promise);
     if (this.#isClosed) this.#nextRead.resolve();

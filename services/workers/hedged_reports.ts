@@ -8,7 +8,6 @@
  * unanswered copies have `COPIES_CHARS_MAX` at most.
  * @module
  */
-import { withResolvers } from "../../runtime/with_resolvers.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { LocalVerdict } from "../../dispatch/workers/lease_driver.ts";
 import type { Report } from "../../dispatch/workers/protocol.ts";
@@ -31,7 +30,7 @@ export class HedgedReports {
   /** `ask` sends the reports. Resolves with the first answer, and rejects if the first call does. */
   send(reports: readonly Report[], ask: () => Promise<LocalVerdict[]>): Promise<LocalVerdict[]> {
     if (!mayCopy(reports)) return ask();
-    const { promise, resolve, reject } = withResolvers<LocalVerdict[]>();
+    const { promise, resolve, reject } = Promise.withResolvers<LocalVerdict[]>();
     let knownChars: number | undefined;
     const again = () => {
       timer = this.#resends.set(again);

@@ -7,7 +7,6 @@
  * Invariant: workers.WS1. An attempt is called stale only on the word of the store or of its job.
  * @module
  */
-import { groupBy } from "../../runtime/group_by.ts";
 import { fallBackTo, reportIfBug } from "../../runtime/caught_bug.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
@@ -135,7 +134,7 @@ export class ReportRouter {
   ): Promise<Map<string, InstanceId | null>> {
     const { system, clock } = this.#deps;
     const supervisors = new Map<string, InstanceId | null>();
-    const tokensOf = groupBy(tokens, (token) => parseWorkerToken(token).jobId);
+    const tokensOf = Map.groupBy(tokens, (token) => parseWorkerToken(token).jobId);
     const note = (id: string, snapshot?: Snapshot) => {
       const job = snapshot?.kind === JOB_KIND ? ifReadable(() => decodeJob(snapshot)) : undefined;
       const { running, spec } = job ?? {};
@@ -174,7 +173,7 @@ async function byNode<Node, Answer>(
   ask: (node: Node, part: readonly Report[]) => Answer[] | Promise<Answer[]>,
 ): Promise<Answer[]> {
   const all = new Array<Answer>(reports.length);
-  const groups = groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
+  const groups = Map.groupBy(reports.keys(), (at) => nodeOf(reports[at]!));
   await Promise.all(Array.from(groups, async ([node, places]) => {
     const answers = await ask(node, places.map((at) => reports[at]!));
     answers.forEach((answer, at) => all[places[at]!] = answer);

@@ -3,7 +3,6 @@
  * @module
  */
 import { declaresCancelAfter, declaresRequireKey } from "../../actors/job/default_options.ts";
-import { groupBy } from "../../runtime/group_by.ts";
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
@@ -194,7 +193,7 @@ export class WorkerService {
         loads.ask(boot, { namespaces }, LIST_WAIT).catch(() => (unreachable.push(name), []))
       ),
     ]);
-    const loadsOf = groupBy(answers.flat(), ({ workerId }) => workerId);
+    const loadsOf = Map.groupBy(answers.flat(), ({ workerId }) => workerId);
     const isFailing = blameAmong(answers.flat().flatMap(kindsOf));
     const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
       .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {

@@ -8,7 +8,7 @@ import { browserTest, USUAL_LOOK } from "../support/dashboard_look.ts";
 import { eventually } from "../support/eventually.ts";
 import { Workspace } from "../support/workspace.ts";
 
-const PACKAGES = { "@bull-board/api": "9.10.1", "@bull-board/express": "9.10.1" };
+const PACKAGES = { "@bull-board/api": "9.16.0", "@bull-board/express": "9.16.0" };
 const APPLICATION = `const { createBullBoard } = require("@bull-board/api");
 const { BullMQAdapter } = require("@bull-board/api/bullMQAdapter");
 const { ExpressAdapter } = require("@bull-board/express");

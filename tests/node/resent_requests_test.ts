@@ -229,8 +229,9 @@ Deno.test("a call that a handler makes once goes out once", async (test) => {
       counts.set(url, (counts.get(url) ?? 0) + 1);
       stream.on("error", () => {}).resume();
       const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR } = http2.constants;
-      if (url.startsWith("/ok") || counts.get(url)! > 1) stream.respond({}, { endStream: true });
-      else if (url.startsWith("/drop")) stream.close(NGHTTP2_INTERNAL_ERROR);
+      if (url.startsWith("/ok") || counts.get(url)! > 1) {
+        (stream as http2.ServerHttp2Stream).respond({}, { endStream: true });
+      } else if (url.startsWith("/drop")) stream.close(NGHTTP2_INTERNAL_ERROR);
       // This server can't leave before a connection's first stream.
       else if (url.startsWith("/refuse") || stream.id === 1) stream.close(NGHTTP2_REFUSED_STREAM);
       else stream.session!.goaway(0, stream.id! - 2);

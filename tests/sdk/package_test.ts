@@ -28,7 +28,7 @@ import { followTypescriptRecipe } from "./typescript_recipe.ts";
 const CLIENT = `import { createClient } from "orrery/client";
 const job = await createClient({ url: process.argv[2] }).submit("greet", { to: "Node" });
 console.log(await job.result());`;
-/** Parts of a test node that could use what Deno has and Node.js 20 lacks. */
+/** Parts of a test node that could use what Deno has and Node.js lacks. */
 const TEST_NODE = `import { createTestNode } from "orrery/testing";
 const { client, pass } = createTestNode();
 await client.submitMany(Array(3).fill({ name: "noop" }));
@@ -325,7 +325,6 @@ Deno.test({
         });
       }
       await onEachRuntime(test, ["node", "bun"], async (runtime, program) => {
-        // The command starts Deno in another way from Node.js 22.15 on.
         await using node = new Deno.Command(runtime.command === "node" ? program : "node", {
           args: [orrery, "node", "--http", "127.0.0.1:0"],
           cwd: await machine.emptyFolder(),

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type { InstalledLibrary } from "../support/installed_library.ts";
 
-export const SENTRY_PACKAGE = "@sentry/node@11.27.0";
+export const SENTRY_PACKAGE = "@sentry/node@11.31.0";
 
 /** Its transport sends nothing. Its arguments are a node's address, and `own` or `otel` for Sentry's kind of tracing. */
 const APPLICATION = `import { get } from "node:http";

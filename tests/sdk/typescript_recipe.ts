@@ -10,7 +10,7 @@ import { ManualExamples } from "../support/manual_examples.ts";
 import type { NewMachine } from "./new_machine.ts";
 
 /** The page installs the latest. */
-const VERSIONS = { "tsx": "4.23.15", "typescript": "7.1.2", "@types/node": "24.19.5" };
+const VERSIONS = { "tsx": "4.23.18", "typescript": "7.1.2", "@types/node": "26.6.13" };
 
 /** `node`: the path of the Node.js that runs everything. */
 export async function followTypescriptRecipe(

@@ -54,12 +54,12 @@ void main();
 const traced = (name: string) =>
   `import { AsyncLocalStorage } from "node:async_hooks";
 import { context, ROOT_CONTEXT, trace } from "@opentelemetry/api";
-import * as sdk from "@opentelemetry/sdk-trace-base";
+import * as sdk from "@opentelemetry/sdk-trace";
 import { createClient } from "${name}/client";
 import { createWorker } from "${name}/worker";
 const exporter = new sdk.InMemorySpanExporter();
-const spanProcessors = [new sdk.SimpleSpanProcessor(exporter)];
-trace.setGlobalTracerProvider(new sdk.BasicTracerProvider({ spanProcessors }));
+const spanProcessors = [new sdk.SimpleSpanProcessor({ exporter })];
+trace.setGlobalTracerProvider(new sdk.TracerProvider({ spanProcessors }));
 const storage = new AsyncLocalStorage();
 context.setGlobalContextManager({
   active: () => storage.getStore() ?? ROOT_CONTEXT,

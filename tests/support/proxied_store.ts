@@ -47,12 +47,12 @@ export class ProxiedStore implements AsyncDisposable {
   #serve(near: Socket): void {
     const far = connect({ host: "127.0.0.1", port: this.server.port, noDelay: true });
     let passed: Promise<unknown> = Promise.resolve();
-    near.on("data", (bytes) => {
+    near.on("data", (bytes: Uint8Array) => {
       this.#count(bytes, this.server instanceof RedisProcess ? COMMAND : undefined);
       this.sentBytes += bytes.length;
       far.write(bytes);
     });
-    far.on("data", (bytes) => {
+    far.on("data", (bytes: Uint8Array) => {
       this.#count(bytes, this.server instanceof RedisProcess ? undefined : READY);
       this.readBytes += bytes.length;
       const due = this.delayMs > 0 && pause(this.delayMs);

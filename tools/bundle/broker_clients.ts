@@ -1,8 +1,7 @@
 /**
  * BrokerClients: puts the clients for Kafka, RabbitMQ and SQS into the npm package, each as one file.
  *
- * As dependencies they would add some forty packages to every installation, and npm on Node 20 would warn about those
- * that need a newer Node.js, although they only run on Deno.
+ * As dependencies they would add some forty packages to every installation.
  * @module
  */
 import { writeFileSync } from "node:fs";

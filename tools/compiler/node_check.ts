@@ -1,8 +1,6 @@
 /**
- * NodeCheck: the libraries and the test node run in Node.js 20, so this finds what they use of Deno and of later
- * versions of JavaScript. The test node imports most of the server.
- *
- * Known limit: it doesn't find newer functions of `node:` modules, because their types are those of a later Node.js.
+ * NodeCheck: the libraries and the test node run in Node.js, so this finds what they use of Deno and of browsers.
+ * The test node imports most of the server.
  * @module
  */
 import { resolve } from "node:path";
@@ -25,26 +23,11 @@ const WITH_DENO: Readonly<Record<string, string>> = {
   "runtime/files/text_file_driver.ts": "It uses node:fs where Deno is missing.",
 };
 /** The compiler's errors for an unknown name or property. */
-const UNKNOWN = /error TS(2304|2339|2550|2551|2552):/;
-/** Globals that the types of Node.js declare, and that version 20 lacks. */
-const LATER_GLOBALS =
-  /(?<![.\w])navigator\.\w+|\bnew (WebSocket|EventSource|URLPattern|(Async)?DisposableStack)\b/;
-/** Only a type, which is declared together with `Promise.withResolvers`. */
-const TYPES = `interface PromiseWithResolvers<T> {
-  promise: Promise<T>; resolve(value: T | PromiseLike<T>): void; reject(reason?: unknown): void;
-}`;
+const UNKNOWN = /error TS(2304|2339|2550|2551|2552|2584):/;
+/** What the types declare, and Node.js 26 lacks. */
+const LATER_GLOBALS = /\bnew EventSource\b|\bMath\.sumPrecise\b/;
 /** The check must find each of these. A package's types could declare them, and so hide them. */
-const SAMPLES = [
-  "Promise.withResolvers()",
-  "Array.fromAsync([])",
-  "Map.groupBy([], String)",
-  "new Set().union(new Set())",
-  "new Set().values().toArray()",
-  'RegExp.escape("")',
-  "new Uint8Array().toBase64()",
-  "Temporal.Now",
-  "Deno.pid",
-];
+const SAMPLES = ["Deno.pid", "document.title"];
 
 /** Run it in the root. */
 export async function checkForNode(): Promise<StepResult> {
@@ -53,7 +36,7 @@ export async function checkForNode(): Promise<StepResult> {
     compilerOptions: {
       allowImportingTsExtensions: true,
       types: [],
-      lib: ["es2023", "es2024.string"],
+      lib: ["esnext"],
       libReplacement: true,
       strict: true,
       exactOptionalPropertyTypes: true,
@@ -61,9 +44,8 @@ export async function checkForNode(): Promise<StepResult> {
       module: "esnext",
       moduleResolution: "bundler",
     },
-    files: [NODE_TYPES, "types.d.ts", "samples.ts", ...ENTRY_POINTS.map((path) => resolve(path))],
+    files: [NODE_TYPES, "samples.ts", ...ENTRY_POINTS.map((path) => resolve(path))],
   }, {
-    "types.d.ts": TYPES,
     "samples.ts": SAMPLES.join(";\n"),
     // A package asks for the globals of browsers.
     "node_modules/@typescript/lib-dom/index.d.ts": "",
@@ -78,7 +60,7 @@ export async function checkForNode(): Promise<StepResult> {
     }).map((error) => error.replace(/ Do you need to change .*/, "")),
     ...files.flatMap((file) => {
       const [use] = LATER_GLOBALS.exec(Deno.readTextFileSync(file)) ?? [];
-      return use === undefined ? [] : [`${file}: Node.js 20 lacks ${use}`];
+      return use === undefined ? [] : [`${file}: Node.js lacks ${use}`];
     }),
   ];
   return { passed: problems.length === 0, detail: problems.join("\n") || `${files.length} files` };

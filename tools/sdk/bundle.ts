@@ -10,7 +10,8 @@ const FOR_NODE: esbuild.BuildOptions = {
   absWorkingDir: ROOT,
   bundle: true,
   platform: "node",
-  target: "node20",
+  // Users' bundlers and test runners parse this code too, and so do browsers.
+  target: "es2024",
   logLevel: "warning",
 };
 

@@ -9,7 +9,6 @@
  * keep them for starts that it can't store, and for attempts that others have taken over.
  * @module
  */
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { ActorRef, AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
@@ -209,7 +208,7 @@ export class PermitsDriver implements Admission {
     message: LimiterMessage,
   ): Promise<AskOutcome<LimiterReply>> {
     const { clock } = this.#options;
-    const { promise, resolve, reject } = withResolvers<AskOutcome<LimiterReply>>();
+    const { promise, resolve, reject } = Promise.withResolvers<AskOutcome<LimiterReply>>();
     const giveUp = () => clock.after(OVERTAKING_MS, () => resolve({ kind: "deadline" }));
     const probe = () => {
       if (this.#closed) return;

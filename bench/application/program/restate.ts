@@ -7,7 +7,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { installed } from "./side.ts";
 import { threeChildren, threeSteps, type WorkflowName } from "./workflow_handlers.ts";
 
@@ -34,8 +33,6 @@ interface Clients {
 
 /** Resolves with the port of the services. */
 export async function serveRestate(): Promise<number> {
-  // Its library needs this function, which Node.js 20 lacks.
-  if (!("withResolvers" in Promise)) Object.assign(Promise, { withResolvers });
   const { service, createEndpointHandler } = await installed<Sdk>("@restatedev/restate-sdk");
   const math = service({ name: "math", handlers: { add: (_, n) => Promise.resolve(n + 1) } });
   const flows = service({

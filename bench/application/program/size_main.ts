@@ -6,7 +6,6 @@
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type * as Client from "../../../gateway/client.ts";
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import type * as Worker from "../../../sdk/typescript/worker.ts";
 import { serveRequests } from "../../harness/process.ts";
 import { installed } from "./side.ts";
@@ -54,7 +53,7 @@ const REQUESTS = {
 
   /** Runs the other queue's jobs, and returns when the last of them began, or the wait was given up (wall clock, ms). */
   async runUrgent(): Promise<number> {
-    const { promise: done, resolve } = withResolvers<void>();
+    const { promise: done, resolve } = Promise.withResolvers<void>();
     let left = URGENT_JOBS;
     const handlers = [{ name: "urgent", run: () => void (--left === 0 && resolve()) }];
     const worker = createWorker({ url: urls[0]!, concurrency: URGENT_JOBS, handlers });

@@ -45,8 +45,7 @@ export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem
   if (!Array.isArray(parsed.value)) return NO_ARRAY;
   const someTooDeep = scan.depth > JSON_DEPTH_MAX + 1;
   const chars = Math.ceil(text.length / parsed.value.length);
-  return lazily(
-    parsed.value,
+  return parsed.value.values().map(
     (value) => someTooDeep && isDeeper(value, JSON_DEPTH_MAX) ? TOO_DEEP : { value, chars },
   );
 }
@@ -63,16 +62,11 @@ function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
     const parsed = scan.values > JSON_VALUES_MAX ? null : parseScanned(item, scan, JSON.parse);
     if (parsed instanceof Problem) return parsed;
   }
-  return lazily(items, (item) => {
+  return items.values().map((item) => {
     const scan = scanJson(item);
     const parsed = scan.depth > JSON_DEPTH_MAX
       ? TOO_DEEP
       : valuesProblem(scan, JSON_VALUES_MAX) ?? parseScanned(item, scan);
     return parsed instanceof Problem ? parsed : { ...parsed, chars: item.length };
   });
-}
-
-/** Node.js 20, where the test node runs, has no `map` on iterators. */
-function* lazily<Item, Read>(items: readonly Item[], read: (item: Item) => Read): Iterable<Read> {
-  for (const item of items) yield read(item);
 }

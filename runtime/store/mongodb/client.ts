@@ -15,6 +15,10 @@ import { CALL_MS, CONNECT_MS } from "./limits.ts";
 const DEFAULT_DATABASE = "orrery";
 /** Anywhere but in the value of a parameter. */
 const SECOND_AT_SIGN = /^[^@?]*@[^?]*(\?[^=]*)?@/;
+/** Older drivers needed these options, and this one would refuse them. */
+const OBSOLETE_OPTION = /^(useNewUrlParser|useUnifiedTopology)=/i;
+/** These need packages that we lack. */
+const UNSUPPORTED_MECHANISM = /[?&]authMechanism=(MONGODB-AWS|GSSAPI)(&|$)/i;
 
 /** What the files hold at one moment. */
 export interface Secrets {
@@ -53,6 +57,13 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
   try {
     // The driver would take the rest of the password for the host, look it up, and name it in its errors.
     if (SECOND_AT_SIGN.test(url)) throw new Error("write @ in the user name or password as %40");
+    const mechanism = UNSUPPORTED_MECHANISM.exec(url)?.[1];
+    if (mechanism !== undefined) {
+      throw refuse(
+        `store.url has authMechanism=${mechanism}, which Orrery doesn't support: ` +
+          "use a password, or a client certificate with authMechanism=MONGODB-X509",
+      );
+    }
     // These replace what the URL says.
     const options: MongoClientOptions = {
       appName: applicationName(databaseOf(url)),
@@ -65,28 +76,31 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
       enableUtf8Validation: false,
       ...(tls && tlsOptions(tls)),
     };
-    const client = new MongoClient(withPassword(url, password), options);
+    const client = new MongoClient(withPassword(withoutObsoleteOptions(url), password), options);
     client.db(databaseOf(url));
     adjust(client.options);
     return client;
   } catch (error) {
     if (error instanceof Fault) throw error;
     const reason = redactText((error as Error).message.replaceAll(url, "store.url"));
-    const message = `store.url is not a valid MongoDB connection string: ${reason}`;
-    throw new Fault("store.open", "mismatch", { message });
+    throw refuse(`store.url is not a valid MongoDB connection string: ${reason}`);
   }
+}
+
+function refuse(message: string): Fault {
+  return new Fault("store.open", "mismatch", { message });
+}
+
+function withoutObsoleteOptions(url: string): string {
+  return url.replace(/\?(.*)$/, (_, query: string) => {
+    const kept = query.split("&").filter((option) => !OBSOLETE_OPTION.test(option));
+    return kept.length === 0 ? "" : `?${kept.join("&")}`;
+  });
 }
 
 /** Changes what the driver has made of the URL. Throws a `mismatch` Fault for what needs a package that we lack. */
 function adjust(options: MongoClient["options"]): void {
-  const { credentials, proxyHost, compressors, checkServerIdentity } = options;
-  const refuse = (message: string) => new Fault("store.open", "mismatch", { message });
-  if (credentials && ["MONGODB-AWS", "GSSAPI"].includes(credentials.mechanism)) {
-    throw refuse(
-      `store.url has authMechanism=${credentials.mechanism}, which Orrery doesn't support: ` +
-        "use a password, or a client certificate with authMechanism=MONGODB-X509",
-    );
-  }
+  const { proxyHost, compressors, checkServerIdentity, autoSelectFamily = true } = options;
   if (proxyHost) {
     throw refuse("store.url has proxyHost, but Orrery can't use a SOCKS proxy: connect directly");
   }
@@ -94,6 +108,8 @@ function adjust(options: MongoClient["options"]): void {
     // The list is an offer to the server, and zstd and snappy need native packages.
     compressors: compressors.filter((name) => name === "zlib" || name === "none"),
     checkServerIdentity: serverCheck(checkServerIdentity),
+    // A name may have addresses of IPv6 and IPv4, of which only one kind works.
+    autoSelectFamily,
   });
 }
 

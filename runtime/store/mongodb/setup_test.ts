@@ -77,4 +77,6 @@ Deno.test("what needs a package that we lack is not offered to the server, or is
 Deno.test("clientFor() accepts a URL with the options that older drivers needed", () => {
   const url = "mongodb://127.0.0.1/jobs?useNewUrlParser=true&useUnifiedTopology=true";
   assert.equal(clientFor(url, {}).options.dbName, "jobs");
+  const mixed = "mongodb://127.0.0.1/?usenewurlparser=1&replicaSet=a&useUnifiedTopology=false";
+  assert.equal(clientFor(mixed, {}).options.replicaSet, "a");
 });

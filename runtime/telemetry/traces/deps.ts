@@ -5,6 +5,7 @@
 export {
   CompositePropagator,
   ExportResultCode,
+  getNumberFromEnv,
   hrTimeDuration,
   isTracingSuppressed,
   setGlobalErrorHandler,
@@ -22,16 +23,18 @@ export {
 export {
   AlwaysOffSampler,
   AlwaysOnSampler,
-  BasicTracerProvider,
   BatchSpanProcessor,
+  type BatchSpanProcessorOptions,
   ConsoleSpanExporter,
   ParentBasedSampler,
   type ReadableSpan,
   type Sampler,
   type SpanExporter,
+  type SpanLimits,
   type SpanProcessor,
   TraceIdRatioBasedSampler,
-} from "@opentelemetry/sdk-trace-base";
+  TracerProvider,
+} from "@opentelemetry/sdk-trace";
 export { PbfReader } from "pbf";
 
 /** The OTLP exporters by protocol. Only the one in use is loaded. */

@@ -13,7 +13,6 @@ import { contextManager, overrideProviders, redirectDenoSpans } from "./deno_tel
 import {
   AlwaysOffSampler,
   AlwaysOnSampler,
-  BasicTracerProvider,
   BatchSpanProcessor,
   CompositePropagator,
   ConsoleSpanExporter,
@@ -28,18 +27,17 @@ import {
   setGlobalErrorHandler,
   type SpanExporter,
   TraceIdRatioBasedSampler,
+  TracerProvider,
   W3CBaggagePropagator,
   W3CTraceContextPropagator,
 } from "./deps.ts";
 import { type Serve, traceOutgoingRequests, traceRequests } from "./http_spans.ts";
+import { batchLimits, spanLimits } from "./limits.ts";
 import { relayHostSpans } from "./relay.ts";
 import { hideSecretUrls } from "./secret_urls.ts";
 import type { TraceSettings } from "./settings.ts";
 import { endByWallClock } from "./span_ends.ts";
 
-/** The SDK's own default of 2,048 would not hold the spans of a few large batches of jobs. */
-const QUEUE_SPANS = 8_192;
-const DELAY_MS = 1_000;
 /** How long a node that stops waits for the collector. It has to fit into the reserve of `deploy/`'s grace periods. */
 const CLOSE_MS_MAX = 4_000;
 const PROPAGATORS = {
@@ -73,13 +71,18 @@ export async function startSdk(
     }))
     .merge(detectResources({ detectors: [envDetector] }));
   const exporter = await exporterOf(settings);
-  const processor = new BatchSpanProcessor(problems.watch(exporter), {
-    ...(!Deno.env.get("OTEL_BSP_MAX_QUEUE_SIZE") && { maxQueueSize: QUEUE_SPANS }),
-    ...(!Deno.env.get("OTEL_BSP_SCHEDULE_DELAY") && { scheduledDelayMillis: DELAY_MS }),
+  const processor = new BatchSpanProcessor({
+    exporter: problems.watch(exporter),
+    ...batchLimits(),
   });
   const sampler = samplerOf(settings);
   const spanProcessors = [endByWallClock, hideSecretUrls, processor];
-  const provider = new BasicTracerProvider({ resource, sampler, spanProcessors });
+  const provider = new TracerProvider({
+    resource,
+    sampler,
+    spanProcessors,
+    spanLimits: spanLimits(),
+  });
   overrideProviders(() => {
     context.setGlobalContextManager(contextManager);
     trace.setGlobalTracerProvider(provider);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { BasicTracerProvider, type ReadableSpan } from "./deps.ts";
+import { type ReadableSpan, TracerProvider } from "./deps.ts";
 import { endByWallClock } from "./span_ends.ts";
 
 const START_MS = 1_000_000;
 
 /** The duration of a span of `runMs`, if the first reading of the wall clock takes `stallMs`. */
 function durationMs({ stallMs = 0, runMs = 0, endMs = undefined as number | undefined }): number {
-  const tracer = new BasicTracerProvider({ spanProcessors: [endByWallClock] }).getTracer("test");
+  const tracer = new TracerProvider({ spanProcessors: [endByWallClock] }).getTracer("test");
   const [wall, monotonic] = [Date.now, performance.now];
   let nowMs = 0;
   Date.now = () => {

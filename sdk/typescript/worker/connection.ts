@@ -312,7 +312,7 @@ export class Connection {
       });
     });
     const worker = digest === undefined ? declaration : JSON.stringify({ id, declaration: digest });
-    // In Node.js 20, Sentry sees a request only when its headers are written.
+    // Sentry may see a request only when its headers are written.
     untraced(() => outgoing.end(`{"worker":${worker}${open.fields}}`));
   }
 

@@ -54,7 +54,6 @@ import { delay } from "../../../runtime/async.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId, timeOfId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { logInJob } from "../job_log.ts";
 import { recordOf, recordOfState } from "../record.ts";
@@ -93,7 +92,7 @@ export class Collector {
   /** Rejects with a `Fault`, or with `Refused`. */
   submit(deps: SubmissionDeps, spec: OpenSpec, naming: JobNaming): Promise<SubmitOutcome> {
     const hash = listKeyHash(spec);
-    const answer = withResolvers<SubmitOutcome>();
+    const answer = Promise.withResolvers<SubmitOutcome>();
     const id = idOf(naming);
     const receipt = id === undefined ? undefined : receiptId(hash, id);
     return this.#lines.submit(hash, {

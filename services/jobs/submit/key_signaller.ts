@@ -37,7 +37,6 @@ import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { Refused } from "../../refused.ts";
 import { whyNotReadSoon } from "../held_up_signals.ts";
@@ -97,7 +96,7 @@ export function signalKey(
   const hash = sharedKeyHash(gate);
   return ofNode.submit(hash, {
     deps,
-    answer: withResolvers(),
+    answer: Promise.withResolvers(),
     spec: { ...asked, uniqueKey: key, fingerprint: null },
     signal,
     fingerprint: asked.fingerprint ?? undefined,

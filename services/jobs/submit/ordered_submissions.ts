@@ -25,7 +25,6 @@ import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
 import { UnreadableRecord } from "../../../runtime/unreadable.ts";
-import { withResolvers } from "../../../runtime/with_resolvers.ts";
 import { Refused } from "../../refused.ts";
 import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
@@ -81,7 +80,7 @@ export class OrderedSubmissions {
   #enqueue(deps: SubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {
     const key = keyIdOf(spec);
     if (this.#failures.has(key)) return Promise.reject(this.#failures.get(key));
-    const request = { deps, spec, naming, answer: withResolvers<SubmitOutcome>() };
+    const request = { deps, spec, naming, answer: Promise.withResolvers<SubmitOutcome>() };
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined) waiting.push(request);
     else void this.#work(key, [request]);
@@ -186,7 +185,7 @@ function storeAll(
 ): Promise<StoredJob>[] {
   let earlier: Promise<unknown> = Promise.resolve();
   return round.map((request, at) => {
-    const inserting = withResolvers<void>();
+    const inserting = Promise.withResolvers<void>();
     const how = { key, id: ids[at], ticket, onInsert: inserting.resolve };
     const stored = earlier.then(() => store(request, how));
     if (request.deps.quotas?.holds(request.spec) && at < round.length - 1) {

@@ -7,13 +7,13 @@ import { basename } from "node:path";
 import { ManualExamples } from "../../support/manual_examples.ts";
 
 const PACKAGES = {
-  "@nestjs/bullmq": "11.0.5",
-  "@nestjs/common": "11.2.16",
-  "@nestjs/core": "11.2.16",
-  "@types/node": "26.6.12",
+  "@nestjs/bullmq": "12.0.2",
+  "@nestjs/common": "12.9.0",
+  "@nestjs/core": "12.9.0",
+  "@types/node": "26.6.13",
   "reflect-metadata": "0.2.2",
   "rxjs": "7.8.2",
-  "typescript": "5.9.3",
+  "typescript": "6.0.3",
 };
 const COMPILER_OPTIONS = {
   module: "nodenext",
