@@ -59,13 +59,13 @@ Deno.test("reserve() respects each key's concurrency, and the queue's for all ke
   assert.deepEqual([slots.takenIn(A), slots.takenIn("job/a/k")], [2, 0]);
 });
 
-Deno.test("whatever happens, the number of slots stays right (dispatch.Q1, dispatch.Q2)", () => {
+Deno.test("whatever happens, the number of slots stays right (dispatch.Q1, dispatch.Q2)", async () => {
   const step = fc.record({
     kind: fc.constantFrom("reserve", "settle", "begin", "end"),
     wanted: fc.integer({ min: 1, max: 4 }),
     lane: fc.constantFrom(A, "job/a/k", "job/b"),
   });
-  fc.assert(fc.property(fc.array(step, { maxLength: 100, size: "max" }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 100, size: "max" }), (steps) => {
     const slots = new Slots(5);
     slots.limit(A, { paused: false, concurrency: 3, keyConcurrency: 2 });
     const [reserved, running] = [[], []] as [string[], string[]];

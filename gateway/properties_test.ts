@@ -20,8 +20,8 @@ function depthOf(value: unknown): number {
   return 1 + Math.max(0, ...Object.values(value).map(depthOf));
 }
 
-Deno.test("scanJson() and isDeeper() agree with the value's real depth", () => {
-  fc.assert(
+Deno.test("scanJson() and isDeeper() agree with the value's real depth", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 6 }), fc.nat({ max: 8 }), (value, max) => {
       const depth = depthOf(value);
       assert.equal(scanJson(JSON.stringify(value)).depth, depth);
@@ -32,7 +32,7 @@ Deno.test("scanJson() and isDeeper() agree with the value's real depth", () => {
   );
 });
 
-Deno.test("canonicalJson() keeps the value and forgets the order of its keys", () => {
+Deno.test("canonicalJson() keeps the value and forgets the order of its keys", async () => {
   const reversed = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(reversed);
     if (typeof value !== "object" || value === null) return value;
@@ -40,7 +40,7 @@ Deno.test("canonicalJson() keeps the value and forgets the order of its keys", (
   };
   const canonical = (value: unknown) =>
     canonicalJson(value, { parse: JSON.parse, number: JSON.stringify });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), (made) => {
       // Through JSON once: it knows no negative zero.
       const value: unknown = JSON.parse(JSON.stringify(made));
@@ -52,9 +52,9 @@ Deno.test("canonicalJson() keeps the value and forgets the order of its keys", (
   );
 });
 
-Deno.test("exceedsBytes() agrees with the encoder", () => {
+Deno.test("exceedsBytes() agrees with the encoder", async () => {
   const unit = fc.constantFrom("a", "é", "€", "😀");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 50 }), fc.nat({ max: 150 }), (text, max) => {
       assert.equal(exceedsBytes(text, max), new TextEncoder().encode(text).length > max);
     }),
@@ -62,9 +62,9 @@ Deno.test("exceedsBytes() agrees with the encoder", () => {
   );
 });
 
-Deno.test("LineSplitter gives the same lines however the bytes are cut", () => {
+Deno.test("LineSplitter gives the same lines however the bytes are cut", async () => {
   const line = fc.string({ maxLength: 30 }).map((text) => text.replaceAll("\n", ""));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line), fc.array(fc.nat({ max: 20 })), (lines, cuts) => {
       const bytes = new TextEncoder().encode(lines.join("\n"));
       const splitter = new LineSplitter(25);
@@ -85,9 +85,9 @@ Deno.test("LineSplitter gives the same lines however the bytes are cut", () => {
   );
 });
 
-Deno.test("parseInstant() reads back every moment that it accepts", () => {
+Deno.test("parseInstant() reads back every moment that it accepts", async () => {
   const range = { min: new Date(0), max: new Date(Date.UTC(2199, 11, 31)), noInvalidDate: true };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.date(range), fc.integer({ min: -1_080, max: 1_080 }), (date, offset) => {
       assert.equal(parseInstant(date.toISOString()), date.getTime());
       const local = new Date(date.getTime() + offset * 60_000);
@@ -102,9 +102,9 @@ Deno.test("parseInstant() reads back every moment that it accepts", () => {
   );
 });
 
-Deno.test("openCursor() opens what was sealed, under its own terms only", () => {
+Deno.test("openCursor() opens what was sealed, under its own terms only", async () => {
   const text = fc.string({ minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, text, (cursor, terms, others) => {
       const sealed = sealCursor(cursor, terms);
       assert.equal(openCursor(sealed, terms), cursor);
@@ -114,7 +114,7 @@ Deno.test("openCursor() opens what was sealed, under its own terms only", () => 
   );
 });
 
-Deno.test("no JSON makes validation throw, and what passes makes a storable spec", () => {
+Deno.test("no JSON makes validation throw, and what passes makes a storable spec", async () => {
   const context = {
     nowMs: 0,
     retention: { completedMs: 1_000, failedMs: 1_000 },
@@ -125,7 +125,7 @@ Deno.test("no JSON makes validation throw, and what passes makes a storable spec
   };
   const fields = Object.keys(jobRequestSchema.shape);
   const request = fc.dictionary(fc.constantFrom(...fields, "__proto__", "x"), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.jsonValue(), request), fc.boolean(), (value, named) => {
       const sent = named && typeof value === "object" ? { ...value, name: "mail" } : value;
       const checked = check(jobRequestSchema, sent);
@@ -156,10 +156,10 @@ function readSchedule(value: unknown) {
   return made;
 }
 
-Deno.test("no JSON makes the validation of a schedule throw", () => {
+Deno.test("no JSON makes the validation of a schedule throw", async () => {
   const fields = [...Object.keys(scheduleRequestSchema.shape), "__proto__", "x"];
   const request = fc.dictionary(fc.constantFrom(...fields), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.jsonValue(), request), fc.boolean(), (value, sound) => {
       const whole = { every: "1h", job: { name: "mail" } };
       const read = readSchedule(
@@ -221,8 +221,8 @@ const scheduleRequests = fc.record({
   }, { requiredKeys: [] }),
 });
 
-Deno.test("what is shown of a schedule's request makes the same spec again (gateway.V4)", () => {
-  fc.assert(
+Deno.test("what is shown of a schedule's request makes the same spec again (gateway.V4)", async () => {
+  await fc.assert(
     fc.property(scheduleRequests, ({ rule, fields, job }) => {
       const sent = { ...rule, ...fields, job: { name: "mail", ...job } };
       const first = readSchedule(JSON.parse(JSON.stringify(sent)));

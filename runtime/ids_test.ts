@@ -33,11 +33,11 @@ Deno.test("shardOf() looks at the id up to its first @ or / only (ids.I1)", () =
   assert.notEqual(of("order-7"), of("order-8"));
 });
 
-Deno.test("shardOf() stays within the shards and spreads short and sequential ids over them", () => {
+Deno.test("shardOf() stays within the shards and spreads short and sequential ids over them", async () => {
   const counts = new Array<number>(16).fill(0);
   for (let n = 0; n < 16_000; n++) counts[shardOf(actorId(`job-${n}`), 16)]!++;
   for (const count of counts) assert.ok(count > 800 && count < 1_200, `${counts}`);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 4_096 }),
       fc.stringMatching(/^[a-z0-9]{1,20}$/),
@@ -49,8 +49,8 @@ Deno.test("shardOf() stays within the shards and spreads short and sequential id
   );
 });
 
-Deno.test("next() makes ids that sort in the order of their creation, even when the clock goes back (ids.I2)", () => {
-  fc.assert(
+Deno.test("next() makes ids that sort in the order of their creation, even when the clock goes back (ids.I2)", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: -5, max: 5 }), { maxLength: 100, size: "max" }),
       (moves) => {

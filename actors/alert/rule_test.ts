@@ -29,13 +29,13 @@ Deno.test("labelsOf() groups by what is usual for a kind, or by what the rule sa
   assert.deepEqual(labelsOf(ruleOf({ groupBy: [] }), event), {});
 });
 
-Deno.test("fits() is what a regular expression with .* would say", () => {
+Deno.test("fits() is what a regular expression with .* would say", async () => {
   const text = fc.array(fc.constantFrom("a", "b", "."), { maxLength: 8 }).map((all) =>
     all.join("")
   );
   const pattern = fc.array(fc.constantFrom("a", "b", ".", "*"), { maxLength: 8 })
     .map((all) => all.join(""));
-  fc.assert(fc.property(text, pattern, (text, pattern) => {
+  await fc.assert(fc.property(text, pattern, (text, pattern) => {
     const source = pattern.replaceAll(".", "\\.").replaceAll("*", ".*");
     assert.equal(fits(text, pattern), new RegExp(`^${source}$`).test(text));
   }));

@@ -162,10 +162,10 @@ Deno.test("readCalendar() takes as many dates as a calendar may have", () => {
   assert.match(problemOf("a.json", JSON.stringify(days(CALENDAR_DATES_MAX + 1))), /has 5001 dates/);
 });
 
-Deno.test("readCalendar() reads the same dates from each form of them", () => {
+Deno.test("readCalendar() reads the same dates from each form of them", async () => {
   const date = fc.date({ min: new Date(0), max: new Date("2999-12-31"), noInvalidDate: true })
     .map((at) => at.toISOString().slice(0, 10));
-  fc.assert(fc.property(fc.array(date, { minLength: 1, maxLength: 50 }), (dates) => {
+  await fc.assert(fc.property(fc.array(date, { minLength: 1, maxLength: 50 }), (dates) => {
     const sorted = [...new Set(dates)].sort();
     assert.deepEqual(datesOf("a.txt", dates.join("\n")), sorted);
     assert.deepEqual(datesOf("a.json", JSON.stringify(dates)), sorted);
@@ -174,10 +174,10 @@ Deno.test("readCalendar() reads the same dates from each form of them", () => {
   }));
 });
 
-Deno.test("readCalendar() never throws, whatever the text", () => {
+Deno.test("readCalendar() never throws, whatever the text", async () => {
   const unit = fc.constantFrom(..." \r\n\t\0:;,\"'-#[]{}A27é");
   const text = fc.oneof(fc.string({ unit }), fc.string({ unit }).map((line) => ics([line])));
-  fc.assert(fc.property(text, fc.constantFrom("a.ics", "a.txt", "a.json"), (text, path) => {
+  await fc.assert(fc.property(text, fc.constantFrom("a.ics", "a.txt", "a.json"), (text, path) => {
     const read = readCalendar(path, text);
     assert.ok(read.ok ? read.dates.length > 0 : read.problem.length > 0);
   }));

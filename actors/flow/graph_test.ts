@@ -13,9 +13,9 @@ Deno.test("cycleOf() names a cycle from parent to child, and nothing else", () =
   assert.equal(ring?.[0], ring?.at(-1));
 });
 
-Deno.test("cycleOf() and Graph agree with each other on any edges (flow.N1)", () => {
+Deno.test("cycleOf() and Graph agree with each other on any edges (flow.N1)", async () => {
   const edges = fc.array(fc.tuple(fc.nat({ max: 9 }), fc.nat({ max: 9 })), { maxLength: 15 });
-  fc.assert(fc.property(edges, (pairs) => {
+  await fc.assert(fc.property(edges, (pairs) => {
     const nodes = Array.from({ length: 10 }, (_, node) => ({
       key: `n${node}`,
       edges: pairs.filter(([child]) => child === node)

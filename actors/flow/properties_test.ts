@@ -75,7 +75,7 @@ async function check(seed: number, { nodesMax, troubles = TROUBLES_MAX }: {
 
 Deno.test("any flow, whatever is lost, repeated or late: order respected, each node once, the end as its policies say (flow.F1–flow.F5)", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.nat({ max: 2 ** 31 }), async (seed) => {
       await check(seed, { nodesMax: 12 });
     }),
     { numRuns: 400 },
@@ -84,7 +84,7 @@ Deno.test("any flow, whatever is lost, repeated or late: order respected, each n
 
 Deno.test("any flow that is retried until it completes runs each job that did not complete again, and none that did", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.nat({ max: 2 ** 31 }), async (seed) => {
       const world = await check(seed, { nodesMax: 10 });
       const pick = walk(seed + 1);
       const before = new Map(world.completions);
@@ -104,7 +104,7 @@ Deno.test("any flow that is retried until it completes runs each job that did no
 
 Deno.test("any flow whose failed jobs are resumed, each once and at any moment, runs all its jobs once (flow.F6)", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.nat({ max: 2 ** 31 }), async (seed) => {
       const pick = walk(seed);
       const drawn = caseOf(pick, 8);
       const nodes = drawn.plan.nodes.map((node) => ({
@@ -141,7 +141,7 @@ Deno.test("any flow whose failed jobs are resumed, each once and at any moment, 
 
 Deno.test("any flow that is cancelled at any moment ends; nothing begins afterwards", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: 2 ** 31 }), async (seed) => {
+    fc.property(fc.nat({ max: 2 ** 31 }), async (seed) => {
       const pick = walk(seed);
       const { plan, endings } = caseOf(pick, 10);
       const world = new FlowWorld(plan);

@@ -17,8 +17,8 @@ function copied(from: Histogram, { into, width }: { into: Histogram; width: numb
   return into;
 }
 
-Deno.test("varints are read as they were written, and need no escapes", () => {
-  fc.assert(
+Deno.test("varints are read as they were written, and need no escapes", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(2_000), fc.maxSafeNat())), (values) => {
       const text = encodeVarints(values);
       assert.equal(JSON.stringify(text), `"${text}"`);
@@ -30,9 +30,9 @@ Deno.test("varints are read as they were written, and need no escapes", () => {
   );
 });
 
-Deno.test("histograms that are stored and added keep count, sum and ends, and quantiles within a bucket", () => {
+Deno.test("histograms that are stored and added keep count, sum and ends, and quantiles within a bucket", async () => {
   const lists = fc.array(durations, { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(lists, fc.constantFrom(1, 2, 4, 8), (lists, width) => {
       const sum = new Histogram();
       for (const [at, list] of lists.entries()) {
@@ -75,11 +75,11 @@ Deno.test("a table of any number of names fits in a record and loses no count (h
   }
 });
 
-Deno.test("readSeries() reads any text, or says that it is corrupt", () => {
+Deno.test("readSeries() reads any text, or says that it is corrupt", async () => {
   const read = (numbers: string) =>
     readSeries(JSON.stringify({ width: 1, names: Array(64).fill("a"), numbers }), () => {});
   assert.throws(() => read("###"), { code: "corrupt" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(..."##$%Az~"), size: "medium" }), (numbers) => {
       try {
         read(numbers);

@@ -58,8 +58,8 @@ Deno.test("backoffMs() is zero for a base of zero, even when the power overflows
   assert.equal(backoffMs(policyOf({ baseMs: 0, factor: 100 }), { failures: 400, chance: 0.9 }), 0);
 });
 
-Deno.test("backoffMs() is a whole number within its bounds for every policy", () => {
-  fc.assert(fc.property(
+Deno.test("backoffMs() is a whole number within its bounds for every policy", async () => {
+  await fc.assert(fc.property(
     policies,
     fc.integer({ min: 1, max: 1_000 }),
     chances,
@@ -73,8 +73,8 @@ Deno.test("backoffMs() is a whole number within its bounds for every policy", ()
   ));
 });
 
-Deno.test("backoffMs() never shrinks with more failures when there is no jitter", () => {
-  fc.assert(fc.property(policies, fc.integer({ min: 1, max: 100 }), (policy, failures) => {
+Deno.test("backoffMs() never shrinks with more failures when there is no jitter", async () => {
+  await fc.assert(fc.property(policies, fc.integer({ min: 1, max: 100 }), (policy, failures) => {
     const still = { ...policy, jitter: 0 };
     assert.ok(
       backoffMs(still, { failures, chance: 0.5 }) <=

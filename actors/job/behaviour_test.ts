@@ -528,8 +528,8 @@ function live(
   });
 }
 
-Deno.test("jobBehaviour() keeps job.J2, job.J9, job.J10 and job.J11 for every sequence of messages", () => {
-  fc.assert(fc.property(specs, fc.array(events, { maxLength: 60 }), (spec, life) => {
+Deno.test("jobBehaviour() keeps job.J2, job.J9, job.J10 and job.J11 for every sequence of messages", async () => {
+  await fc.assert(fc.property(specs, fc.array(events, { maxLength: 60 }), (spec, life) => {
     live(spec, life, (before, { state, effects }, { message }) => {
       const told = effects.some((effect) => effect.kind === "changed");
       assert.equal(state !== before, told || (state.purged && !before.purged) === true); // job.J2
@@ -547,8 +547,8 @@ Deno.test("jobBehaviour() keeps job.J2, job.J9, job.J10 and job.J11 for every se
   }));
 });
 
-Deno.test("jobBehaviour() keeps job.J3 and job.J7 for every sequence of messages: no early start, no stale end", () => {
-  fc.assert(fc.property(specs, fc.array(events, { maxLength: 60 }), (spec, life) => {
+Deno.test("jobBehaviour() keeps job.J3 and job.J7 for every sequence of messages: no early start, no stale end", async () => {
+  await fc.assert(fc.property(specs, fc.array(events, { maxLength: 60 }), (spec, life) => {
     live(spec, life, (before, { state, effects }, { message, nowMs }) => {
       for (const effect of effects) {
         if (effect.kind !== "run") continue;
@@ -563,9 +563,9 @@ Deno.test("jobBehaviour() keeps job.J3 and job.J7 for every sequence of messages
   }));
 });
 
-Deno.test("jobBehaviour() keeps job.J8 for every sequence of messages: an at-most-once job begins at most once by itself", () => {
+Deno.test("jobBehaviour() keeps job.J8 for every sequence of messages: an at-most-once job begins at most once by itself", async () => {
   const strict = specs.map((spec) => ({ ...spec, delivery: "at-most-once" as const }));
-  fc.assert(fc.property(strict, fc.array(events, { maxLength: 60 }), (spec, life) => {
+  await fc.assert(fc.property(strict, fc.array(events, { maxLength: 60 }), (spec, life) => {
     let begun = 0;
     live(spec, life, (_, { state, effects }, { message }) => {
       if (message.kind === "retry" && effects.length > 0) begun = 0;
@@ -579,8 +579,8 @@ Deno.test("jobBehaviour() keeps job.J8 for every sequence of messages: an at-mos
   }));
 });
 
-Deno.test("jobBehaviour() decodes what it encodes for every sequence of messages (job.C1, job.C2)", () => {
-  fc.assert(fc.property(specs, fc.array(events, { maxLength: 40 }), (spec, life) => {
+Deno.test("jobBehaviour() decodes what it encodes for every sequence of messages (job.C1, job.C2)", async () => {
+  await fc.assert(fc.property(specs, fc.array(events, { maxLength: 40 }), (spec, life) => {
     const { id } = contextOf();
     let draft = draftOfJob(spec, { id, nowMs: NOW_MS });
     live(spec, life, (_, { state, carries }) => {

@@ -70,8 +70,8 @@ const specs: fc.Arbitrary<JobSpec> = fc.record({
   }, { noNullPrototype: true }),
 }, { ...plain, requiredKeys: ["name", "payload"] }).map((some) => specOf(some));
 
-Deno.test("decodeJob() reads back every spec that draftOfJob() writes (job.C1)", () => {
-  fc.assert(fc.property(specs, (spec) => {
+Deno.test("decodeJob() reads back every spec that draftOfJob() writes (job.C1)", async () => {
+  await fc.assert(fc.property(specs, (spec) => {
     const snapshot = snapshotOf(spec);
     assert.deepEqual(decodeJob(snapshot), newJob(spec, NOW_MS));
     JSON.parse(snapshot.body);
@@ -150,10 +150,10 @@ Deno.test("encodeJob() keeps a job until its steps are undone (waits.U2)", () =>
   assert.deepEqual(expiry, [null, null, NOW_MS - 1, NOW_MS - 1]);
 });
 
-Deno.test("parseTally() reads queue, state and size back, whatever the queue is called", () => {
+Deno.test("parseTally() reads queue, state and size back, whatever the queue is called", async () => {
   const queues = fc.oneof(fc.string(), fc.constantFrom("a/pending", "a/pending/12", "12", "a\n/"));
   const sizes = fc.integer({ min: 0, max: 200_000 });
-  fc.assert(
+  await fc.assert(
     fc.property(queues, fc.constantFrom(...JOB_STATES), sizes, (queue, state, chars) => {
       const spec = specOf({ queue, payload: JSON.stringify("x".repeat(chars)) });
       const job = jobIn(state, { spec });
@@ -220,10 +220,10 @@ Deno.test("draftOfJob() leaves the id to the caller", () => {
   assert.equal(draftOfJob(specOf(), { id: own, nowMs: NOW_MS }).id, own);
 });
 
-Deno.test("laneOf() gives each queue and key a lane of its own, which determines the queue", () => {
+Deno.test("laneOf() gives each queue and key a lane of its own, which determines the queue", async () => {
   const text = anyText(12);
   const key = fc.option(text);
-  fc.assert(fc.property(text, key, text, key, (queue, key, otherQueue, otherKey) => {
+  await fc.assert(fc.property(text, key, text, key, (queue, key, otherQueue, otherKey) => {
     const lane = laneOf(queue, key);
     assert.equal(lane === laneOf(otherQueue, otherKey), queue === otherQueue && key === otherKey);
     assert.equal(queueOfLane(lane), queue);

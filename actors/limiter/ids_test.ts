@@ -5,10 +5,10 @@ import { LIMITER_PARTS_MAX } from "../../runtime/limits.ts";
 import { anyText } from "../../runtime/testing/any_text.ts";
 import { limiterId } from "./ids.ts";
 
-Deno.test("limiterId() is an id, and never the same for two queues", () => {
+Deno.test("limiterId() is an id, and never the same for two queues", async () => {
   assert.equal(limiterId("mail", null), "mail~all@limiter");
   const names = anyText(20);
-  fc.assert(fc.property(names, names, names, (one, other, key) => {
+  await fc.assert(fc.property(names, names, names, (one, other, key) => {
     assert.ok(isActorId(limiterId(one, key)));
     assert.notEqual(limiterId(one, key), limiterId(one, null));
     assert.equal(limiterId(one, key) === limiterId(other, key), one === other);

@@ -84,7 +84,7 @@ Deno.test("giveBackStarts() makes unused starts available", () => {
   assert.deepEqual(grantStarts(window, rate, now).starts, [[NOW_MS, 3]]);
 });
 
-Deno.test("whatever is claimed and returned, no span has too many starts (limiter.RW1, limiter.RW4)", () => {
+Deno.test("whatever is claimed and returned, no span has too many starts (limiter.RW1, limiter.RW4)", async () => {
   const step = fc.record({
     passMs: fc.constantFrom(0, 1, 7, 50, 333, 999, 20_000),
     aheadMs: fc.constantFrom(0, 100, 250),
@@ -95,29 +95,31 @@ Deno.test("whatever is claimed and returned, no span has too many starts (limite
     limit: fc.constantFrom(1, 2, 10, 77, 1_000, 5_000),
     perMs: fc.constantFrom(SECOND, 10 * SECOND, MINUTE),
   });
-  fc.assert(fc.property(rates, fc.array(step, { maxLength: 60, size: "max" }), (rate, steps) => {
-    let window = EMPTY_WINDOW;
-    let nowMs = NOW_MS;
-    const used: [number, number][] = [];
-    for (const { passMs, aheadMs, count, back } of steps) {
-      nowMs += passMs;
-      const grant = grantStarts(window, rate, { nowMs, untilMs: nowMs + aheadMs, count });
-      window = grant.window;
-      assert.ok(grant.starts.every(([atMs]) => atMs >= nowMs && atMs <= nowMs + aheadMs));
-      assert.ok(total(grant.starts) <= count);
-      const kept = grant.starts.map(([atMs, many]): [number, number] => [atMs, many]);
-      const last = kept.at(-1);
-      if (last !== undefined && back > 0) {
-        const returned = Math.min(back, last[1]);
-        window = giveBackStarts(window, rate, [[last[0], returned]]);
-        last[1] -= returned;
+  await fc.assert(
+    fc.property(rates, fc.array(step, { maxLength: 60, size: "max" }), (rate, steps) => {
+      let window = EMPTY_WINDOW;
+      let nowMs = NOW_MS;
+      const used: [number, number][] = [];
+      for (const { passMs, aheadMs, count, back } of steps) {
+        nowMs += passMs;
+        const grant = grantStarts(window, rate, { nowMs, untilMs: nowMs + aheadMs, count });
+        window = grant.window;
+        assert.ok(grant.starts.every(([atMs]) => atMs >= nowMs && atMs <= nowMs + aheadMs));
+        assert.ok(total(grant.starts) <= count);
+        const kept = grant.starts.map(([atMs, many]): [number, number] => [atMs, many]);
+        const last = kept.at(-1);
+        if (last !== undefined && back > 0) {
+          const returned = Math.min(back, last[1]);
+          window = giveBackStarts(window, rate, [[last[0], returned]]);
+          last[1] -= returned;
+        }
+        used.push(...kept.filter(([, many]) => many > 0));
+        assert.ok(window.starts.length <= RATE_QUANTA_MAX + 2 + RATE_AHEAD_MS);
       }
-      used.push(...kept.filter(([, many]) => many > 0));
-      assert.ok(window.starts.length <= RATE_QUANTA_MAX + 2 + RATE_AHEAD_MS);
-    }
-    used.sort((one, other) => one[0] - other[0]);
-    assert.ok(most(used, rate.perMs) <= rate.limit, `${most(used, rate.perMs)}`);
-  }));
+      used.sort((one, other) => one[0] - other[0]);
+      assert.ok(most(used, rate.perMs) <= rate.limit, `${most(used, rate.perMs)}`);
+    }),
+  );
 });
 
 Deno.test("grantStarts() drops the pace of a slower rate from a stored window (limiter.RW5)", () => {
@@ -146,7 +148,7 @@ Deno.test("giveBackStarts() under a burst of 1 frees only the times after those 
   assert.deepEqual(nextWithout(starts.slice(0, 2)), [NOW_MS + 400, 1]);
 });
 
-Deno.test("whichever starts are returned, no span has more than its share and the rate's own burst (limiter.RW3)", () => {
+Deno.test("whichever starts are returned, no span has more than its share and the rate's own burst (limiter.RW3)", async () => {
   const step = fc.record({
     passMs: fc.constantFrom(0, 1, 50, 333, 999),
     count: fc.constantFrom(1, 3, 20),
@@ -157,20 +159,25 @@ Deno.test("whichever starts are returned, no span has more than its share and th
     perMs: fc.constantFrom(SECOND, 10 * SECOND, MINUTE),
     burst: fc.constantFrom(1, 2, 7),
   });
-  fc.assert(fc.property(rates, fc.array(step, { maxLength: 40, size: "max" }), (rate, steps) => {
-    let [window, nowMs] = [EMPTY_WINDOW, NOW_MS];
-    const held: Starts[] = [];
-    for (const { passMs, count, back } of steps) {
-      nowMs += passMs;
-      const grant = grantStarts(window, rate, { nowMs, untilMs: nowMs + RATE_AHEAD_MS, count });
-      held.push(...grant.starts);
-      const isUnused = back > 0 && (held.at(-back)?.[0] ?? 0) >= nowMs;
-      window = giveBackStarts(grant.window, rate, isUnused ? held.splice(-back, 1) : []);
-    }
-    held.sort((one, other) => one[0] - other[0]);
-    for (const spanMs of [1, 90, 450]) {
-      const share = Math.floor((spanMs + 1) * rate.limit / rate.perMs);
-      assert.ok(most(held, spanMs) <= share + rate.burst, `${most(held, spanMs)} in ${spanMs} ms`);
-    }
-  }));
+  await fc.assert(
+    fc.property(rates, fc.array(step, { maxLength: 40, size: "max" }), (rate, steps) => {
+      let [window, nowMs] = [EMPTY_WINDOW, NOW_MS];
+      const held: Starts[] = [];
+      for (const { passMs, count, back } of steps) {
+        nowMs += passMs;
+        const grant = grantStarts(window, rate, { nowMs, untilMs: nowMs + RATE_AHEAD_MS, count });
+        held.push(...grant.starts);
+        const isUnused = back > 0 && (held.at(-back)?.[0] ?? 0) >= nowMs;
+        window = giveBackStarts(grant.window, rate, isUnused ? held.splice(-back, 1) : []);
+      }
+      held.sort((one, other) => one[0] - other[0]);
+      for (const spanMs of [1, 90, 450]) {
+        const share = Math.floor((spanMs + 1) * rate.limit / rate.perMs);
+        assert.ok(
+          most(held, spanMs) <= share + rate.burst,
+          `${most(held, spanMs)} in ${spanMs} ms`,
+        );
+      }
+    }),
+  );
 });

@@ -24,12 +24,12 @@ Deno.test("sharesOf() gives the remainder to the node that waited longest, after
   assert.deepEqual(shares([5, 7]), [1, 0]);
 });
 
-Deno.test("sharesOf() is max-min fair and distributes all that is wanted, up to the limit (limiter.SH1, limiter.SH2)", () => {
+Deno.test("sharesOf() is max-min fair and distributes all that is wanted, up to the limit (limiter.SH1, limiter.SH2)", async () => {
   const claimants = fc.array(
     fc.record({ want: fc.nat(20), servedMs: fc.integer({ min: NOW_MS - 500, max: NOW_MS }) }),
     { maxLength: 8 },
   );
-  fc.assert(fc.property(claimants, fc.nat(60), (claimants, limit) => {
+  await fc.assert(fc.property(claimants, fc.nat(60), (claimants, limit) => {
     const shares = sharesOf(claimants, { limit, nowMs: NOW_MS });
     const wanted = claimants.reduce((sum, { want }) => sum + want, 0);
     assert.equal(shares.reduce((sum, share) => sum + share, 0), Math.min(limit, wanted));

@@ -117,9 +117,9 @@ Deno.test("an entry whose moment was long past at its creation waits for its rec
   assert.deepEqual(tell(entry, gone, ORPHAN_AFTER_MS).state.momentsMs, []);
 });
 
-Deno.test("what was told twice, or too early, changes nothing; every moment is told in the end (outbox.OB2)", () => {
+Deno.test("what was told twice, or too early, changes nothing; every moment is told in the end (outbox.OB2)", async () => {
   const steps = fc.array(fc.record({ ms: fc.nat(60), lost: fc.boolean(), twice: fc.boolean() }));
-  fc.assert(fc.property(steps, (steps) => {
+  await fc.assert(fc.property(steps, (steps) => {
     const { entry, tell } = begin(DEADLINES, [10, 50]);
     let state = entry;
     const told = new Set<number>();

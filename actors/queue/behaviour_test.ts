@@ -37,9 +37,9 @@ Deno.test("queueId() is the name itself when ids can have it", () => {
   assert.equal(queueId("mail.eu-1_b:c"), "queue~mail.eu-1_b:c");
 });
 
-Deno.test("queueId() is an id for every short name, and never the same for two", () => {
+Deno.test("queueId() is an id for every short name, and never the same for two", async () => {
   const names = anyText(20);
-  fc.assert(fc.property(names, names, (one, other) => {
+  await fc.assert(fc.property(names, names, (one, other) => {
     assert.ok(isActorId(queueId(one)));
     assert.equal(queueId(one) === queueId(other), one === other);
   }));

@@ -9,8 +9,8 @@ Deno.test("after() gives the nominal time, when its job is due and when it is de
   assert.deepEqual([atMs, dueAtMs, decideAtMs], [MINUTE_MS, MINUTE_MS, MINUTE_MS]);
 });
 
-Deno.test("decisions keep the order however large the jitter is; due times stay the same (schedule.T1, schedule.T2)", () => {
-  fc.assert(fc.property(fc.string(), fc.nat(300_000), (id, jitterMs) => {
+Deno.test("decisions keep the order however large the jitter is; due times stay the same (schedule.T1, schedule.T2)", async () => {
+  await fc.assert(fc.property(fc.string(), fc.nat(300_000), (id, jitterMs) => {
     const times = new Timetable(everyMinute(0), { id, jitterMs });
     const again = new Timetable(everyMinute(0), { id, jitterMs });
     let decidedMs = 0;

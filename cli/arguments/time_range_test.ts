@@ -29,13 +29,13 @@ Deno.test("timeRange() refuses what is no time, or more than one", () => {
   assert.throws(() => read({ from: "today", to: "yesterday" }), /the range from .* is empty/);
 });
 
-Deno.test("timeRange() lets the present span hold now, and the one before it end where it begins", () => {
+Deno.test("timeRange() lets the present span hold now, and the one before it end where it begins", async () => {
   const zones = fc.constantFrom("UTC", "America/Santiago", "Australia/Lord_Howe");
   const spans = fc.constantFrom(["yesterday", "today"], ["last week", "this week"], [
     "last month",
     "this month",
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(20_000), zones, spans, (hours, timezone, names) => {
       const nowMs = NOW_MS + hours * 3_600_000;
       const [last, present] = names.map((during) => timeRange({ during, timezone }, nowMs));

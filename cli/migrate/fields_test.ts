@@ -4,13 +4,13 @@ import { simpleName } from "../../gateway/schemas/fields.ts";
 import { idOf, libraryCron, nameOf } from "../../sdk/typescript/foreign.ts";
 import { priorityOf, ranked } from "./fields.ts";
 
-Deno.test("idOf() and nameOf() make a valid name of any text, and idOf() keeps texts apart", () => {
+Deno.test("idOf() and nameOf() make a valid name of any text, and idOf() keeps texts apart", async () => {
   const texts = fc.oneof(
     fc.string({ unit: "grapheme" }),
     fc.string({ minLength: 95 }),
     fc.string(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       for (const made of [idOf(text), nameOf(text)]) simpleName.parse(made);
       assert.notEqual(idOf(`${text} `), idOf(`${text}/`));

@@ -29,11 +29,11 @@ Deno.test("fittedTable() shortens times, then wraps the last column, then moves 
   ]);
 });
 
-Deno.test("fittedTable() stays within the terminal, and loses no word", () => {
+Deno.test("fittedTable() stays within the terminal, and loses no word", async () => {
   const word = fc.string({ unit: fc.constantFrom("a", "b", "请", "🎉"), maxLength: 9 });
   const cell = fc.array(word, { maxLength: 5 }).map((words) => words.join(" ").trim());
   const tables = fc.array(fc.tuple(word, cell, cell, cell), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(tables, fc.integer({ min: 30, max: 120 }), (rows, columns) => {
       const lines = fitted(columns, [["W", "X", "Y", "Z"], ...rows]);
       for (const line of lines) assert.ok(widthOf(line) <= columns, line);

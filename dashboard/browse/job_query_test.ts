@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import { parseQuery } from "./job_query.js";
 
-Deno.test("terms are read in any order, and other text stays as it was typed", () => {
+Deno.test("terms are read in any order, and other text stays as it was typed", async () => {
   const terms = ["state:failed", 'tag:"a: b"', "flow:x:1", "since:2h"];
   const read = { state: "failed", tag: "a: b", flowId: "x:1", since: "7200" };
   const text = fc.string({ unit: fc.constantFrom(...'a:" \\é$', '"state":', "http://") });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(terms, { minLength: 4 }), text, fc.nat(4), (all, text, at) => {
       const line = all.toSpliced(at, 0, text).join(" ");
       assert.deepEqual(parseQuery(line), { ...read, search: text.trim() });

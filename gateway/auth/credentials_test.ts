@@ -59,11 +59,11 @@ Deno.test("readCredentials() refuses everything else, without repeating it (auth
   }
 });
 
-Deno.test("readCredentials() never throws, and never makes two tokens of one header or one of two", () => {
+Deno.test("readCredentials() never throws, and never makes two tokens of one header or one of two", async () => {
   const text = fc.string({ unit: "binary-ascii", maxLength: 60 }).filter((one) =>
     !/[\0\r\n]/.test(one)
   );
-  fc.assert(fc.property(text, text, (one, other) => {
+  await fc.assert(fc.property(text, text, (one, other) => {
     const headers = new Headers({ "x-api-key": one });
     headers.append("x-api-key", other);
     assert.equal(readCredentials(headers).kind, "malformed");

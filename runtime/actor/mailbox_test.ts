@@ -9,12 +9,12 @@ function takeAll<Item>(mailbox: Mailbox<Item>): Item[] {
   return taken;
 }
 
-Deno.test("take() keeps each priority's order and takes system messages first (actor.M1, actor.M2)", () => {
+Deno.test("take() keeps each priority's order and takes system messages first (actor.M1, actor.M2)", async () => {
   const lanes = fc.array(fc.constantFrom<MessagePriority>("system", "user"), {
     maxLength: 200,
     size: "max",
   });
-  fc.assert(fc.property(lanes, (lanes) => {
+  await fc.assert(fc.property(lanes, (lanes) => {
     const mailbox = new Mailbox<number>();
     lanes.forEach((lane, at) => mailbox.offer(lane, at));
     assert.equal(mailbox.size, lanes.length);

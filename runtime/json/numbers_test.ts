@@ -23,8 +23,8 @@ const spelled = fc.tuple(
   sign + whole + (decimals === null ? "" : `.${decimals.join("")}`) + (power?.join("") ?? "")
 );
 
-Deno.test("parseAsWritten() keeps every number as it was written", () => {
-  fc.assert(
+Deno.test("parseAsWritten() keeps every number as it was written", async () => {
+  await fc.assert(
     fc.property(fc.oneof(spelled, fc.constantFrom(...NUMBERS)), (number) => {
       for (
         const text of [number, `[${number}]`, `{"a":${number},"b":[1,${number}]}`, `"${number}"`]

@@ -33,8 +33,8 @@ Deno.test("parseWithParts() refuses what JSON.parse refuses", () => {
   }
 });
 
-Deno.test("a part is what JSON.stringify would write, whatever it holds", () => {
-  fc.assert(
+Deno.test("a part is what JSON.stringify would write, whatever it holds", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(undefined, 1, 2), (value, indent) => {
       const text = JSON.stringify({ payload: value, odd: 0 }, null, indent).replace(
         /0\s*\}$/,

@@ -28,9 +28,9 @@ Deno.test("contradicts() leaves old accusations and the truth alone", () => {
   assert.equal(own.record.incarnation, 5);
 });
 
-Deno.test("the incarnation never falls, and rises only above what was said (membership.N1)", () => {
+Deno.test("the incarnation never falls, and rises only above what was said (membership.N1)", async () => {
   const rumour = fc.record({ status: fc.constantFrom(...STATUSES), incarnation: fc.nat(20) });
-  fc.assert(fc.property(fc.array(rumour, { maxLength: 30 }), (rumours) => {
+  await fc.assert(fc.property(fc.array(rumour, { maxLength: 30 }), (rumours) => {
     const own = setup();
     for (const { status, incarnation } of rumours) {
       const before = own.record.incarnation;

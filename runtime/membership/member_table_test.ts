@@ -62,14 +62,14 @@ Deno.test("merge() brings a dead member back with a higher incarnation only (mem
   assert.equal(table.live.size, 1);
 });
 
-Deno.test("merging commutes and is idempotent for members that are known (membership.M1)", () => {
+Deno.test("merging commutes and is idempotent for members that are known (membership.M1)", async () => {
   const update = fc.record({
     boot: fc.constantFrom("b1", "b2", "c1"),
     incarnation: fc.nat(3),
     status: fc.constantFrom(...STATUSES),
     metaVersion: fc.integer({ min: 1, max: 3 }),
   });
-  fc.assert(fc.property(fc.array(update, { maxLength: 12 }), fc.nat(), (updates, turn) => {
+  await fc.assert(fc.property(fc.array(update, { maxLength: 12 }), fc.nat(), (updates, turn) => {
     const records = updates.map(({ boot, metaVersion, ...rest }) =>
       recordOf(boot, { ...rest, metaVersion, meta: metaOf(`${boot}:${metaVersion}`) })
     );
@@ -90,7 +90,7 @@ Deno.test("merging commutes and is idempotent for members that are known (member
   }));
 });
 
-Deno.test("live list and suspicions follow the records, whatever happens (membership.M5)", () => {
+Deno.test("live list and suspicions follow the records, whatever happens (membership.M5)", async () => {
   const boots = ["b1", "b2", "c1", "d1"];
   const event = fc.oneof(
     fc.record({
@@ -102,7 +102,7 @@ Deno.test("live list and suspicions follow the records, whatever happens (member
     fc.integer({ min: 1, max: 5_000 }),
     fc.constant(DEAD_KEPT_MS),
   );
-  fc.assert(fc.property(fc.array(event, { maxLength: 40 }), (events) => {
+  await fc.assert(fc.property(fc.array(event, { maxLength: 40 }), (events) => {
     const { table } = setup();
     let nowMs = 0;
     for (const event of events) {

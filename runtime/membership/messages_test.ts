@@ -97,13 +97,13 @@ Deno.test("decodeMessage() bounds an exchange of views by its own bound (members
   assert.equal(decodeMessage(sync(SYNC_MEMBERS_MAX + 1)), undefined);
 });
 
-Deno.test("decodeMessage() never throws, whatever comes", () => {
-  fc.assert(fc.property(fc.anything(), (raw) => {
+Deno.test("decodeMessage() never throws, whatever comes", async () => {
+  await fc.assert(fc.property(fc.anything(), (raw) => {
     const message = decodeMessage(raw);
     assert.ok(message === undefined || typeof message.kind === "string");
   }));
   const names = ["kind", "from", "seq", "target", "updates", "loads", "ask", "address"];
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.constantFrom(...MESSAGES),
     fc.constantFrom(...names),
     fc.jsonValue(),

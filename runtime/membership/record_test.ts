@@ -24,8 +24,8 @@ const account = fc.record({
 /** Without the sender, which does not count (membership.C1). */
 const saidByNobody = (record: MemberRecord) => ({ ...record, by: bootOf("-") });
 
-Deno.test("mergeRecords() does not depend on the order or the number of records (membership.C1)", () => {
-  fc.assert(fc.property(account, account, account, (a, b, c) => {
+Deno.test("mergeRecords() does not depend on the order or the number of records (membership.C1)", async () => {
+  await fc.assert(fc.property(account, account, account, (a, b, c) => {
     const same = (left: MemberRecord, right: MemberRecord) =>
       assert.deepEqual(saidByNobody(left), saidByNobody(right));
     same(mergeRecords(a, b), mergeRecords(b, a));
@@ -35,8 +35,8 @@ Deno.test("mergeRecords() does not depend on the order or the number of records 
   }));
 });
 
-Deno.test("mergeRecords() never lowers anything, and returns the known record when nothing is new", () => {
-  fc.assert(fc.property(account, account, (known, update) => {
+Deno.test("mergeRecords() never lowers anything, and returns the known record when nothing is new", async () => {
+  await fc.assert(fc.property(account, account, (known, update) => {
     const joined = mergeRecords(known, update);
     assert.ok(!outranks(known, joined) && !outranks(update, joined));
     assert.ok(joined.metaVersion >= Math.max(known.metaVersion, update.metaVersion));

@@ -4,6 +4,7 @@ import type { NodeName } from "../ids.ts";
 import { boundsOf, placement } from "./placement.ts";
 import type { RingNode } from "./ring.ts";
 
+const ENDLESS = { minLength: Infinity };
 type Places = readonly (NodeName | null)[];
 
 const NOBODY: Places = [];
@@ -82,18 +83,18 @@ Deno.test("placement() gives one node everything", () => {
   assert.deepEqual([...counts(place([node("a")]))], [["a", 256]]);
 });
 
-Deno.test("placement() keeps every node between its floor and its cap, whoever owned what (ring.PL2)", () => {
-  const draws = fc.infiniteStream(fc.nat(60));
-  fc.assert(
+Deno.test("placement() keeps every node between its floor and its cap, whoever owned what (ring.PL2)", async () => {
+  const draws = fc.iterator(fc.nat(60), ENDLESS);
+  await fc.assert(
     fc.property(someNodes, shardCounts, draws, fc.boolean(), (nodes, shards, draw, few) => {
-      const owner = () => nodes[few ? draw.next().value % 2 : draw.next().value]?.name ?? null;
+      const owner = () => nodes[few ? draw.next().value! % 2 : draw.next().value!]?.name ?? null;
       assertWithinBounds(nodes, place(nodes, Array.from({ length: shards }, owner), shards));
     }),
   );
 });
 
-Deno.test("placement() is the same whatever the nodes' order (ring.PL1)", () => {
-  fc.assert(fc.property(someNodes, fc.nat(), (nodes, turn) => {
+Deno.test("placement() is the same whatever the nodes' order (ring.PL1)", async () => {
+  await fc.assert(fc.property(someNodes, fc.nat(), (nodes, turn) => {
     const at = turn % nodes.length;
     const turned = [...nodes.slice(at), ...nodes.slice(0, at)].reverse();
     const owners = place(nodes.slice(0, Math.ceil(nodes.length / 2)));
@@ -114,10 +115,10 @@ Deno.test("boundsOf() is the same whatever the nodes' order, fractions of weight
   }
 });
 
-Deno.test("placement() leaves a shard with an owner that has room, from every state (ring.PL2)", () => {
-  const draws = fc.infiniteStream(fc.nat(60));
-  fc.assert(fc.property(someNodes, draws, (nodes, draw) => {
-    const owners = Array.from({ length: 256 }, () => nodes[draw.next().value]?.name ?? null);
+Deno.test("placement() leaves a shard with an owner that has room, from every state (ring.PL2)", async () => {
+  const draws = fc.iterator(fc.nat(60), ENDLESS);
+  await fc.assert(fc.property(someNodes, draws, (nodes, draw) => {
+    const owners = Array.from({ length: 256 }, () => nodes[draw.next().value!]?.name ?? null);
     const after = place(nodes, owners);
     const before = counts(owners);
     for (const [at, { floor, fair, cap }] of boundsOf(nodes, 256).entries()) {
@@ -131,12 +132,12 @@ Deno.test("placement() leaves a shard with an owner that has room, from every st
   }));
 });
 
-Deno.test("placement() of its own result changes nothing (ring.PL5)", () => {
-  fc.assert(fc.property(someNodes, shardCounts, (nodes, shards) => {
+Deno.test("placement() of its own result changes nothing (ring.PL5)", async () => {
+  await fc.assert(fc.property(someNodes, shardCounts, (nodes, shards) => {
     const places = place(nodes, NOBODY, shards);
     assert.deepEqual(place(nodes, places, shards), places);
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ([shards, toggles]) => {
       const { nodes, places } = history(shards, toggles);
       assert.deepEqual(place(nodes, places, shards), places);
@@ -145,9 +146,9 @@ Deno.test("placement() of its own result changes nothing (ring.PL5)", () => {
   );
 });
 
-Deno.test("while moves are under way, no further ones are added (ring.PL5)", () => {
-  fc.assert(
-    fc.property(histories, fc.nat(49), fc.infiniteStream(fc.nat(2)), (past, toggle, draw) => {
+Deno.test("while moves are under way, no further ones are added (ring.PL5)", async () => {
+  await fc.assert(
+    fc.property(histories, fc.nat(49), fc.iterator(fc.nat(2), ENDLESS), (past, toggle, draw) => {
       const [shards, toggles] = past;
       const before = history(shards, toggles).places;
       const { nodes, places } = history(shards, [...toggles, toggle]);
@@ -155,7 +156,7 @@ Deno.test("while moves are under way, no further ones are added (ring.PL5)", () 
       const under = [...before];
       let done = 0;
       for (const shard of moves) {
-        const step = draw.next().value;
+        const step = draw.next().value!;
         if (step > 0) under[shard] = null; // Released…
         if (step > 1 && ++done) under[shard] = places[shard]!; // …and taken.
       }
@@ -166,8 +167,8 @@ Deno.test("while moves are under way, no further ones are added (ring.PL5)", () 
   );
 });
 
-Deno.test("a node that goes moves its own shards alone, and spreads them evenly (ring.PL3)", () => {
-  fc.assert(
+Deno.test("a node that goes moves its own shards alone, and spreads them evenly (ring.PL3)", async () => {
+  await fc.assert(
     fc.property(histories, fc.nat(), ([shards, toggles], pick) => {
       const { nodes, places: before } = history(shards, toggles);
       if (nodes.length === 1) return;
@@ -185,8 +186,8 @@ Deno.test("a node that goes moves its own shards alone, and spreads them evenly 
   );
 });
 
-Deno.test("where weights differ, a node that goes moves only one more to each that is below its floor (ring.PL3)", () => {
-  fc.assert(fc.property(someNodes, shardCounts, fc.nat(), (nodes, shards, pick) => {
+Deno.test("where weights differ, a node that goes moves only one more to each that is below its floor (ring.PL3)", async () => {
+  await fc.assert(fc.property(someNodes, shardCounts, fc.nat(), (nodes, shards, pick) => {
     const before = place(nodes, NOBODY, shards);
     const gone = nodes[pick % nodes.length]!;
     const rest = nodes.filter((one) => one !== gone);
@@ -203,8 +204,8 @@ Deno.test("where weights differ, a node that goes moves only one more to each th
   }));
 });
 
-Deno.test("a node that comes gets its fair share at most, and little more moves (ring.PL4)", () => {
-  fc.assert(
+Deno.test("a node that comes gets its fair share at most, and little more moves (ring.PL4)", async () => {
+  await fc.assert(
     fc.property(histories, ([shards, toggles]) => {
       const { nodes: old, places: before } = history(shards, toggles);
       const nodes = [...old, node("new")];

@@ -60,10 +60,10 @@ Deno.test("older versions outvote a member only if they have its key", () => {
   assert.equal(membersOf(member("a", "bc"), ...older("odd")), "a");
 });
 
-Deno.test("for any links: members reach each other, and neither order nor newcomers matter (roster.R1, roster.R2)", () => {
+Deno.test("for any links: members reach each other, and neither order nor newcomers matter (roster.R1, roster.R2)", async () => {
   const names = [..."abcdefg"];
   const drawn = fc.record({ cut: fc.subarray(names, { maxLength: 3 }), isStandby: fc.boolean() });
-  fc.assert(fc.property(fc.array(drawn, { minLength: 1, maxLength: 7 }), (all) => {
+  await fc.assert(fc.property(fc.array(drawn, { minLength: 1, maxLength: 7 }), (all) => {
     const living = all.map(({ cut, isStandby }, at) =>
       member(names[at]!, cut.join("").replace(names[at]!, ""), {}, { isStandby })
     );

@@ -37,12 +37,12 @@ Deno.test("each line of a secret is removed, except very short ones", () => {
   assert.equal(redactor.clean("1: MIIEvQIBADANBg\n2: End=\n"), "1: [secret]\n2: End=\n");
 });
 
-Deno.test("a text in pieces is cleaned like the whole, wherever it was cut", () => {
+Deno.test("a text in pieces is cleaned like the whole, wherever it was cut", async () => {
   const letters = (minLength: number, maxLength: number) =>
     fc.array(fc.constantFrom("a", "b", "\n"), { minLength, maxLength }).map((all) => all.join(""));
   const secrets = fc.array(letters(1, 12), { minLength: 1, maxLength: 3 });
   const texts = fc.array(letters(0, 12), { maxLength: 8 });
-  fc.assert(fc.property(secrets, texts, (known, pieces) => {
+  await fc.assert(fc.property(secrets, texts, (known, pieces) => {
     const redactor = redactorOf(...known);
     const stream = redactor.pieces();
     const cleaned = pieces.map(stream.add).join("") + stream.end();

@@ -71,7 +71,7 @@ Deno.test("every ask settles once, with its own reply or a correct fault (transp
   const fates = fc.array(fate, { minLength: 1, maxLength: 9 });
   const seen = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(script, fates, async (steps, all) => {
+    fc.property(script, fates, async (steps, all) => {
       const { settled, handled } = await run(steps, all);
       const ids = settled.map(({ asked }) => asked).sort((a, b) => a - b);
       assert.deepEqual(ids, steps.map((_, id) => id), "each settles exactly once");

@@ -57,13 +57,13 @@ Deno.test("Correlations.takeWhere() takes what matches", () => {
   assert.deepEqual(asks.expire(100), ["b1"]);
 });
 
-Deno.test("Correlations: each ask ends exactly once, taken or expired, and never early (transport.C1, transport.C2)", () => {
+Deno.test("Correlations: each ask ends exactly once, taken or expired, and never early (transport.C1, transport.C2)", async () => {
   const steps = fc.array(fc.record({
     deadlineMs: fc.nat(200),
     passMs: fc.nat(30),
     takes: fc.boolean(),
   }));
-  fc.assert(fc.property(steps, (all) => {
+  await fc.assert(fc.property(steps, (all) => {
     const asks = new Correlations<number>(1_000);
     const waiting = new Map<number, number>();
     let nowMs = 0;

@@ -20,14 +20,14 @@ const sorted = (numbers: readonly number[]) => [...numbers].sort((left, right) =
 /** Few different values: equal ones are the hard case. */
 const someNumbers = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200, size: "max" });
 
-Deno.test("pop() returns what was pushed, in order (wakeups.H1)", () => {
-  fc.assert(fc.property(someNumbers, (numbers) => {
+Deno.test("pop() returns what was pushed, in order (wakeups.H1)", async () => {
+  await fc.assert(fc.property(someNumbers, (numbers) => {
     assert.deepEqual(drain(heapOf(numbers)), sorted(numbers));
   }));
 });
 
-Deno.test("pop() and push() interleaved always give the least of what is held (wakeups.H1)", () => {
-  fc.assert(
+Deno.test("pop() and push() interleaved always give the least of what is held (wakeups.H1)", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.nat(50)), { maxLength: 200, size: "max" }), (steps) => {
       const heap = new Heap<number>(ascending);
       let model: number[] = [];
@@ -43,8 +43,8 @@ Deno.test("pop() and push() interleaved always give the least of what is held (w
   );
 });
 
-Deno.test("truncate() keeps the least and returns the others, the least of them first (wakeups.H2)", () => {
-  fc.assert(fc.property(someNumbers, fc.nat(210), (numbers, count) => {
+Deno.test("truncate() keeps the least and returns the others, the least of them first (wakeups.H2)", async () => {
+  await fc.assert(fc.property(someNumbers, fc.nat(210), (numbers, count) => {
     const heap = heapOf(numbers);
     const dropped = heap.truncate(count, () => true);
     const all = sorted(numbers);
@@ -54,8 +54,8 @@ Deno.test("truncate() keeps the least and returns the others, the least of them 
   }));
 });
 
-Deno.test("truncate() drops items that are not to be kept, without counting or returning them (wakeups.H2)", () => {
-  fc.assert(fc.property(someNumbers, fc.nat(100), (numbers, count) => {
+Deno.test("truncate() drops items that are not to be kept, without counting or returning them (wakeups.H2)", async () => {
+  await fc.assert(fc.property(someNumbers, fc.nat(100), (numbers, count) => {
     const heap = heapOf(numbers);
     const isEven = (number: number) => number % 2 === 0;
     const dropped = heap.truncate(count, isEven);
@@ -72,8 +72,8 @@ Deno.test("peek() and pop() of an empty heap are undefined", () => {
   assert.equal(heap.size, 0);
 });
 
-Deno.test("least() returns the first items in order, and leaves all in place", () => {
-  fc.assert(fc.property(someNumbers, fc.integer({ min: 1, max: 250 }), (numbers, count) => {
+Deno.test("least() returns the first items in order, and leaves all in place", async () => {
+  await fc.assert(fc.property(someNumbers, fc.integer({ min: 1, max: 250 }), (numbers, count) => {
     const heap = heapOf(numbers);
     assert.deepEqual(heap.least(count), sorted(numbers).slice(0, count));
     assert.deepEqual(drain(heap), sorted(numbers));

@@ -166,7 +166,7 @@ Deno.test("rescans find a lost announcement without passing another queue's keys
   assert.deepEqual(take().map(({ lane }) => lane), ["job/z/untold"]);
 });
 
-Deno.test("whatever is announced, blocked, paused or regrouped, every entry that is allowed is taken (wakeups.QK1)", () => {
+Deno.test("whatever is announced, blocked, paused or regrouped, every entry that is allowed is taken (wakeups.QK1)", async () => {
   const step = fc.record({
     act: fc.constantFrom(
       ...Array(6).fill("announce"),
@@ -185,7 +185,7 @@ Deno.test("whatever is announced, blocked, paused or regrouped, every entry that
     key: fc.nat(25),
   });
   const flip = (set: Set<string>, name: string) => set.delete(name) || set.add(name);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 250, size: "max" }), (steps) => {
       const { model, store, announce, take, blocked, paused, away, free, feed } = setup();
       for (const { act, queue, name, key } of steps) {

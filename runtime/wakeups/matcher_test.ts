@@ -54,28 +54,30 @@ function setup(weights: Record<string, number> = {}, { perSecond = 0 } = {}) {
   return { matcher, pools, add, take, match };
 }
 
-Deno.test("the matcher chooses as lists of turns would, however handlers are pooled (wakeups.L1, wakeups.L6)", () => {
+Deno.test("the matcher chooses as lists of turns would, however handlers are pooled (wakeups.L1, wakeups.L6)", async () => {
   const of = (letters: string) => fc.constantFrom(...letters);
   const job = fc.tuple(of("abc"), of("xyz"), of("klmn"), fc.nat(2));
-  fc.assert(fc.property(fc.array(job, { maxLength: 32, size: "max" }), of("xy"), (drawn, ofY) => {
-    const { pools, add, take } = setup();
-    pools.y = ofY;
-    const jobs = drawn.flatMap(([queue, name, key, rank]) =>
-      add(`${queue} ${name} ${key}`, { rank })
-    );
-    const by = (
-      all: DueEntry[],
-      name: (lane: string) => string,
-    ) => [...Map.groupBy(all, ({ lane }) => name(baseLane(lane))).values()];
-    const queues = by(jobs, laneWithoutKey).map((queue) => by(queue, (key) => key));
-    for (let keys = queues.shift(); keys !== undefined; keys = queues.shift()) {
-      const [best, ...rest] = keys.shift()!.sort(inOrder);
-      assert.deepEqual(take("xyz"), [best!.id]);
-      if (rest.length > 0) keys.push(rest);
-      if (keys.length > 0) queues.push(keys);
-    }
-    assert.deepEqual(take("xyz"), []);
-  }));
+  await fc.assert(
+    fc.property(fc.array(job, { maxLength: 32, size: "max" }), of("xy"), (drawn, ofY) => {
+      const { pools, add, take } = setup();
+      pools.y = ofY;
+      const jobs = drawn.flatMap(([queue, name, key, rank]) =>
+        add(`${queue} ${name} ${key}`, { rank })
+      );
+      const by = (
+        all: DueEntry[],
+        name: (lane: string) => string,
+      ) => [...Map.groupBy(all, ({ lane }) => name(baseLane(lane))).values()];
+      const queues = by(jobs, laneWithoutKey).map((queue) => by(queue, (key) => key));
+      for (let keys = queues.shift(); keys !== undefined; keys = queues.shift()) {
+        const [best, ...rest] = keys.shift()!.sort(inOrder);
+        assert.deepEqual(take("xyz"), [best!.id]);
+        if (rest.length > 0) keys.push(rest);
+        if (keys.length > 0) queues.push(keys);
+      }
+      assert.deepEqual(take("xyz"), []);
+    }),
+  );
 });
 
 Deno.test("a key that keeps fast workers busy doesn't lose its turns at slow ones (wakeups.L1)", () => {
@@ -150,13 +152,13 @@ Deno.test("a pool has a front only while it has one key", () => {
 
 const queuesOf = (jobs: string[]) => jobs.map((id) => id[0]).join("");
 
-Deno.test("queues take turns by weight, whatever their lengths, keys, pools and batches (wakeups.L10)", () => {
+Deno.test("queues take turns by weight, whatever their lengths, keys, pools and batches (wakeups.L10)", async () => {
   const queue = fc.record({
     weight: fc.integer({ min: 1, max: 5 }),
     lanes: fc.subarray(["x k", "x l", "y k", "y m"], { minLength: 1 }),
     count: fc.constantFrom(16, 200),
   });
-  fc.assert(fc.property(queue, queue, fc.constantFrom(1, 3), (a, b, count) => {
+  await fc.assert(fc.property(queue, queue, fc.constantFrom(1, 3), (a, b, count) => {
     const { add, take } = setup({ a: a.weight, b: b.weight });
     for (const lane of a.lanes) add(`a ${lane}`, a);
     for (const lane of b.lanes) add(`b ${lane}`, b);
@@ -178,12 +180,12 @@ Deno.test("a queue saves up no turns while it is empty or blocked (wakeups.L10)"
   assert.equal(queuesOf(take("x", { count: 8 })), "aaabaaab");
 });
 
-Deno.test("beside a weight, actors that come back cost their queues no turns (wakeups.L11)", () => {
+Deno.test("beside a weight, actors that come back cost their queues no turns (wakeups.L11)", async () => {
   const step = fc.record({
     count: fc.integer({ min: 1, max: 6 }),
     back: fc.array(fc.boolean(), { minLength: 6, maxLength: 6 }),
   });
-  fc.assert(fc.property(fc.array(step, { maxLength: 12, size: "max" }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 12, size: "max" }), (steps) => {
     const { matcher, add, take } = setup({ a: 4 });
     for (const queue of "ab") add(`${queue} x k`, { count: 200 });
     const started = take("x", { count: 5 });
@@ -211,14 +213,14 @@ Deno.test("a queue whose actors always come back doesn't hold up the others (wak
   assert.match(queuesOf(tries), /^(a{1,16}b){3,}a{0,16}$/);
 });
 
-Deno.test("long queues share by their weights, and no short one gets less (wakeups.L5, wakeups.L11)", () => {
+Deno.test("long queues share by their weights, and no short one gets less (wakeups.L5, wakeups.L11)", async () => {
   const queue = fc.record({
     weight: fc.constantFrom(1, 1, 2, 4),
     count: fc.constantFrom(30, 200),
     handler: fc.constantFrom("x", "y"),
   });
   const others = fc.array(queue, { minLength: 2, maxLength: 20, size: "max" });
-  fc.assert(fc.property(others, fc.constantFrom(30, 200), (drawn, count) => {
+  await fc.assert(fc.property(others, fc.constantFrom(30, 200), (drawn, count) => {
     const queues = [{ weight: 4, count, handler: "x" }, ...drawn]
       .map((one, at) => ({ ...one, name: String.fromCharCode(97 + at) }));
     const { add, take } = setup(Object.fromEntries(queues.map((one) => [one.name, one.weight])));

@@ -226,8 +226,8 @@ class World {
   }
 }
 
-Deno.test("every due entry is taken in the end, none early, none twice, whatever happens (wakeups.W1, wakeups.W2, wakeups.W3)", () => {
-  fc.assert(
+Deno.test("every due entry is taken in the end, none early, none twice, whatever happens (wakeups.W1, wakeups.W2, wakeups.W3)", async () => {
+  await fc.assert(
     fc.property(fc.array(op, { maxLength: 150, size: "max" }), (ops) => {
       const world = new World();
       world.feed({ kind: "tick" });
@@ -238,7 +238,7 @@ Deno.test("every due entry is taken in the end, none early, none twice, whatever
   );
 });
 
-Deno.test("announced entries are taken in time without any rescan, as long as reads are answered (wakeups.W1)", () => {
+Deno.test("announced entries are taken in time without any rescan, as long as reads are answered (wakeups.W1)", async () => {
   const announce = fc.array(
     fc.record({ kind: fc.constant("tell" as const), id: fc.nat(60), ...place }),
     {
@@ -246,7 +246,7 @@ Deno.test("announced entries are taken in time without any rescan, as long as re
       size: "max",
     },
   );
-  fc.assert(fc.property(announce, (ops) => {
+  await fc.assert(fc.property(announce, (ops) => {
     const world = new World();
     world.feed({ kind: "tick" });
     world.answerAll();
@@ -267,7 +267,7 @@ Deno.test("announced entries are taken in time without any rescan, as long as re
   }));
 });
 
-Deno.test("the taken entry is the best of its lane, however many are only in the store (wakeups.R1, wakeups.R2)", () => {
+Deno.test("the taken entry is the best of its lane, however many are only in the store (wakeups.R1, wakeups.R2)", async () => {
   const steps = fc.array(
     fc.oneof(
       {
@@ -289,7 +289,7 @@ Deno.test("the taken entry is the best of its lane, however many are only in the
     ),
     { maxLength: 200, size: "max" },
   );
-  fc.assert(fc.property(steps, (ops) => {
+  await fc.assert(fc.property(steps, (ops) => {
     // Large enough that no lane is cut or dropped: after that a lane is unsure, and wakeups.R2 only holds while it is sure.
     const world = new World({ ...BOUNDS, futureMax: 1_000, lanesMax: 1_000 });
     world.feed({ kind: "tick" });

@@ -170,12 +170,12 @@ Deno.test("peek() holds back entries beyond the cutoff until a scan has ended (w
   assert.equal(lane.peek()?.id, "j1");
 });
 
-Deno.test("every offered entry leaves in order or is returned, once each (wakeups.R1, wakeups.R3, wakeups.R4)", () => {
+Deno.test("every offered entry leaves in order or is returned, once each (wakeups.R1, wakeups.R3, wakeups.R4)", async () => {
   const ranks = fc.array(fc.tuple(fc.nat(9), fc.nat(5), fc.boolean()), {
     maxLength: 60,
     size: "max",
   });
-  fc.assert(fc.property(ranks, (offers) => {
+  await fc.assert(fc.property(ranks, (offers) => {
     const { lane, drain } = setup();
     const seen: string[] = [];
     const all: string[] = [];

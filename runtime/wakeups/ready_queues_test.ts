@@ -187,14 +187,14 @@ Deno.test("a rescan reads a lane that is at its limit, whose best entry may not 
   assert.equal(lines.reads(0).length, 1);
 });
 
-Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", () => {
+Deno.test("turns are always fair among lanes with capacity (wakeups.L1)", async () => {
   const names = ["job/a", "job/a/x", "job/a/y", "job/b/x", "job/b/z", "job/c"];
   const step = fc.oneof(
     fc.record({ kind: fc.constant("tell" as const), lane: fc.constantFrom(...names) }),
     fc.record({ kind: fc.constant("take" as const), full: fc.constantFrom(...names, "") }),
     fc.record({ kind: fc.constant("open" as const), lane: fc.constantFrom(...names) }),
   );
-  fc.assert(fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
     const { lines, announce, take } = setup({
       ...BOUNDS,
       laneReadyMax: 999,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { fc } from "../testing/fast_check.ts";
 import { SortedList } from "./sorted_list.ts";
 
-Deno.test("a sorted list has its items in order, however they come and leave", () => {
+Deno.test("a sorted list has its items in order, however they come and leave", async () => {
   const step = fc.oneof(fc.nat(30), fc.constantFrom("shift", "shift", "truncate"));
-  fc.assert(fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
     const list = new SortedList<number>((left, right) => left < right);
     let model: number[] = [];
     const isKept = (item: number) => item % 7 !== 0;

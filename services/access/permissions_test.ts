@@ -31,8 +31,8 @@ Deno.test("covers() gives the queues of the node's own jobs to no namespace, wha
   assert.ok(covers(null, "orrery.alerts"));
 });
 
-Deno.test("covers() holds for whatever names: a namespace is never a mere prefix", () => {
-  fc.assert(fc.property(NAME, NAME, (namespace, queue) => {
+Deno.test("covers() holds for whatever names: a namespace is never a mere prefix", async () => {
+  await fc.assert(fc.property(NAME, NAME, (namespace, queue) => {
     fc.pre(!`${namespace}.`.startsWith("orrery.") && !queue.startsWith("orrery."));
     const below = queue === namespace || queue.startsWith(namespace + ".");
     assert.equal(covers([namespace], queue), below);

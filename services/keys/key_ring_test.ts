@@ -21,10 +21,10 @@ Deno.test("KeyRing.find() finds each key and nothing else", () => {
   assert.equal(new KeyRing([]).find("x"), undefined);
 });
 
-Deno.test("KeyRing.find() needs all bits of the hash, also where sums of words would overflow (keys.K1)", () => {
+Deno.test("KeyRing.find() needs all bits of the hash, also where sums of words would overflow (keys.K1)", async () => {
   const token = "secret";
   const hash = Uint8Array.fromHex(hashOfKey(token));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 255 }), (bit) => {
       const near = Uint8Array.from(hash);
       near[bit >> 3]! ^= 1 << (bit & 7);

@@ -34,12 +34,12 @@ Deno.test("takeUpTo() gives what there is, and what was lent stays on top of a f
   assert.equal(bucket.tokens, 15);
 });
 
-Deno.test("over any span no more is taken than was there and dripped in (rates.B1)", () => {
+Deno.test("over any span no more is taken than was there and dripped in (rates.B1)", async () => {
   const step = fc.record({
     afterMs: fc.integer({ min: 0, max: 500 }),
     cost: fc.integer({ min: 1, max: 5 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), fc.integer({ min: 1, max: 5 }), (steps, of) => {
       const share = { rate: RATE, of };
       const bucket = fullBucket(share, 0);

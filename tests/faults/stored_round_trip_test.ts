@@ -50,7 +50,7 @@ function send(client: Client, request: string, json?: unknown) {
 
 async function sendAll(client: Client, title: string, of: RequestCase): Promise<Accepted[]> {
   const accepted: Accepted[] = [];
-  for (const [at, sample] of fc.sample(of.body, SAMPLES).entries()) {
+  for (const [at, sample] of (await fc.sample(of.body, SAMPLES)).entries()) {
     const id = `${title.replaceAll(" ", "-")}-${at}`;
     const body = of.idField === undefined ? sample : { ...sample, [of.idField]: id };
     const answer = await send(client, of.request(id), body);
@@ -106,7 +106,7 @@ function assertWritten({ text, value, fails }: Fields, id: string, answers: Map<
 /** Every record can be read, each case has left its kinds, and the drafts come back as they were. */
 async function assertRecords(url: string, cases: readonly RequestCase[]): Promise<void> {
   const open = () => openStore(url, { shards: SHARDS }, { clock: systemClock });
-  const texts = fc.sample(text, SAMPLES);
+  const texts = await fc.sample(text, SAMPLES);
   const drafts = Object.values(DRAFT_CASES).flatMap(({ draft }) => texts.map(draft));
   const writer = await open();
   await writer.apply(

@@ -71,7 +71,7 @@ export async function compareBulkActions(url: string): Promise<void> {
   let round = 0;
   const actions = fc.array(ACTION, { minLength: 15, maxLength: 15 });
   await fc.assert(
-    fc.asyncProperty(JOBS, actions, async (drawn, actions) => {
+    fc.property(JOBS, actions, async (drawn, actions) => {
       const queue = `bulk-${round++}`;
       const list = async () => {
         const all: Job[] = [];

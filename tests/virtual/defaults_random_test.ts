@@ -186,7 +186,7 @@ async function historyOf(program: Program, spelled: readonly Option[] | Defaults
 }
 
 /** A short run stops once each option has mattered. */
-const PROGRAMS = fc.sample(programs, 300);
+const PROGRAMS = await fc.sample(programs, { numRuns: 300 });
 
 for (const name of DEFAULTS_NAMES) {
   Deno.test(`the defaults ${name} give the same histories as their options spelled out`, async () => {

@@ -27,7 +27,7 @@ Deno.test("in random flows, a command starts no selected job, and names the othe
     limit: fc.constantFrom(1, 2, 500),
     cancelDependents: fc.boolean(),
   });
-  const property = fc.asyncProperty(drawn, async ({ nodes, way, limit, cancelDependents }) => {
+  const property = fc.property(drawn, async ({ nodes, way, limit, cancelDependents }) => {
     const node = removalNode();
     const isOfWaiting = way === "queued" || way === "cancel";
     const jobs = nodes.map(({ parents, ignores, isSelected, isKept, place }, at) => {

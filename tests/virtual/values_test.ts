@@ -196,7 +196,7 @@ Deno.test("a value arrives as it was sent, is refused at the call, or is named i
     gathered([], CONVERTED.map(({ sent }) => sent), CONVERTED.map(({ arrives }) => arrives)),
     ...UNFIT,
   ];
-  await fc.assert(fc.asyncProperty(cases, check), {
+  await fc.assert(fc.property(cases, check), {
     numRuns: 100,
     examples: examples.map((one): [Case] => [one]),
   });

@@ -43,8 +43,8 @@ const notices: fc.Arbitrary<AlertNotification> = fc.record({
   } as Partial<AlertNotification>);
 });
 
-Deno.test("whatever happened, each channel says it in the form that its receiver documents", () => {
-  fc.assert(fc.property(notices, (notification) => {
+Deno.test("whatever happened, each channel says it in the form that its receiver documents", async () => {
+  await fc.assert(fc.property(notices, (notification) => {
     const link = linkOf(notification, publicUrl);
     const read = ({ body }: { readonly body: string }) => JSON.parse(body);
     assert.deepEqual(slackProblems(read(slackMessage(notification, { url, link }))), []);

@@ -350,14 +350,14 @@ Deno.test("an incident's id is made of rule, kind and labels, and found by its n
   assert.equal(incidentNamed(nameOfIncident(id as never)), id);
 });
 
-Deno.test("whatever happens: each episode is told once, in order, and the last word is how things stand (alert.IN2–alert.IN4)", () => {
+Deno.test("whatever happens: each episode is told once, in order, and the last word is how things stand (alert.IN2–alert.IN4)", async () => {
   const step = fc.oneof(
     fc.record({ fire: fc.nat(2) }),
     fc.record({ mend: fc.nat(2) }),
     fc.record({ pass: fc.integer({ min: 1, max: 400_000 }) }),
     fc.constant({ arrive: true }),
   );
-  fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const hosted = new HostedIncident(ruleOf({ throttleMs: 60_000, resolveAfterMs: 600_000 }));
     for (const one of steps) {
       if ("fire" in one) hosted.happen({ subject: `job-${one.fire}` });

@@ -49,7 +49,7 @@ Deno.test("the rule that tells more, and sooner, tells; those that count or grou
   }
 });
 
-Deno.test("whatever the rules: nobody is left out whom one of them names (alert.IN6)", () => {
+Deno.test("whatever the rules: nobody is left out whom one of them names (alert.IN6)", async () => {
   const rule = fc.record({
     channels: fc.subarray(["ops", "pager"], { minLength: 1 }),
     gatherMs: fc.constantFrom(0, 500),
@@ -57,7 +57,7 @@ Deno.test("whatever the rules: nobody is left out whom one of them names (alert.
     groupBy: fc.constantFrom(null, ["name"] as const),
     match: fc.constantFrom({}, { queue: ["mail"] }, { queue: ["m*"] }, { tag: ["big"] }),
   });
-  fc.assert(fc.property(fc.array(rule, { minLength: 1, maxLength: 5 }), (rules) => {
+  await fc.assert(fc.property(fc.array(rule, { minLength: 1, maxLength: 5 }), (rules) => {
     const heard = new Set(told(...rules).flatMap((line) => (line.split(": ")[1] ?? "").split(",")));
     assert.deepEqual(heard, new Set(rules.flatMap(({ channels }) => channels)));
   }));

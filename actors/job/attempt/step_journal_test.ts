@@ -9,8 +9,8 @@ function decodeStep(text: string) {
   return line.step;
 }
 
-Deno.test("decodeLine() reverses encodeStep(), whatever the name and the result", () => {
-  fc.assert(fc.property(anyText(), fc.jsonValue(), (name, value) => {
+Deno.test("decodeLine() reverses encodeStep(), whatever the name and the result", async () => {
+  await fc.assert(fc.property(anyText(), fc.jsonValue(), (name, value) => {
     const result = JSON.stringify(value);
     const [decodedName, decodedResult] = decodeStep(encodeStep({ name, result }));
     assert.equal(decodedName, name);

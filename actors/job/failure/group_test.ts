@@ -40,10 +40,10 @@ Deno.test("failureOf() separates errors by their HTTP status and exit code", () 
   assert.equal(groupOf("HTTP 404", { status: 404, requestId: "r1" }), groupOf("HTTP 404"));
 });
 
-Deno.test("failureOf() gives a valid id for any text, whatever id comes before it", () => {
+Deno.test("failureOf() gives a valid id for any text, whatever id comes before it", async () => {
   // The same as the unit "binary", for which the library first builds a table of all code points.
   const unit = fc.nat(0x10ffff).map((code) => String.fromCodePoint(code).toWellFormed());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), fc.uuid(), fc.nat(), (text, id, number) => {
       assert.match(groupOf(text) ?? "", FAILURE_ID);
       assert.equal(groupOf(`${id} ${text}`), groupOf(`${number} ${text}`));

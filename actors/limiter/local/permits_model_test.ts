@@ -213,13 +213,13 @@ const step = fc.oneof(
   },
 );
 
-Deno.test("the limit always holds, whatever is lost, late, paused or killed; afterwards all permits are used again (limiter.LG1, limiter.LG2)", () => {
+Deno.test("the limit always holds, whatever is lost, late, paused or killed; afterwards all permits are used again (limiter.LG1, limiter.LG2)", async () => {
   const chances = fc.array(fc.double({ min: 0, max: 1, noNaN: true }), {
     minLength: 20,
     maxLength: 60,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: "max" }), chances, (steps, chances) => {
       const world = new World(chances);
       for (const one of steps) {

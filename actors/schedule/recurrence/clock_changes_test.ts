@@ -78,7 +78,7 @@ function actual(
   return listOf(recurrence, changeMs - AROUND_MS - 1, Infinity);
 }
 
-Deno.test("after() gives what an enumeration finds around every clock change, for rules of each dialect", () => {
+Deno.test("after() gives what an enumeration finds around every clock change, for rules of each dialect", async () => {
   const changes = (LONG ? Intl.supportedValuesOf("timeZone") : ZONES).flatMap((zone) =>
     [SAMOA, RANGE].flatMap((range) => clockChanges(zone, range).map((change) => ({ zone, change })))
   );
@@ -86,7 +86,7 @@ Deno.test("after() gives what an enumeration finds around every clock change, fo
   const rulesOfEach = LONG ? 5 : 1;
   let fires = 0;
   for (const [dialect, arbitrary] of Object.entries(JUDGED_RULES)) {
-    const rules = fc.sample(arbitrary, { numRuns: changes.length * rulesOfEach });
+    const rules = await fc.sample(arbitrary, { numRuns: changes.length * rulesOfEach });
     for (const [at, judged] of rules.entries()) {
       const { zone, change } = changes[at % changes.length]!;
       // Half of the time the default.

@@ -252,8 +252,8 @@ Deno.test("cronTimes() names the field that is wrong, and what it may hold", () 
   }
 });
 
-Deno.test("cronTimes() refuses every invalid text with a short message", () => {
-  fc.assert(fc.property(
+Deno.test("cronTimes() refuses every invalid text with a short message", async () => {
+  await fc.assert(fc.property(
     fc.oneof(
       fc.string({ maxLength: 300 }),
       fc.array(fc.string({ unit: fc.constantFrom(..."0123456789*/,-#LW?+@ ") }), { maxLength: 7 })
@@ -287,8 +287,8 @@ function field(min: number, max: number): fc.Arbitrary<{ text: string; holds: Se
   }));
 }
 
-Deno.test("after() is the first minute whose fields all match, either day being enough", () => {
-  fc.assert(fc.property(
+Deno.test("after() is the first minute whose fields all match, either day being enough", async () => {
+  await fc.assert(fc.property(
     fc.record({
       minute: field(0, 59),
       hour: field(0, 23),

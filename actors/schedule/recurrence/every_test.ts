@@ -11,8 +11,8 @@ Deno.test("after() is the first instant before it, then one interval on", () => 
   assert.equal(times.after(13_000), 16_000);
 });
 
-Deno.test("after() is later, by at most one interval, and a whole number of them from the first", () => {
-  fc.assert(fc.property(
+Deno.test("after() is later, by at most one interval, and a whole number of them from the first", async () => {
+  await fc.assert(fc.property(
     fc.integer({ min: -1e13, max: 1e13 }),
     fc.integer({ min: 1_000, max: 1e12 }),
     fc.integer({ min: -1e13, max: 1e13 }),

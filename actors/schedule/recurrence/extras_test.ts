@@ -88,7 +88,7 @@ Deno.test("after() moves times on excluded days to the next or the previous work
   ]);
 });
 
-Deno.test("after() moves every time once, wherever the search begins", () => {
+Deno.test("after() moves every time once, wherever the search begins", async () => {
   const moves = fc.constantFrom<NonNullable<ScheduleSpec["exclude"]["move"]>>(
     "next-workday",
     "previous-workday",
@@ -96,7 +96,7 @@ Deno.test("after() moves every time once, wherever the search begins", () => {
   const rules = fc.constantFrom("0 9 * * *", "15 9,17 * * FRI", "0 */5 26 * *", "0 9 25-29 3 *");
   const days = fc.uniqueArray(fc.nat(40), { maxLength: 12 });
   const unmoved = new Map<string, ReturnType<typeof listOf>>();
-  fc.assert(
+  await fc.assert(
     fc.property(moves, rules, days, fc.nat(40 * 24), (move, text, days, hour) => {
       const firstMs = Date.UTC(2027, 2, 1);
       const dates = days.map((day) => new Date(firstMs + day * DAY_MS).toISOString().slice(0, 10));

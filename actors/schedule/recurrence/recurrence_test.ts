@@ -247,8 +247,8 @@ const instants = fc.oneof(
   ).map(([change, offMs]) => Date.parse(change) + offMs),
 );
 
-Deno.test("after() gives the same occurrences wherever the search begins, each later than the last", () => {
-  fc.assert(
+Deno.test("after() gives the same occurrences wherever the search begins, each later than the last", async () => {
+  await fc.assert(
     fc.property(
       specs,
       instants,

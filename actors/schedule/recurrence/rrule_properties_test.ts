@@ -264,9 +264,9 @@ class SecondReading {
 const options = (startLocalMs: number) => ({ startLocalMs, untilLocalMsOf: (ms: number) => ms });
 
 for (const [frequency, days] of Object.entries(WINDOW_DAYS)) {
-  Deno.test(`after() agrees with a check of every second of a window, ${frequency}`, () => {
+  Deno.test(`after() agrees with a check of every second of a window, ${frequency}`, async () => {
     const probe = fc.double({ min: 0, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(partsOf(frequency), starts, fc.array(probe), (parts, startMs, probes) => {
         const window = new SecondReading(parts, startMs).until(startMs + days * DAY_MS);
         const { occurrences: wanted, endMs } = window;
@@ -291,10 +291,10 @@ for (const [frequency, days] of Object.entries(WINDOW_DAYS)) {
   });
 }
 
-Deno.test("after() is strictly after, and never goes back, wherever it starts", () => {
+Deno.test("after() is strictly after, and never goes back, wherever it starts", async () => {
   const anyParts = fc.constantFrom(...Object.keys(WINDOW_DAYS)).chain(partsOf);
   const moment = fc.integer({ min: Date.UTC(1990, 0, 1), max: Date.UTC(2210, 0, 1) });
-  fc.assert(
+  await fc.assert(
     fc.property(anyParts, starts, fc.tuple(moment, moment), (parts, startMs, moments) => {
       const [earlier, later] = moments.sort((a, b) => a - b) as [number, number];
       const rule = parseRrule(textOf(parts), options(startMs));
@@ -308,9 +308,9 @@ Deno.test("after() is strictly after, and never goes back, wherever it starts", 
   );
 });
 
-Deno.test("COUNT and UNTIL cut a rule off after its first occurrences", () => {
+Deno.test("COUNT and UNTIL cut a rule off after its first occurrences", async () => {
   const anyParts = fc.constantFrom(...Object.keys(WINDOW_DAYS)).chain(partsOf);
-  fc.assert(
+  await fc.assert(
     fc.property(anyParts, starts, fc.integer({ min: 1, max: 20 }), (parts, startMs, count) => {
       const take = (text: string) => {
         const rule = parseRrule(text, options(startMs));

@@ -96,8 +96,8 @@ Deno.test("instantsOf() is both instants in an overlap, in order", () => {
   assert.equal(instantsOf("America/New_York", "2027-11-07T02:00").length, 1);
 });
 
-Deno.test("localOf() and instantsOf() undo each other in every zone", () => {
-  fc.assert(fc.property(
+Deno.test("localOf() and instantsOf() undo each other in every zone", async () => {
+  await fc.assert(fc.property(
     fc.constantFrom(...ALL_ZONES),
     fc.integer({ min: 0, max: Date.UTC(2200, 0, 1) }),
     (name, ms) => {

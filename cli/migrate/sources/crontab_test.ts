@@ -13,9 +13,9 @@ function read(text: string, options = {}): string[] {
   });
 }
 
-Deno.test("crontabEntries() reads any command back, however the line is spaced", () => {
+Deno.test("crontabEntries() reads any command back, however the line is spaced", async () => {
   const commands = fc.string().map((text) => `run ${text.replaceAll("\\", "")}.`);
-  fc.assert(
+  await fc.assert(
     fc.property(commands, fc.constantFrom(" ", "\t", " \t "), (command, gap) => {
       const line = ["", "5", "*/2", "*", "jan", "1-5", command.replaceAll("%", "\\%")].join(gap);
       assert.deepEqual(read(`# a\r\n${line}\r\n`), [`5 */2 * jan 1-5|UTC|${command}`]);

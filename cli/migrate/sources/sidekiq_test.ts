@@ -85,8 +85,8 @@ Deno.test("fugitCron() finds a zone of any form, and says what cron can't expres
   assert.throws(() => fugitCron("every day at 9:15 and 17:30"), /its own entry/);
 });
 
-Deno.test("fugitMs() adds up the parts of a duration, and takes no month for a minute", () => {
-  fc.assert(
+Deno.test("fugitMs() adds up the parts of a duration, and takes no month for a minute", async () => {
+  await fc.assert(
     fc.property(fc.nat(99), fc.nat(99), (hours, minutes) => {
       assert.equal(
         fugitMs(`${hours}h${minutes} minutes 1s`),

@@ -34,7 +34,7 @@ Deno.test("groups that mean nothing here are left out, and `*` is everybody's", 
   assert.deepEqual(knownGroups(["guests", "__proto__"], named), []);
 });
 
-Deno.test("no grant allows what none of the groups does, and each that does is heard (auth.R1)", () => {
+Deno.test("no grant allows what none of the groups does, and each that does is heard (auth.R1)", async () => {
   const scope = fc.constantFrom(...FULL_SCOPES);
   const names = fc.constantFrom("billing", "billing.eu", "mail", "mail.out", "x");
   const right: fc.Arbitrary<Right> = fc.record({
@@ -42,7 +42,7 @@ Deno.test("no grant allows what none of the groups does, and each that does is h
     namespaces: fc.option(fc.uniqueArray(names, { minLength: 1 })),
   });
   const all = fc.dictionary(fc.constantFrom("a", "b", "c"), right, { minKeys: 1 });
-  fc.assert(fc.property(all, scope, names, (rights, wanted, queue) => {
+  await fc.assert(fc.property(all, scope, names, (rights, wanted, queue) => {
     const access = { scope: wanted, over: "queues" } as const;
     const { scopes, namespaces } = grantFor(Object.keys(rights), rights, access);
     const allows = (one: Right, held: string) =>

@@ -18,12 +18,12 @@ Deno.test("retransmitLimit() is 4·ceil(log10(n+1))", () => {
   ]);
 });
 
-Deno.test("take() hands out every item exactly as often as the limit says (gossip.Q1)", () => {
+Deno.test("take() hands out every item exactly as often as the limit says (gossip.Q1)", async () => {
   const bounds = fc.record({
     count: fc.integer({ min: 1, max: 8 }),
     members: fc.integer({ min: 1, max: 500 }),
   });
-  fc.assert(fc.property(fc.uniqueArray(fc.string()), bounds, (items, { count, members }) => {
+  await fc.assert(fc.property(fc.uniqueArray(fc.string()), bounds, (items, { count, members }) => {
     const queue = setup();
     for (const item of items) queue.put(item, item);
     const told = new Map<string, number>();

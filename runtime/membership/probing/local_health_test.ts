@@ -3,8 +3,8 @@ import { fc } from "../../testing/fast_check.ts";
 import { LOCAL_HEALTH_MAX } from "../../limits.ts";
 import { LocalHealth } from "./local_health.ts";
 
-Deno.test("the score stays a whole number from 0 to 8, whatever is noted (probing.L1)", () => {
-  fc.assert(fc.property(fc.array(fc.integer({ min: -20, max: 20 })), (deltas) => {
+Deno.test("the score stays a whole number from 0 to 8, whatever is noted (probing.L1)", async () => {
+  await fc.assert(fc.property(fc.array(fc.integer({ min: -20, max: 20 })), (deltas) => {
     const health = new LocalHealth();
     for (const delta of deltas) {
       health.note(delta);

@@ -11,8 +11,8 @@ function setup(count: number, seed = 1) {
   return list;
 }
 
-Deno.test("next() probes every member once a round, and none waits longer than 1.5 rounds (probing.B1)", () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: 30 }), fc.nat(), (count, seed) => {
+Deno.test("next() probes every member once a round, and none waits longer than 1.5 rounds (probing.B1)", async () => {
+  await fc.assert(fc.property(fc.integer({ min: 1, max: 30 }), fc.nat(), (count, seed) => {
     const list = setup(count, seed);
     const lastAt = new Map<unknown, number>();
     for (let at = 0; at < count * 8; at++) {
@@ -46,8 +46,8 @@ Deno.test("insert() puts new members at a random place of the round under way (S
   assert.ok(places.size > 5, [...places].join());
 });
 
-Deno.test("insert() and remove() in the middle of a round skip no member and probe none twice", () => {
-  fc.assert(fc.property(fc.nat(), fc.nat(9), (seed, done) => {
+Deno.test("insert() and remove() in the middle of a round skip no member and probe none twice", async () => {
+  await fc.assert(fc.property(fc.nat(), fc.nat(9), (seed, done) => {
     const list = setup(10, seed);
     const probed = Array.from({ length: done }, () => list.next());
     list.insert(bootOf("new"));

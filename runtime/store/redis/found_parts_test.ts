@@ -25,9 +25,9 @@ function look(
   return { found, reached: seen.length === ordered.length ? -1 : seen.at(-1) ?? -1 };
 }
 
-Deno.test("pageOf() and serialBehind() page through all groups, whatever they hold", () => {
+Deno.test("pageOf() and serialBehind() page through all groups, whatever they hold", async () => {
   const serials = fc.uniqueArray(fc.integer({ min: 1, max: 30 }), { maxLength: 12 });
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(serials, { minLength: 1, maxLength: 4 }),
     fc.constantFrom<Order>("newest", "oldest"),
     fc.integer({ min: 1, max: 9 }),

@@ -66,7 +66,7 @@ Deno.test("first() returns the first entries of all places, however they are dis
   const query = fc.record({ untilMs: fc.nat(12), limit: fc.integer({ min: 1, max: 130 }) });
   const from = fc.option(fc.record({ rank: fc.nat(3), wakeAtMs: fc.nat(13) }), { nil: undefined });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       dues,
       query,
       from,

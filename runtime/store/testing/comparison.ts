@@ -171,7 +171,7 @@ export function comparisonWithTwin(
   { sequences }: { readonly sequences: number },
 ): void {
   Deno.test(`${name} behaves like the memory store, whatever the operations`, async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(step, { minLength: 1, maxLength: STEPS_MAX }),
       async (steps) => {
         const twin = new MemoryStore({ wallMs: () => Date.now() }, { shards: SHARDS });

@@ -116,22 +116,24 @@ Deno.test("protocolOf() is the version and the one before", () => {
   assert.deepEqual(protocolOf(5), { oldest: 4, newest: 5 });
 });
 
-Deno.test("MessageReader never throws nor reads behind the end, whatever the input (transport.F2)", () => {
+Deno.test("MessageReader never throws nor reads behind the end, whatever the input (transport.F2)", async () => {
   const spoiled = fc.tuple(
     fc.nat(200),
     fc.array(fc.tuple(fc.nat(200), fc.nat(255)), { maxLength: 8 }),
   );
-  fc.assert(fc.property(spoiled, fc.uint8Array({ maxLength: 100 }), ([cut, changes], noise) => {
-    const good = message(envelope(), envelope({ kind: KINDS.tell }));
-    for (const [at, value] of changes) good[at % good.length] = value;
-    const spoiledBytes = good.slice(0, good.length - (cut % good.length));
-    for (const bytes of [noise, spoiledBytes]) {
-      const read = readAll(bytes);
-      if (typeof read === "string") continue;
-      const size = read.reduce((sum, one) => sum + one.body.length, 0);
-      assert.ok(size <= bytes.length);
-    }
-  }));
+  await fc.assert(
+    fc.property(spoiled, fc.uint8Array({ maxLength: 100 }), ([cut, changes], noise) => {
+      const good = message(envelope(), envelope({ kind: KINDS.tell }));
+      for (const [at, value] of changes) good[at % good.length] = value;
+      const spoiledBytes = good.slice(0, good.length - (cut % good.length));
+      for (const bytes of [noise, spoiledBytes]) {
+        const read = readAll(bytes);
+        if (typeof read === "string") continue;
+        const size = read.reduce((sum, one) => sum + one.body.length, 0);
+        assert.ok(size <= bytes.length);
+      }
+    }),
+  );
 });
 
 Deno.test("isChannel() and isWireText() take visible ASCII of bounded length", () => {

@@ -3,7 +3,7 @@ import { fc } from "../../testing/fast_check.ts";
 import { anyText } from "../../testing/any_text.ts";
 import { packBody, unpackBody } from "./packing_driver.ts";
 
-Deno.test("unpackBody() returns an equal copy of what packBody() packed", () => {
+Deno.test("unpackBody() returns an equal copy of what packBody() packed", async () => {
   const scalar = fc.oneof(
     anyText(),
     // Minus zero becomes zero, as in JSON.
@@ -12,7 +12,7 @@ Deno.test("unpackBody() returns an equal copy of what packBody() packed", () => 
     fc.constant(null),
   );
   const value = fc.object({ values: [scalar], maxDepth: 3 });
-  fc.assert(fc.property(value, (body) => {
+  await fc.assert(fc.property(value, (body) => {
     if (JSON.stringify(body).includes("__proto__")) return;
     const packed = packBody(body).slice();
     assert.deepEqual(unpackBody(packed, 0, packed.length), { ...body });

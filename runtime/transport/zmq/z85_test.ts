@@ -8,8 +8,8 @@ Deno.test("encodeZ85() gives the example of RFC 32", () => {
   assert.deepEqual(decodeZ85("HelloWorld"), bytes);
 });
 
-Deno.test("decodeZ85() reverses encodeZ85(), also from the middle of a buffer", () => {
-  fc.assert(fc.property(fc.uint8Array({ minLength: 0, maxLength: 64 }), (bytes) => {
+Deno.test("decodeZ85() reverses encodeZ85(), also from the middle of a buffer", async () => {
+  await fc.assert(fc.property(fc.uint8Array({ minLength: 0, maxLength: 64 }), (bytes) => {
     const aligned = bytes.subarray(bytes.length % 4);
     assert.deepEqual([...decodeZ85(encodeZ85(aligned)) ?? [-1]], [...aligned]);
   }));

@@ -45,9 +45,9 @@ Deno.test("other comparisons, and a missing value, are refused instead of misrea
   }
 });
 
-Deno.test("any field and text can be written in quotes, and no input makes the parser throw", () => {
+Deno.test("any field and text can be written in quotes, and no input makes the parser throw", async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1 .="\\[]*$\n\x7fü') });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (name, value) => {
       const written = `${JSON.stringify(name)}=${JSON.stringify(value)}`;
       assert.ok(finds(written, JSON.stringify({ [name]: value })));

@@ -200,7 +200,7 @@ const KEEPERS: ReadonlySet<string> = new Set(["look", "watch", "free"]);
 Deno.test("a unique key never has two jobs that are not over, and is free when there is none (unique.Q1)", async () => {
   const conflicts = fc.constantFrom("reject" as const, "keep" as const, "replace" as const);
   await fc.assert(
-    fc.asyncProperty(conflicts, actions, async (onConflict, list) => {
+    fc.property(conflicts, actions, async (onConflict, list) => {
       const world = new World({ mode: "unique", key: "k", windowMs: null, onConflict });
       for (const action of list) {
         const wasFree = (await world.jobs()).every(([, job]) => job.finishedAtMs !== null);
@@ -225,7 +225,7 @@ Deno.test("a unique key never has two jobs that are not over, and is free when t
 
 Deno.test("queue-one has one job run and one wait, of the last submission, until the other is over (unique.Q1, unique.Q6)", async () => {
   await fc.assert(
-    fc.asyncProperty(actions, fc.boolean(), async (list, isTold) => {
+    fc.property(actions, fc.boolean(), async (list, isTold) => {
       const world = new World({
         mode: "unique",
         key: "k",
@@ -256,7 +256,7 @@ Deno.test("queue-one has one job run and one wait, of the last submission, until
 Deno.test("a window's jobs are accepted a window apart, unless the one before failed or was cancelled (unique.Q1)", async () => {
   const windowMs = 60_000;
   await fc.assert(
-    fc.asyncProperty(actions, async (list) => {
+    fc.property(actions, async (list) => {
       const world = new World({ mode: "unique", key: "k", windowMs, onConflict: "reject" });
       for (const action of list) {
         const before = new Map(await world.jobs());
@@ -278,7 +278,7 @@ Deno.test("a window's jobs are accepted a window apart, unless the one before fa
 Deno.test("a debounce has one job before its start, of the last submission, due by its rule (unique.Q2)", async () => {
   const gate: DedupRule = { mode: "debounce", key: "k", waitMs: 5_000, maxWaitMs: 9_000 };
   await fc.assert(
-    fc.asyncProperty(actions, async (list) => {
+    fc.property(actions, async (list) => {
       const world = new World(gate);
       for (const action of list) {
         const outcomes = await world.act(action);
@@ -301,7 +301,7 @@ Deno.test("a debounce has one job before its start, of the last submission, due 
 Deno.test("a throttle's runs are due a period apart, and the last submission is among them (unique.Q2, unique.Q3)", async () => {
   const everyMs = 60_000;
   await fc.assert(
-    fc.asyncProperty(actions, async (list) => {
+    fc.property(actions, async (list) => {
       const world = new World({ mode: "throttle", key: "k", everyMs });
       for (const action of list) {
         const outcomes = await world.act(action);

@@ -23,10 +23,10 @@ Deno.test("whyReserved() keeps the ids of other actors, and of the jobs that the
   }
 });
 
-Deno.test("whyReserved() keeps the id of every fire, trigger and schedule that there can be", () => {
+Deno.test("whyReserved() keeps the id of every fire, trigger and schedule that there can be", async () => {
   const id = fc.stringMatching(/^[A-Za-z0-9._:~+=-]{1,150}$/);
   const ms = fc.integer({ min: 0, max: Date.UTC(2999, 0) });
-  fc.assert(fc.property(id, ms, (id, ms) => {
+  await fc.assert(fc.property(id, ms, (id, ms) => {
     assert.notEqual(whyReserved(fireId(id, ms)), null);
     assert.notEqual(whyReserved(`${fireId(id, ms, "trigger-")}-z`), null);
     assert.notEqual(whyReserved(scheduleActorId(id)), null);

@@ -12,8 +12,8 @@ Deno.test("choose() counts from both ends, in order, and ignores positions beyon
   assert.deepEqual(of(-366, 4), []);
 });
 
-Deno.test("firstFrom() is the first that is not less", () => {
-  fc.assert(fc.property(fc.array(fc.nat(50)), fc.nat(60), (values, min) => {
+Deno.test("firstFrom() is the first that is not less", async () => {
+  await fc.assert(fc.property(fc.array(fc.nat(50)), fc.nat(60), (values, min) => {
     const sorted = values.sort((a, b) => a - b);
     assert.equal(firstFrom(sorted, min), sorted.find((value) => value >= min));
   }));

@@ -14,8 +14,8 @@ Deno.test("ClockTimes holds every hour with every minute with every second, in o
   assert.deepEqual(all, [32_405, 34_205, 61_205, 63_005]);
 });
 
-Deno.test("from() is the first time that at() gives at or after a moment", () => {
-  fc.assert(fc.property(fields, fc.integer({ min: 0, max: 86_400 }), (lists, moment) => {
+Deno.test("from() is the first time that at() gives at or after a moment", async () => {
+  await fc.assert(fc.property(fields, fc.integer({ min: 0, max: 86_400 }), (lists, moment) => {
     const times = new ClockTimes(lists);
     const all = Array.from({ length: times.size }, (_, index) => times.at(index));
     assert.equal(times.from(moment), all.find((time) => time >= moment) ?? -1);
