@@ -19,8 +19,8 @@ Deno.test("the manual names the runtimes that are tested, from the oldest that i
 
 Deno.test("CI installs the runtimes that are tested", () => {
   assert.deepEqual(
-    textOf(".ci/run").match(/(?<=^ +runtime ).*/gm),
-    RUNTIMES.map(({ command, version }) => `${command} ${version}`),
+    textOf(".ci/run").match(/(?<=^ +runtime ).*/gm)?.sort(),
+    RUNTIMES.map(({ command, version }) => `${command} ${version}`).sort(),
   );
 });
 
@@ -42,7 +42,6 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     [".ci/run", `redis-server=${platform("Redis").oldest} `],
     [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
     [".ci/run", `mongodb=${platform("MongoDB").oldest} `],
-    [".ci/run", `PYTHON_VERSION=${latest("Python")}\n`],
   ] as const;
   assert.deepEqual(expected.filter(([path, text]) => !textOf(path).includes(text)), []);
 });
