@@ -1,9 +1,9 @@
 module manual
 
-go 1.24.0
+go 1.27
 
 require (
-	golang.org/x/sync v0.19.0
+	golang.org/x/sync v0.25.0
 	orrery v0.0.0
 )
 

@@ -1,6 +1,6 @@
 module programs
 
-go 1.24
+go 1.27
 
 require orrery v0.0.0
 
