@@ -131,7 +131,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		a.settle(err, postponed, continues)
 		end := a.end(result, err)
 		if a.hasHoldRevision() && (end.Kind == "completed" || end.Kind == "failed") {
-			end.RunMs = pointer(ran.Milliseconds())
+			end.RunMs = new(ran.Milliseconds())
 		}
 		unwatch()
 		a.stop(ErrAttemptEnded)

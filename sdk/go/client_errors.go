@@ -66,8 +66,7 @@ func resultHidden(id string) *RefusedError {
 
 // statusOf returns the HTTP status of an error, or 0 if there was no response.
 func statusOf(err error) int {
-	var refusal *RefusedError
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*RefusedError](err); ok {
 		return refusal.Status
 	}
 	return 0
@@ -81,8 +80,8 @@ func isOutcomeUnknown(status int) bool {
 
 // isFinal tells whether the outcome is unknown, and a repetition can't settle it.
 func isFinal(err error) bool {
-	var refusal *RefusedError
-	return errors.As(err, &refusal) && refusal.Repeatable != nil && !*refusal.Repeatable
+	refusal, ok := errors.AsType[*RefusedError](err)
+	return ok && refusal.Repeatable != nil && !*refusal.Repeatable
 }
 
 // UnreachableError means that a request got no response.

@@ -61,13 +61,11 @@ func TestGoroutinesEmitEachChunkOnceAndInTheirOrder(t *testing.T) {
 	node.runAnswer(nil, func(ctx context.Context) error {
 		var group sync.WaitGroup
 		for g := range goroutines {
-			group.Add(1)
-			go func() {
-				defer group.Done()
+			group.Go(func() {
 				for i := range each {
 					equal(t, Emit(ctx, []any{g, i, strings.Repeat("é", i/4)}), nil)
 				}
-			}()
+			})
 		}
 		group.Wait()
 		return nil

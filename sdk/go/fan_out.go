@@ -136,7 +136,7 @@ func sendItems[P any](a *attempt, terms *newWait, items iter.Seq2[P, error]) err
 			return err
 		}
 		_, err := a.askForWait(reportBody{
-			Kind: "items", Name: terms.Name, Turn: terms.Turn, Request: terms.Request, Page: pointer(page), Payloads: payloads,
+			Kind: "items", Name: terms.Name, Turn: terms.Turn, Request: terms.Request, Page: new(page), Payloads: payloads,
 		})
 		page, pageChars, payloads = page+1, 0, nil
 		a.mu.Lock()
@@ -237,7 +237,7 @@ func (f *FanOut[R]) readPage(ctx context.Context, page int) (found []itemOutcome
 		if err := context.Cause(ctx); err != nil {
 			return nil, err
 		}
-		v, err := a.askForWait(reportBody{Kind: "outcomes", Batch: f.batch, Page: &page, After: pointer(len(found))})
+		v, err := a.askForWait(reportBody{Kind: "outcomes", Batch: f.batch, Page: &page, After: new(len(found))})
 		if err != nil {
 			return nil, err
 		}

@@ -31,8 +31,8 @@ var optionPath = regexp.MustCompile(`^worker\.handlers\[\d+\]\.(?:schedule(?:\[\
 // withUpgradeAdvice explains why a node takes the job options of a handler or its schedule for
 // unknown fields. It names the option that needs the newest version.
 func withUpgradeAdvice(err error) error {
-	var refusal *RefusedError
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*RefusedError](err)
+	if !ok {
 		return err
 	}
 	var option string

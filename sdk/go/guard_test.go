@@ -12,7 +12,7 @@ import (
 // steps uses steps that are written as "name" or "name/key", and ignores their errors.
 func steps(uses string) func(context.Context) {
 	return func(ctx context.Context) {
-		for _, use := range strings.Fields(uses) {
+		for use := range strings.FieldsSeq(uses) {
 			var options StepOptions[int]
 			name, key, hasKey := strings.Cut(use, "/")
 			if hasKey {
@@ -37,7 +37,7 @@ func resuming(run func(context.Context)) func(context.Context) {
 // history is like steps. "!" after a use means that it has failed, and "!!" that it is to run again.
 func history(uses string) (stored []storedStep) {
 	tries := map[string]int{}
-	for _, use := range strings.Fields(uses) {
+	for use := range strings.FieldsSeq(uses) {
 		name, key, hasKey := strings.Cut(strings.TrimRight(use, "!"), "/")
 		if hasKey {
 			name += " [key " + key + "]"
@@ -210,7 +210,7 @@ func TestCheckpointOfAReplayIsReportedBeforeNewWorkWithAKey(t *testing.T) {
 	after := func(uses string) func(context.Context) {
 		return func(ctx context.Context) { _ = Checkpoint(ctx, 1); steps(uses)(ctx) }
 	}
-	waits := &storedWaits{ResumeAt: pointer(1)}
+	waits := &storedWaits{ResumeAt: new(1)}
 	checkReplays(t, map[string]replayCase{
 		"stored": {steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "completed"},
 		"new":    {steps: history("pay/a"), waits: waits, run: after("pay/b"), want: "checkpoint, pay [key b], warning, completed"},

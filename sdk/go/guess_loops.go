@@ -80,7 +80,7 @@ func (a *attempt) noteText() string {
 	}
 	note := checkpointNote{Position: c.position, Submitted: a.openKeptSubmissions().batches}
 	if a.isStrict { // only Patched reads it
-		note.Position = pointer(a.length())
+		note.Position = new(a.length())
 	}
 	if l := c.loops; l != nil && (len(l.note.Repeated) > 0 || l.note.BesideWait) {
 		note.loopNote = l.note

@@ -118,8 +118,8 @@ const (
 )
 
 // asError returns the first E in err's tree, or its zero value.
-func asError[E error](err error) (found E) {
-	errors.As(err, &found)
+func asError[E error](err error) E {
+	found, _ := errors.AsType[E](err)
 	return found
 }
 
@@ -147,15 +147,15 @@ func endOf(err error) reportBody {
 	if postponed := asError[*postponement](err); postponed != nil {
 		return reportBody{Kind: "postponed", DelayMs: postponed.delayMs, UntilMs: postponed.untilMs, Pause: postponed.pause}
 	}
-	end := reportBody{Kind: "failed", Error: reportOf(err, pointer(errorReportsMax)), failure: err}
-	end.Error.addBases(err, pointer(errorChainMax))
+	end := reportBody{Kind: "failed", Error: reportOf(err, new(errorReportsMax)), failure: err}
+	end.Error.addBases(err, new(errorChainMax))
 	if hasInTree(err, isMarkedPermanent, errorChainMax) {
-		end.Retryable = pointer(false)
+		end.Retryable = new(false)
 	}
 	var marked *markedError
 	for rest := err; errors.As(rest, &marked); rest = marked.error {
 		if marked.retryAfter != nil && end.RetryAfterMs == nil {
-			end.RetryAfterMs = pointer(max(0, millis(*marked.retryAfter)))
+			end.RetryAfterMs = new(max(0, millis(*marked.retryAfter)))
 		}
 	}
 	return end

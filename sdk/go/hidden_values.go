@@ -36,8 +36,7 @@ func decodeGuarded(body []byte, out any) error {
 		return json.Unmarshal(body, out)
 	}
 	err := json.Unmarshal(bytes.ReplaceAll(body, standIn, undecodable), out)
-	var mismatch *json.UnmarshalTypeError
-	if errors.As(err, &mismatch) {
+	if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("its values are hidden, so decode them as json.RawMessage, or use a key with the scope read: %w", err)
 	}
 	spoilHidden(reflect.ValueOf(out), searchDepthMax)

@@ -23,7 +23,7 @@ const (
 func readAll(ctx context.Context, client *Client, options *StreamOptions) (lines string, last error) {
 	for event, err := range testJob.Job(client, "a/b").Stream(ctx, options) {
 		if last = err; err == nil {
-			lines += fmt.Sprintf("%s %s %s%s%s\n", event.Type, event.ID, event.Step, event.Value, event.State)
+			lines += fmt.Sprintf("%s %s %s%s%s\n", event.Type, event.ID, event.Step, string(event.Value), event.State)
 		}
 	}
 	return lines, last

@@ -167,5 +167,5 @@ func (t JobType[P, R]) SubmitOnCompletion(ctx context.Context, payload P, option
 
 // Job returns the handle of an existing job.
 func (t JobType[P, R]) Job(client *Client, id string) *JobHandle[R] {
-	return &JobHandle[R]{Accepted: Accepted{ID: id}, client: client}
+	return &JobHandle[R]{ID: id, client: client}
 }

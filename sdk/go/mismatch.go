@@ -50,7 +50,7 @@ func (a *attempt) mismatchEnd() (reportBody, bool) {
 		end.Error.Details = map[string]any{"change": m.change}
 	}
 	if m.cause != nil {
-		end.Error.Cause = reportOf(m.cause, pointer(errorReportsMax))
+		end.Error.Cause = reportOf(m.cause, new(errorReportsMax))
 	}
 	return end, true
 }

@@ -58,9 +58,9 @@ func (a *attempt) orderOfCall(outer *runningStep) (order callOrder) {
 	if !a.hasOrderRevision() {
 		return order
 	}
-	order.After = pointer(a.received.id)
+	order.After = new(a.received.id)
 	if outer != nil {
-		order.Outer, order.AfterError = pointer(outer.key()), outer.outermost().hasInnerError
+		order.Outer, order.AfterError = new(outer.key()), outer.outermost().hasInnerError
 	}
 	return order
 }

@@ -66,7 +66,7 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 			a.logBegunSteps(a.onlyFailedSteps(), fmt.Sprintf("before Patched(%q) became true for this job", id))
 		}
 	}
-	if !p.isSet && a.hasResumed() && !a.hasProgressAhead(p, *cmp.Or(a.checkpoint.startNote.Position, pointer(positionOfOpen))) {
+	if !p.isSet && a.hasResumed() && !a.hasProgressAhead(p, *cmp.Or(a.checkpoint.startNote.Position, new(positionOfOpen))) {
 		a.warn(patchBehindCheckpoint(id))
 	}
 	p.isAsked = true

@@ -52,8 +52,7 @@ func (w *Worker) openPoll(wait time.Duration) *poll {
 // endPoll closes a poll with the outcome of its request. Only polls wait for a Retry-After, because
 // running jobs depend on the other requests. The caller holds w.mu.
 func (w *Worker) endPoll(p *poll, answer *workAnswer, err error, sentAt time.Time) {
-	var limited rateLimitedError
-	if errors.As(err, &limited) {
+	if limited, ok := errors.AsType[rateLimitedError](err); ok {
 		answer = &workAnswer{}
 		if resumeAt := time.Now().Add(limited.pause); resumeAt.After(w.polls.resumeAt) {
 			w.polls.resumeAt = resumeAt

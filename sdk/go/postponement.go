@@ -24,7 +24,7 @@ func (*postponement) Error() string { return "orrery: the job is postponed" }
 // Postpone returns the error with which a handler has its job run again after d, but not within a
 // second. No attempt is used up.
 func Postpone(d time.Duration) error {
-	return &postponement{delayMs: pointer(max(0, millis(d)))}
+	return &postponement{delayMs: new(max(0, millis(d)))}
 }
 
 // PostponeUntil is like [Postpone], for a point in time.
@@ -39,12 +39,12 @@ func PostponeUntil(t time.Time) error {
 // PostponeQueue is like [Postpone], and no other job of the job's queue starts for d either, or for
 // a day at most. It is for a provider's rate limit.
 func PostponeQueue(d time.Duration) error {
-	return &postponement{delayMs: pointer(max(0, millis(d))), pause: "queue"}
+	return &postponement{delayMs: new(max(0, millis(d))), pause: "queue"}
 }
 
 // PostponeKey is like [PostponeQueue], only for the queue's jobs with this job's concurrency key.
 func PostponeKey(d time.Duration) error {
-	return &postponement{delayMs: pointer(max(0, millis(d))), pause: "key"}
+	return &postponement{delayMs: new(max(0, millis(d))), pause: "key"}
 }
 
 var headerSeconds = regexp.MustCompile(`^\d{1,9}(\.\d+)?$`)

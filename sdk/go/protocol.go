@@ -359,5 +359,3 @@ type stopOrder struct {
 	Reason   string `json:"reason"`
 	Deadline bool   `json:"deadline"` // the job's SLA.CancelAfter has cancelled it
 }
-
-func pointer[T any](value T) *T { return &value }

@@ -63,7 +63,7 @@ func (w *Worker) queue(a *attempt, body reportBody) *report {
 	}
 	body.Token = a.Token
 	if body.Error != nil && !a.isRevised() {
-		body.Error = pointer(*body.Error)
+		body.Error = new(*body.Error)
 		body.Error.Bases = nil
 	}
 	if body.run != nil {
@@ -100,7 +100,7 @@ func (w *Worker) queueEnd(a *attempt, body reportBody) {
 	if r := w.queue(a, body); r != nil {
 		r.isEnd, a.endReport = true, r
 	} else {
-		w.tellEnd(a, pointer(body), verdict{})
+		w.tellEnd(a, new(body), verdict{})
 		w.releaseSlot(a)
 		w.slotsFreed.notify()
 	}
@@ -290,11 +290,7 @@ func tooLarge(r *report) string {
 func (w *Worker) sendBatch(ctx context.Context, batch []*report, p *poll) error {
 	settled := make(chan error, 1)
 	if p.mayWait() {
-		w.loops.Add(1)
-		go func() {
-			defer w.loops.Done()
-			w.exchangeBatch(ctx, batch, p, settled)
-		}()
+		w.loops.Go(func() { w.exchangeBatch(ctx, batch, p, settled) })
 	} else {
 		w.exchangeBatch(ctx, batch, p, settled)
 	}

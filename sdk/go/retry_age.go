@@ -39,6 +39,6 @@ func retryAgeHeader(retryAges []*retryAge) string {
 
 // wasNotSent tells whether a request failed before there was a connection.
 func wasNotSent(err error) bool {
-	var failure *net.OpError
-	return errors.As(err, &failure) && (failure.Op == "dial" || failure.Op == "proxyconnect")
+	failure, ok := errors.AsType[*net.OpError](err)
+	return ok && (failure.Op == "dial" || failure.Op == "proxyconnect")
 }

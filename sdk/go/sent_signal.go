@@ -70,9 +70,8 @@ func (s signalStops) noteFailure(o SubmitOptions, err error) {
 	if err == nil || !o.sendsSignal() || o.Unique == nil {
 		return
 	}
-	var unknown *UnknownOutcomeError
 	status := statusOf(err)
-	if errors.As(err, &unknown) || status == 0 || status == http.StatusTooManyRequests || status >= 500 {
+	if asError[*UnknownOutcomeError](err) != nil || status == 0 || status == http.StatusTooManyRequests || status >= 500 {
 		s[o.Unique.Key] = true
 	}
 }

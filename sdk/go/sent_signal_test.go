@@ -39,7 +39,7 @@ func TestASignalThatAReplaySendsAgainIsLogged(t *testing.T) {
 		}
 	}
 	waits := func() *storedWaits {
-		return &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: pointer(0)}
+		return &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: new(0)}
 	}
 	checkReplays(t, map[string]replayCase{
 		"first":      {run: sending(""), want: "waiting"},

@@ -88,8 +88,7 @@ func (c *Client) sendSerial(ctx context.Context, token string, texts [][]byte) [
 
 // namesSerial tells whether err refuses the field "serial", and not one of the jobs.
 func namesSerial(err error) bool {
-	var refusal *RefusedError
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*RefusedError](err); ok {
 		for _, field := range refusal.Fields {
 			if field.Path == "serial" {
 				return true

@@ -47,9 +47,7 @@ func (s *slowLink) compare(ctx context.Context, turn int64, least time.Duration)
 	c, began := s.connection, time.Now()
 	others := make(chan result, len(c.clients))
 	for ahead := range int64(len(c.clients)) {
-		s.probes.Add(1)
-		go func() {
-			defer s.probes.Done()
+		s.probes.Go(func() {
 			_, err := c.sendTo(ctx, turn+ahead, workRequest{}, probeTimeout)
 			took := time.Since(began)
 			switch own := min(least, took); {
@@ -60,6 +58,6 @@ func (s *slowLink) compare(ctx context.Context, turn int64, least time.Duration)
 					c.move(turn, first.turn)
 				}
 			}
-		}()
+		})
 	}
 }

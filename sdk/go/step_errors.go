@@ -188,9 +188,9 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 			continue
 		}
 		failure := endOf(f.err)
-		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: pointer(f.position)}
+		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: new(f.position)}
 		if a.isRevised() && f.retry == nil && failure.allowsRetry() {
-			body.Retryable = pointer(true)
+			body.Retryable = new(true)
 		}
 		body, err := a.stepReport(f.runningStep, body)
 		if err != nil {
@@ -250,7 +250,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	a.mu.Unlock()
 	end.Rerun = end.Rerun[:min(len(end.Rerun), rerunMax)]
 	if end.Kind == "failed" && d.forbidsRetry {
-		end.Retryable = pointer(false)
+		end.Retryable = new(false)
 	}
 	if d.whyNoRetry != "" {
 		a.worker.queueLogLine(a, d.whyNoRetry)

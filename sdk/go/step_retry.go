@@ -80,7 +80,7 @@ func (a *attempt) failTry(step *runningStep, err error) reportBody {
 	failure := endOf(err)
 	body, message := reportBody{Result: "null", Error: failure.Error}, "orrery: the last try of a step failed"
 	if delayMs, follows := step.retry.delayAfter(failure, step.failures+1, rand.Float64()); follows {
-		body.Retryable, body.BackoffMs, message = pointer(true), &delayMs, "orrery: a step failed, and will be tried again"
+		body.Retryable, body.BackoffMs, message = new(true), &delayMs, "orrery: a step failed, and will be tried again"
 	}
 	a.worker.log.WarnContext(a.contextAfterEnd(), message, "job", a.JobID, "handler", a.Name, "step", step.name, "try", step.try, "error", err)
 	return body
@@ -115,7 +115,7 @@ func (a *attempt) backOff(ctx context.Context, step *runningStep, isInPlace bool
 	}
 	a.mu.Lock()
 	w, _ := a.openWaits().find(step.backoff)
-	w.backoff = pointer(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
+	w.backoff = new(time.Duration(*step.backoff.DelayMs) * time.Millisecond)
 	w.step, w.isInPlace = step.use(), isInPlace
 	a.waits.open(w)
 	a.mu.Unlock()
@@ -168,7 +168,7 @@ func (r *Retry) delayAfter(failure reportBody, failures int, chance float64) (de
 		nominal *= math.Pow(cmp.Or(r.Factor, retryFactor), float64(failures-1))
 	}
 	nominal = min(nominal, limit)
-	jitter := *cmp.Or(r.Jitter, pointer(retryJitter))
+	jitter := *cmp.Or(r.Jitter, new(retryJitter))
 	shortest, longest := nominal*(1-jitter), min(nominal*(1+jitter), limit)
 	return int64(math.Round(shortest + chance*(longest-shortest))), true
 }

@@ -31,7 +31,7 @@ func (r *tryRun) times(now time.Time) (runMs int64, agoMs *int64) {
 	if r.endedAt.IsZero() {
 		return now.Sub(r.startedAt).Milliseconds(), nil
 	}
-	return r.endedAt.Sub(r.startedAt).Milliseconds(), pointer(now.Sub(r.endedAt).Milliseconds())
+	return r.endedAt.Sub(r.startedAt).Milliseconds(), new(now.Sub(r.endedAt).Milliseconds())
 }
 
 // timeTry calls a step's function, and notes when it begins and how it ends.
@@ -69,7 +69,7 @@ func begunErrorOf(err error) *begunError {
 	if err == nil || asError[*postponement](err) != nil {
 		return nil
 	}
-	report := reportOf(err, pointer(0))
+	report := reportOf(err, new(0))
 	return &begunError{Name: cutChars(report.Name, begunErrorCharsMax), Message: cutChars(report.Message, begunErrorCharsMax)}
 }
 

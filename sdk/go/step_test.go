@@ -108,7 +108,7 @@ func TestDelayBeforeTheNextTry(t *testing.T) {
 		"default":        {Retry{}, io.EOF, 2, 0, 1600},
 		"spent":          {Retry{}, io.EOF, 3, 0, none},
 		"near the limit": {Retry{Attempts: 100, Factor: 100, Max: time.Minute}, io.EOF, 99, 0.5, 54_000},
-		"fixed":          {Retry{Backoff: "fixed", Base: 2 * time.Hour, Jitter: pointer(0.0)}, io.EOF, 2, 0, 7_200_000},
+		"fixed":          {Retry{Backoff: "fixed", Base: 2 * time.Hour, Jitter: new(0.0)}, io.EOF, 2, 0, 7_200_000},
 		"asked for":      {Retry{}, RetryAfter(io.EOF, 30*24*time.Hour), 1, 0, 7 * 86_400_000},
 		"listed":         {Retry{On: []string{"Busy"}}, Named("Busy", io.EOF), 1, 0.5, 1000},
 		"not listed":     {Retry{On: []string{"Busy"}}, io.EOF, 1, 0, none},

@@ -80,8 +80,7 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		// Without an id, only its key tells that it is a repetition, and the key may be free again.
 		harmfulLate: options.sharesKey() && options.ID == "" && !isSignal,
 	}, &accepted)
-	var refusal *RefusedError
-	if isSignal && errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*RefusedError](err); ok && isSignal {
 		refusal.Detail = withSignalAdvice(refusal.Detail)
 	}
 	if generated != "" && isIDTaken(err) {
@@ -94,13 +93,11 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		}
 		res.inDoubt = false
 	}
-	var unknown *UnknownOutcomeError
-	if generated != "" && errors.As(err, &unknown) && !isFinal(err) {
+	if unknown, ok := errors.AsType[*UnknownOutcomeError](err); ok && generated != "" && !isFinal(err) {
 		unknown.IdempotencyKey = idAsKeyPrefix + generated
 	}
 	if res.inDoubt && isOwnConflict(err) && !isSignal {
-		var conflict *RefusedError
-		errors.As(err, &conflict)
+		conflict := asError[*RefusedError](err)
 		if options.ID != "" && conflict.ID != "" && conflict.ID != options.ID {
 			return Accepted{}, err // another job has its unique key
 		}
@@ -113,14 +110,14 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 
 // isOwnConflict tells whether err says that one of this team's jobs has the id or the unique key.
 func isOwnConflict(err error) bool {
-	var refusal *RefusedError
-	return errors.As(err, &refusal) && refusal.Status == http.StatusConflict && refusal.TakenBy == ""
+	refusal, ok := errors.AsType[*RefusedError](err)
+	return ok && refusal.Status == http.StatusConflict && refusal.TakenBy == ""
 }
 
 // isIDTaken tells whether err says that one of this team's jobs has the id. Other things can conflict too.
 func isIDTaken(err error) bool {
-	var refusal *RefusedError
-	return isOwnConflict(err) && errors.As(err, &refusal) && len(refusal.Fields) > 0 && refusal.Fields[0].Path == "id"
+	refusal, ok := errors.AsType[*RefusedError](err)
+	return ok && isOwnConflict(err) && len(refusal.Fields) > 0 && refusal.Fields[0].Path == "id"
 }
 
 // checkSame decides about a conflict that follows a lost response. It returns nil if the existing job

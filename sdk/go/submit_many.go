@@ -160,11 +160,10 @@ func (c *Client) sendChunk(ctx context.Context, items []*bulkItem) (again []*bul
 // settle reads an item's last error in the light of earlier requests whose outcome is unknown.
 func (c *Client) settle(ctx context.Context, item *bulkItem) error {
 	err := item.outcome.Err
-	var unknown *UnknownOutcomeError
 	switch {
 	case isIDTaken(err) && item.job.Options.ID == "":
 		return nil // nobody else knows the id
-	case err == nil || !item.inDoubt || errors.As(err, &unknown):
+	case err == nil || !item.inDoubt || asError[*UnknownOutcomeError](err) != nil:
 		return err
 	case isOwnConflict(err):
 		return c.checkSame(ctx, item.outcome.ID, item.job, err)

@@ -171,7 +171,7 @@ func (a *attempt) isOver() bool { return a.returned || a.stopCause() != nil }
 
 // restart is the end after which the next attempt replays this one. A node doesn't count the time 0
 // against MaxPostponements.
-func restart() reportBody { return reportBody{Kind: "postponed", UntilMs: pointer[int64](0)} }
+func restart() reportBody { return reportBody{Kind: "postponed", UntilMs: new(int64(0))} }
 
 func (a *attempt) postponeForUpgrade(what, release string) reportBody {
 	return a.awaitUpgrade(what + " needs all nodes to be " + release + " or later, so the job is postponed until they are")
@@ -180,7 +180,7 @@ func (a *attempt) postponeForUpgrade(what, release string) reportBody {
 // awaitUpgrade logs why the job can't go on yet, and returns the attempt's end.
 func (a *attempt) awaitUpgrade(why string) reportBody {
 	a.worker.queueLogLine(a, why)
-	return reportBody{Kind: "postponed", DelayMs: pointer[int64](upgradeDelayMs)}
+	return reportBody{Kind: "postponed", DelayMs: new(int64(upgradeDelayMs))}
 }
 
 // beginHalt lets no further step or wait begin outside of the running steps. The caller holds a.mu.

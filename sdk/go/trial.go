@@ -122,15 +122,13 @@ func (t *trial) tryJobs(ctx context.Context, jobs []*assignment) error {
 		if slots <- struct{}{}; ctx.Err() != nil {
 			break
 		}
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			var err error
 			if findings[i], err = t.tryJob(ctx, job); err != nil {
 				fail(err)
 			}
 			<-slots
-		}()
+		})
 	}
 	running.Wait()
 	for i, job := range jobs {

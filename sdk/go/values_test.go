@@ -38,7 +38,7 @@ func TestAReplayRefusesOnlyTheCallsThatAreNew(t *testing.T) {
 	node := newFakeNode(t)
 	payload := output{"m1", metadata{map[string]int{}}}
 	called := &waitOutcome{ID: "call:1:" + testJob.Name, Check: checkOf(`{"ID":"m1","Metadata":{}}`), Result: "1"}
-	node.run(assignment{Revision: revision, Waits: &storedWaits{Ended: []*waitOutcome{called}, ResumeAt: pointer(0)}}, func(ctx context.Context) (any, error) {
+	node.run(assignment{Revision: revision, Waits: &storedWaits{Ended: []*waitOutcome{called}, ResumeAt: new(0)}}, func(ctx context.Context) (any, error) {
 		equal(t, Checkpoint(ctx, payload), nil)
 		must(testJob.SubmitOnCompletion(ctx, payload, nil))
 		must(testJob.Call(ctx, payload, nil))

@@ -283,7 +283,7 @@ func (w *newWait) endAfter(d time.Duration) error {
 	if d > waitDelayMax {
 		return fmt.Errorf("a wait can take %d days at most", waitDelayMax/(24*time.Hour))
 	}
-	w.DelayMs = pointer(max(0, millis(d)))
+	w.DelayMs = new(max(0, millis(d)))
 	return nil
 }
 
@@ -291,7 +291,7 @@ func (w *newWait) endAt(t time.Time) error {
 	if t.UTC().Year() >= waitYearEnd {
 		return fmt.Errorf("a wait must end before the year %d", waitYearEnd)
 	}
-	w.UntilMs = pointer(max(0, t.Add(time.Millisecond-1).UnixMilli()))
+	w.UntilMs = new(max(0, t.Add(time.Millisecond-1).UnixMilli()))
 	return nil
 }
 

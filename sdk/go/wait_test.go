@@ -76,7 +76,7 @@ func TestJobIsSuspendedOnlyAfterAStepInAnotherGoroutine(t *testing.T) {
 
 func TestReplayedErrorOfAStepKeepsItsNameAndSentinel(t *testing.T) {
 	node := newFakeNode(t)
-	report := reportOf(Named("Short", fmt.Errorf("reading: %w", io.EOF)), pointer(errorReportsMax))
+	report := reportOf(Named("Short", fmt.Errorf("reading: %w", io.EOF)), new(errorReportsMax))
 	node.run(assignment{Steps: []storedStep{{Name: "read", Turn: 1, Result: "null", Error: report}}}, func(ctx context.Context) (any, error) {
 		_, err := Step(ctx, "read", returning(1))
 		return []any{ErrorName(err), err.Error(), errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe)}, nil
@@ -176,6 +176,6 @@ func TestSubmissionBeforeAWaitIsLoggedOnce(t *testing.T) {
 	}
 	checkReplays(t, map[string]replayCase{
 		"first":  {run: run, want: "submit, log, waiting"},
-		"replay": {waits: &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: pointer(0)}, run: run, want: "submit, waiting"},
+		"replay": {waits: &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: new(0)}, run: run, want: "submit, waiting"},
 	})
 }

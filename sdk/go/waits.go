@@ -330,7 +330,7 @@ func (a *attempt) mayBeDoomed() bool {
 
 // report describes the pending waits, and tells whether all new ones fit into it.
 func (ws *waits) report() (report reportBody, isComplete bool) {
-	report, isComplete = reportBody{Kind: "wait", Known: pointer(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
+	report, isComplete = reportBody{Kind: "wait", Known: new(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
 	size := 0
 	for _, w := range ws.pending {
 		if w.unsent != nil {

@@ -259,11 +259,7 @@ func (w *Worker) Start(ctx context.Context) error {
 		loops = append(loops, w.reportLoop)
 	}
 	for _, loop := range loops {
-		w.loops.Add(1)
-		go func() {
-			defer w.loops.Done()
-			loop(ctx)
-		}()
+		w.loops.Go(func() { loop(ctx) })
 	}
 	return nil
 }
@@ -397,7 +393,7 @@ func (w *Worker) begin(assigned *assignment) {
 		w.warnOfQueue(a, handler)
 		go a.run(ctx, handler)
 	} else {
-		go w.queueEnd(a, reportBody{Kind: "interrupted", Begun: pointer(false)})
+		go w.queueEnd(a, reportBody{Kind: "interrupted", Begun: new(false)})
 	}
 }
 
@@ -456,9 +452,8 @@ func (w *Worker) noteFailure(ctx context.Context, err error) {
 }
 
 func isTransient(err error) bool {
-	var unreachable *UnreachableError
 	status := statusOf(err)
-	return errors.As(err, &unreachable) || status >= http.StatusInternalServerError ||
+	return asError[*UnreachableError](err) != nil || status >= http.StatusInternalServerError ||
 		status == http.StatusRequestTimeout || status == http.StatusConflict || status == http.StatusTooManyRequests
 }
 

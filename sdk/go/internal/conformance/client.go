@@ -97,11 +97,7 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		answers := make([]any, len(c.Jobs))
 		var calls sync.WaitGroup
 		for i, one := range c.Jobs {
-			calls.Add(1)
-			go func() {
-				defer calls.Done()
-				answers[i] = answerOf(perform(ctx, client, one))
-			}()
+			calls.Go(func() { answers[i] = answerOf(perform(ctx, client, one)) })
 		}
 		calls.Wait()
 		return answers, nil

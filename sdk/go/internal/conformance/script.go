@@ -228,11 +228,7 @@ func (in interpreter) branches(ctx context.Context, a action) (any, error) {
 			values[at], errs[at] = in.run(ctx, branch)
 			continue
 		}
-		group.Add(1)
-		go func() {
-			defer group.Done()
-			values[at], errs[at] = in.run(ctx, branch)
-		}()
+		group.Go(func() { values[at], errs[at] = in.run(ctx, branch) })
 	}
 	group.Wait()
 	return values, cmp.Or(errs...)

@@ -121,7 +121,7 @@ func TestLoopOfTwoRoundsDoesItsSecond(t *testing.T) {
 						"this":  func() { check(orrery.Checkpoint(ctx, at)) },
 						"next":  func() { next(ctx) },
 					}
-					for _, part := range strings.Fields(round) {
+					for part := range strings.FieldsSeq(round) {
 						parts[part]()
 					}
 				}
@@ -185,7 +185,7 @@ func TestWarningNamesTheStepWhoseResultIsAGuess(t *testing.T) {
 			if s.note("run") == 1 {
 				names = before
 			}
-			for _, name := range strings.Fields(names) {
+			for name := range strings.FieldsSeq(names) {
 				s.step(ctx, name)
 			}
 			check(nap(ctx))

@@ -152,7 +152,7 @@ func TestContinuingKeepsEverySignalAndDropsTheSteps(t *testing.T) {
 		check(nap(ctx))
 		return "", fmt.Errorf("after two events: %w", orrery.ContinueAsNew(seen+"|"))
 	})
-	for _, body := range strings.Split("abcde.", "") {
+	for body := range strings.SplitSeq("abcde.", "") {
 		s.signal("event", body)
 	}
 	equal(t, string(s.completes("close, close, close").Result), `"ab|cd|e."`)

@@ -224,13 +224,11 @@ func newGroup(ctx context.Context) (*group, context.Context) {
 }
 
 func (g *group) start(run func() (string, error)) {
-	g.Add(1)
-	go func() {
-		defer g.Done()
+	g.Go(func() {
 		if _, err := run(); err != nil {
 			g.once.Do(func() { g.err = err; g.cancel(err) })
 		}
-	}()
+	})
 }
 
 func (g *group) join() error {

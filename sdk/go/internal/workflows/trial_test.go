@@ -62,7 +62,7 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 // program makes a handler of words. Those that aren't listed are steps, as "name" or "name/key".
 func (s *scene) program(words string, child orrery.JobType[string, string]) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, _ string) (string, error) {
-		for _, word := range strings.Fields(words) {
+		for word := range strings.FieldsSeq(words) {
 			switch name, key, hasKey := strings.Cut(word, "/"); {
 			case word == "wait":
 				must(orrery.WaitFor[string](ctx, "go", nil))

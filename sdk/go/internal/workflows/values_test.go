@@ -178,9 +178,7 @@ func TestAValueArrivesAsItWasSentOrIsRefusedOrIsNamedInTheLog(t *testing.T) {
 	defer cancel()
 	var all sync.WaitGroup
 	for seed := range seeds {
-		all.Add(1)
-		go func() {
-			defer all.Done()
+		all.Go(func() {
 			value, isSendable := valueOf(seed)
 			s.note(fmt.Sprint(isSendable))
 			var got record
@@ -203,7 +201,7 @@ func TestAValueArrivesAsItWasSentOrIsRefusedOrIsNamedInTheLog(t *testing.T) {
 				// Only a struct without exported fields may go unnamed, once it is in another job's log.
 				contains(t, fmt.Sprint(job.Signal(ctx, "go", value, nil)), "has no exported fields")
 			}
-		}()
+		})
 	}
 	all.Wait()
 	equal(t, min(s.count("true"), s.count("false")) > seeds/5, true)
