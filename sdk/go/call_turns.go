@@ -1,6 +1,9 @@
 package orrery
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // This file gives each call without a key the stored turn of its own payload, in whatever order the calls of a
 // name come. The callers of its functions hold a.mu.
@@ -36,6 +39,32 @@ func (w *newWait) isMatchedByPayload() bool { return w.Kind == "call" && w.key =
 // comparesPayloads is false where guess_loops.go decides which round a result belongs to.
 func (a *attempt) comparesPayloads() bool { return a.isStrict || !a.hasResumed() }
 
+// olderSpelling undoes what Go 1.27 has changed in the text of JSON. Earlier versions escaped the replacement
+// for a byte that is not UTF-8, and didn't escape U+2028 and U+2029 in a json.RawMessage or from MarshalJSON.
+var olderSpelling = strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029", "\ufffd", `\ufffd`)
+
+// spellAsStored gives a call's payload the older spelling if a worker has stored a call with that, because a check
+// is a hash of the text.
+func (ws *waits) spellAsStored(terms *newWait) {
+	if !terms.isMatchedByPayload() || ws.turnsOf(terms.Name).stored == 0 {
+		return
+	}
+	older := olderSpelling.Replace(terms.Payload)
+	if older == terms.Payload {
+		return
+	}
+	olderCheck := checkOf(older)
+	for id, check := range ws.checks {
+		if check == olderCheck || ws.payloadChecks[id] == olderCheck {
+			if terms.Check == checkOf(terms.Payload) {
+				terms.Check = olderCheck
+			}
+			terms.Payload = older
+			return
+		}
+	}
+}
+
 // nextTurn returns the turn that a wait with these terms would take.
 func (a *attempt) nextTurn(terms *newWait) int {
 	ws := a.waits
@@ -63,6 +92,7 @@ func (ws *waits) hasOtherPayload(id, own string) bool {
 // takeTurn sets the turn of a wait.
 func (a *attempt) takeTurn(terms *newWait) {
 	ws := a.waits
+	ws.spellAsStored(terms)
 	terms.Turn = a.nextTurn(terms)
 	if !terms.isMatchedByPayload() {
 		ws.turns[terms.Kind+":"+terms.Name] = terms.Turn

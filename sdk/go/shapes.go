@@ -33,17 +33,52 @@ type jsonField struct {
 }
 
 var (
-	shapes        sync.Map // by reflect.Type
-	timeType      = reflect.TypeFor[time.Time]()
-	jsonMarshaler = reflect.TypeFor[json.Marshaler]()
-	textMarshaler = reflect.TypeFor[encoding.TextMarshaler]()
+	shapes   sync.Map // by reflect.Type
+	timeType = reflect.TypeFor[time.Time]()
 )
+
+// writer finds one of the methods with which a type can write itself.
+type writer func(reflect.Type) (reflect.Method, bool)
+
+// writers are in the order in which encoding/json prefers them. With constant names, the linker can still
+// drop a program's unused methods.
+var writers = []writer{
+	// Its interface is in encoding/json/v2, which a program with GOEXPERIMENT=nojsonv2 can't import.
+	func(t reflect.Type) (reflect.Method, bool) { return t.MethodByName("MarshalJSONTo") },
+	func(t reflect.Type) (reflect.Method, bool) {
+		method, _ := t.MethodByName("MarshalJSON")
+		return method, t.Implements(reflect.TypeFor[json.Marshaler]())
+	},
+	func(t reflect.Type) (reflect.Method, bool) {
+		method, _ := t.MethodByName("AppendText")
+		return method, t.Implements(reflect.TypeFor[encoding.TextAppender]())
+	},
+	func(t reflect.Type) (reflect.Method, bool) {
+		method, _ := t.MethodByName("MarshalText")
+		return method, t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+	},
+}
+
+func (w writer) isIn(t reflect.Type) bool {
+	_, ok := w(t)
+	return ok
+}
+
+// writerOf returns nil if t doesn't write itself.
+func writerOf(t reflect.Type) writer {
+	for _, w := range writers {
+		if w.isIn(t) {
+			return w
+		}
+	}
+	return nil
+}
 
 func shapeOf(t reflect.Type) *shape {
 	if known, ok := shapes.Load(t); ok {
 		return known.(*shape)
 	}
-	s := &shape{writesItself: writesItself(t), pointerWritesItself: writesItself(reflect.PointerTo(t))}
+	s := &shape{writesItself: writerOf(t) != nil, pointerWritesItself: writerOf(reflect.PointerTo(t)) != nil}
 	if t.Kind() == reflect.Struct {
 		all, hasExported := fieldsOf(t, nil, nil)
 		s.isOpaque = !hasExported && t.NumField() > 0 && t.PkgPath() != "sync" // a lock that is held is no data
@@ -61,10 +96,6 @@ func shapeOf(t reflect.Type) *shape {
 	return s
 }
 
-func writesItself(t reflect.Type) bool {
-	return t.Implements(jsonMarshaler) || t.Implements(textMarshaler)
-}
-
 // fieldsOf includes the fields of embedded structs, which JSON has in their place. t is at index, within outer.
 func fieldsOf(t reflect.Type, index []int, outer []reflect.Type) (fields []jsonField, hasExported bool) {
 	if slices.Contains(outer, t) {
@@ -78,7 +109,8 @@ func fieldsOf(t reflect.Type, index []int, outer []reflect.Type) (fields []jsonF
 			inner = inner.Elem()
 		}
 		name, options, _ := strings.Cut(tag, ",")
-		isEmbedded := field.Anonymous && inner.Kind() == reflect.Struct
+		asksToEmbed := field.IsExported() && slices.Contains(strings.Split(options, ","), "embed")
+		isEmbedded := (field.Anonymous || asksToEmbed) && inner.Kind() == reflect.Struct
 		if isEmbedded && name == "" {
 			promoted, has := fieldsOf(inner, field.Index, append(outer, t))
 			fields, hasExported = append(fields, promoted...), hasExported || has
@@ -122,14 +154,14 @@ func withoutHidden(all []jsonField) (fields []jsonField) {
 
 // promotionOf returns nil unless t is written by a method that it has from an embedded field.
 func promotionOf(t reflect.Type, all []jsonField) []jsonField {
-	writer := jsonMarshaler
-	if !reflect.PointerTo(t).Implements(writer) {
-		writer = textMarshaler
+	w := writerOf(reflect.PointerTo(t))
+	if w == nil {
+		return nil
 	}
 	for i := range t.NumField() {
 		embedded := t.Field(i)
-		hasMethod := embedded.Type.Implements(writer) || reflect.PointerTo(embedded.Type).Implements(writer)
-		if !embedded.Anonymous || !hasMethod || !isPromoted(t, writer) {
+		hasMethod := w.isIn(embedded.Type) || w.isIn(reflect.PointerTo(embedded.Type))
+		if !embedded.Anonymous || !hasMethod || !w.isPromoted(t) {
 			continue
 		}
 		fields := []jsonField{{StructField: embedded}}
@@ -144,18 +176,11 @@ func promotionOf(t reflect.Type, all []jsonField) []jsonField {
 	return nil
 }
 
-// isPromoted tells whether the compiler has written t's method of this interface, which reflect can't say.
-func isPromoted(t, writer reflect.Type) bool {
-	if !t.Implements(writer) {
-		t = reflect.PointerTo(t)
-	}
-	// With constant names, the linker can still drop a program's unused methods.
-	method, ok := t.MethodByName("MarshalJSON")
-	if writer == textMarshaler {
-		method, ok = t.MethodByName("MarshalText")
-	}
+// isPromoted tells whether the compiler has written this method of t, which reflect can't say.
+func (w writer) isPromoted(t reflect.Type) bool {
+	method, ok := w(t)
 	if !ok {
-		return false
+		method, _ = w(reflect.PointerTo(t))
 	}
 	function := runtime.FuncForPC(method.Func.Pointer())
 	if function == nil {

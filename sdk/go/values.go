@@ -2,6 +2,8 @@ package orrery
 
 import (
 	"context"
+	"encoding"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -85,6 +87,7 @@ type lossSearch struct {
 	wanted int
 	logged *sync.Map // if set: the types without exported fields that were found beside other data
 	found  []*loss
+	err    error // why the value must not be written at all
 }
 
 // place is where in the value a search is.
@@ -101,13 +104,17 @@ func (s *lossSearch) encode(value any) ([]byte, error) {
 		return nil, err
 	}
 	s.visit(reflect.ValueOf(value), place{})
+	if s.err != nil {
+		s.found = nil
+		return nil, s.err
+	}
 	if !utf8.Valid(text) { // from a json.RawMessage or a method MarshalJSON
 		s.add("", notUTF8)
 	}
 	return text, nil
 }
 
-func (s *lossSearch) isOver() bool { return len(s.found) >= s.wanted }
+func (s *lossSearch) isOver() bool { return s.err != nil || len(s.found) >= s.wanted }
 
 func (s *lossSearch) add(path, why string) { s.found = append(s.found, &loss{path, why}) }
 
@@ -181,6 +188,9 @@ func (s *lossSearch) visitContents(v reflect.Value, at place) {
 			s.add("", notUTF8)
 		}
 	case reflect.Map:
+		if v.Len() > 0 && !isKeyType(v.Type().Key()) {
+			s.err = &json.UnsupportedTypeError{Type: v.Type()}
+		}
 		for entry := v.MapRange(); !s.isOver() && entry.Next(); {
 			key := entry.Key()
 			for _, found := range s.visitPart(key, at.among(1)) {
@@ -203,6 +213,13 @@ func (s *lossSearch) visitContents(v reflect.Value, at place) {
 }
 
 func isScalar(kind reflect.Kind) bool { return kind >= reflect.Bool && kind <= reflect.Float64 }
+
+// isKeyType is false for floats, pointers and interfaces without MarshalText. encoding/json writes them as keys, but
+// two of them may get the same text, as 1 and "1" do.
+func isKeyType(t reflect.Type) bool {
+	kind := t.Kind()
+	return kind == reflect.String || kind >= reflect.Int && kind <= reflect.Uintptr || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+}
 
 func saysItIsZero(v reflect.Value) bool {
 	if v.IsZero() || !v.CanInterface() || v.Kind() == reflect.Interface {

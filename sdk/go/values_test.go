@@ -2,7 +2,9 @@ package orrery
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -97,4 +99,52 @@ func TestEmbeddedFieldsFollowTheRulesOfJSON(t *testing.T) {
 			t.Errorf("%T: got %v, want %q", c.value, err, c.lost)
 		}
 	}
+}
+
+// expectEncoded compares the JSON of a value with want, or else the start of its error.
+func expectEncoded(t *testing.T, value any, want string) {
+	t.Helper()
+	if text, err := encodeValue(value); err == nil && string(text) != want || err != nil && !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("%T: got %s and %v, want %s", value, text, err, want)
+	}
+}
+
+func TestKeysOfAMapAreTextsOrIntegers(t *testing.T) {
+	expectEncoded(t, map[uint8]int{1: 1}, `{"1":1}`)
+	expectEncoded(t, map[netip.Addr]int{netip.IPv6Loopback(): 1}, `{"::1":1}`)
+	expectEncoded(t, struct {
+		Unused map[float64]int `json:",omitempty"`
+	}{}, `{}`)
+	expectEncoded(t, map[float64]int{1.5: 1}, "json: unsupported type: map[float64]int")
+	expectEncoded(t, map[*string]int{new("a"): 1, new("a"): 2}, "json: unsupported type: map[*string]int")
+	expectEncoded(t, []any{map[any]int{1: 1, "1": 2}}, "json: unsupported type: map[interface {}]int")
+	expectEncoded(t, map[bool]int{true: 1}, "json: unsupported")
+}
+
+func TestAReplayFindsACallThatGo126HasSpelledOtherwise(t *testing.T) {
+	cases := map[string]replayCase{}
+	for stored, payload := range map[string]any{
+		"\"a\u2028\u2029\\\\u2028\"": json.RawMessage("\"a\u2028\u2029\\\\u2028\""),
+		`"b\u2028"`:                  "b\u2028",
+		`"c\ufffd"`:                  "c\xff",
+		"\"d\ufffd\"":                "d\ufffd",
+	} {
+		cases["unnamed "+stored[1:2]] = replayCase{
+			strict: true, want: "completed",
+			waits: &storedWaits{ResumeAt: new(0), Ended: []*waitOutcome{{ID: "call:1:" + testJob.Name, Check: checkOf(stored), Result: "1"}}},
+			run:   func(ctx context.Context) { must(testJob.Call(ctx, payload, nil)) },
+		}
+		cases["named "+stored[1:2]] = replayCase{
+			strict: true, want: "completed",
+			waits: &storedWaits{ResumeAt: new(0), Ended: []*waitOutcome{
+				{ID: "call:1:item", Check: checkOf(testJob.Name), PayloadCheck: checkOf("0"), Result: "1"},
+				{ID: "call:2:item", Check: checkOf(testJob.Name), PayloadCheck: checkOf(stored), Result: "2"},
+			}},
+			run: func(ctx context.Context) {
+				equal(t, fmt.Sprint(must(testJob.Call(ctx, payload, &CallOptions{Name: "item"}))), "2")
+				must(testJob.Call(ctx, 0, &CallOptions{Name: "item"}))
+			},
+		}
+	}
+	checkReplays(t, cases)
 }

@@ -134,6 +134,7 @@ func (a *attempt) hasBegun(terms newWait) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	ws := a.openWaits()
+	ws.spellAsStored(&terms)
 	terms.Turn = a.nextTurn(&terms)
 	w, _ := ws.find(&terms)
 	return w.unsent == nil
