@@ -45,8 +45,23 @@ export async function stageOf(release: Release, against: string | undefined): Pr
   }
   await copy(against, folder, (path) => !matchesAny(path, TEST_SIDE));
   const files = await copy(COMMITS[release], folder, (path) => matchesAny(path, TEST_SIDE));
+  await raiseGoVersions(folder, files);
   await run([Deno.execPath(), "install", "--quiet", "--frozen"], { cwd: folder });
   return { folder, files, [Symbol.dispose]: () => lock.close() };
+}
+
+/**
+ * Gives the release's Go modules the `go` line of the product's library. Go refuses a module whose line is lower than
+ * a dependency's, and a user's `go mod tidy` raises it in the same way.
+ */
+async function raiseGoVersions(folder: string, files: readonly string[]): Promise<void> {
+  const goLine = /^go \S+$/m;
+  const [wanted] = goLine.exec(await Deno.readTextFile(`${folder}sdk/go/go.mod`))!;
+  for (const path of files.filter((one) => one.endsWith("/go.mod"))) {
+    const text = await Deno.readTextFile(folder + path);
+    const isLower = goLine.exec(text)![0].localeCompare(wanted, "en", { numeric: true }) < 0;
+    if (isLower) await Deno.writeTextFile(folder + path, text.replace(goLine, wanted));
+  }
 }
 
 /** Some tests of `release` run earlier releases, but can't get them from git on a stage. */
