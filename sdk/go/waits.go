@@ -134,6 +134,7 @@ func (a *attempt) hasBegun(terms newWait) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	ws := a.openWaits()
+	ws.spellAsStored(&terms)
 	terms.Turn = a.nextTurn(&terms)
 	w, _ := ws.find(&terms)
 	return w.unsent == nil
@@ -330,7 +331,7 @@ func (a *attempt) mayBeDoomed() bool {
 
 // report describes the pending waits, and tells whether all new ones fit into it.
 func (ws *waits) report() (report reportBody, isComplete bool) {
-	report, isComplete = reportBody{Kind: "wait", Known: pointer(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
+	report, isComplete = reportBody{Kind: "wait", Known: new(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
 	size := 0
 	for _, w := range ws.pending {
 		if w.unsent != nil {
