@@ -36,5 +36,5 @@ export function overrideProviders(register: () => void): void {
   delete scope[REGISTRY];
   register();
   if (ofDeno === undefined) return;
-  scope[REGISTRY] = Object.assign(ofDeno, scope[REGISTRY], { version: ofDeno.version });
+  scope[REGISTRY] = { ...ofDeno, ...scope[REGISTRY], version: ofDeno.version };
 }
