@@ -16,7 +16,7 @@ import { Application, PAYLOAD_HANDLER } from "./application.ts";
 import { drizzle, sql } from "./deps.ts";
 
 const CLIENTS = fileURLToPath(new URL("clients/", import.meta.url));
-const DRIVERS = ["psycopg==3.3.11", "asyncpg==0.32.0", "SQLAlchemy==2.1.10", "greenlet==3.5.6"];
+const DRIVERS = ["psycopg==3.3.11", "asyncpg==0.32.0", "SQLAlchemy==2.1.11", "greenlet==3.5.6"];
 const PAYLOAD = { order: 4711 };
 
 Deno.test("clients submit in a transaction", { ignore: !HAS_POSTGRES }, async (test) => {
