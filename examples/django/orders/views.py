@@ -35,7 +35,7 @@ def start_sales_report(request: HttpRequest) -> JsonResponse:
 def sales_report(request: HttpRequest, report_id: str) -> JsonResponse:
     try:
         report = total_sales.get_result(report_id)
-    except (TaskResultDoesNotExist, TaskResultMismatch):
+    except TaskResultDoesNotExist, TaskResultMismatch:
         return JsonResponse({"error": "no such report"}, status=404)
     total = report.return_value if report.status == "SUCCESSFUL" else None
     return JsonResponse({"status": report.status, "total": total})

@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar
 from dataclasses import asdict
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import orrery
@@ -173,7 +173,7 @@ def start_wait(ctx: AnyContext, action: Action) -> Any:
                 options["max_failures"] = action["maxFailures"]
             return method("call_each")(action["name"], iter(action["items"]), **options)
     if "untilMs" in action:
-        until = datetime.fromtimestamp(action["untilMs"] / 1000, timezone.utc)
+        until = datetime.fromtimestamp(action["untilMs"] / 1000, UTC)
         return method("sleep")(until, **options)
     return method("sleep")(timedelta(milliseconds=action["ms"]), **options)
 
@@ -282,7 +282,7 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
                 start_wait(ctx, action)
             case "all":
                 started = [start_wait(ctx, one) for one in action["of"]]
-                values.append(list(map(end_wait, action["of"], started)))
+                values.append(list(map(end_wait, action["of"], started, strict=True)))
             case "race":
                 started = [start_wait(ctx, one) for one in action["of"]]
                 winner = ctx.first(*started)

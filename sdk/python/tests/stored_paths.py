@@ -8,7 +8,7 @@ import pkgutil
 import sys
 import time
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 import orrery
@@ -45,7 +45,7 @@ def keep(ctx: orrery.Context, sets: tuple[set[str], frozenset[str]]) -> None:
         assert ctx.step(f"path of {kind.__name__}", str, path) == path
         assert pkgutil.resolve_name(path) is kind
 
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     values: list[Any] = [
         *sets,
         wrong_argument,

@@ -1,6 +1,6 @@
 """A computed delay is rounded, and a past one means now."""
 
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
@@ -62,7 +62,7 @@ def test_retry_after_as_a_header(header: str, ms: int | None) -> None:
     "header", ["90", "90.0", "Tue, 01 Jan 2030 00:01:30 GMT", "2030-01-01T00:01:30Z", "90s"]
 )
 def test_postpone_takes_a_header(header: str) -> None:
-    start = datetime(2030, 1, 1, tzinfo=timezone.utc)
+    start = datetime(2030, 1, 1, tzinfo=UTC)
 
     @orrery.handler
     def refused(ctx: orrery.Context, payload: None) -> None:
@@ -92,16 +92,14 @@ def test_with_a_fallback_any_header_postpones_and_counts(header: Any, seconds: i
         starts.append(node.now)
         ctx.postpone(header, fallback="30s")
 
-    with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
+    with TestNode(now=datetime(2030, 1, 1, tzinfo=UTC)) as node:
         node.client.submit(refused, None)
         with pytest.raises(orrery.JobNotCompletedError, match="TooManyPostponements"):
             node.advance("2m")
     assert starts[1:] == [starts[0] + timedelta(seconds=seconds)]
 
 
-@pytest.mark.parametrize(
-    "when", [timedelta(0), "0", datetime(2001, 1, 1, tzinfo=timezone.utc), "soon"]
-)
+@pytest.mark.parametrize("when", [timedelta(0), "0", datetime(2001, 1, 1, tzinfo=UTC), "soon"])
 @pytest.mark.parametrize("compat", ["", "0.7", "0.8", "0.7,0.8", "0.9"])
 def test_a_time_that_has_passed_stays_only_with_compat_0_8(
     monkeypatch: pytest.MonkeyPatch, compat: str, when: Any

@@ -4,7 +4,7 @@ import asyncio
 import json
 import threading
 from collections.abc import Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
@@ -43,7 +43,7 @@ def test_both_clients_send_filters_in_the_words_of_the_api(node: tuple[str, Quer
         "concurrency_key": "acme",
         "where": ["a=1", "b=2"],
         "queued": True,
-        "created_from": datetime(2027, 1, 1, tzinfo=timezone.utc),
+        "created_from": datetime(2027, 1, 1, tzinfo=UTC),
     }
 
     async def list_jobs() -> list[orrery.Job]:

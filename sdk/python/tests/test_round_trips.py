@@ -1,11 +1,10 @@
 """A payload arrives as it was sent, or is refused at the call. with_node/ tries random ones."""
 
 import json
-import sys
 from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag, IntEnum
 from pathlib import Path
@@ -20,6 +19,7 @@ from typing import (
     Optional,
     TypedDict,
     TypeVar,
+    get_type_hints,
 )
 from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 ID = UUID(int=7)
 DAY = date(2027, 1, 1)
-NOON = datetime(2027, 1, 1, 12, tzinfo=timezone.utc)
+NOON = datetime(2027, 1, 1, 12, tzinfo=UTC)
 DIGITS = "1.123456789012345678"
 OrderId = NewType("OrderId", UUID)
 
@@ -433,16 +433,41 @@ def test_a_replay_knows_the_payloads_of_version_0_3() -> None:
     assert not PayloadCheck(payload, text).accepts(hash_of(old_text.replace("7", "8")))
 
 
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="the syntax is new")
+type Nest[X] = X | list[Nest[X]]
+
+
 def test_type_statements_and_parameters() -> None:
-    names: dict[str, Any] = {"__name__": __name__, "dataclass": dataclass}
-    source = "type Nest[X] = X | list[Nest[X]]\n@dataclass\nclass Pair[X]:\n both: 'tuple[X, X]'"
-    exec(source, names)
-    value = [[names["Pair"]((DAY, DAY))]]
-    assert sent(names["Nest"][names["Pair"][date]], value) == value
+    @dataclass
+    class Pair[X]:
+        both: "tuple[X, X]"
+        first: X
+
+    value = [[Pair((DAY, DAY), DAY)]]
+    assert sent(Nest[Pair[date]], value) == value
 
 
-@pytest.mark.skipif(sys.version_info < (3, 14), reason="annotations are evaluated at once")
+def test_a_task_has_the_annotations_of_its_function() -> None:
+    @orrery.task
+    def plain(day: date) -> str:
+        return day.isoformat()
+
+    @orrery.task
+    async def quoted(day: "date") -> None: ...
+
+    assert plain.__annotations__ == get_type_hints(plain) == {"day": date, "return": str}
+    assert get_type_hints(quoted) == {"day": date, "return": type(None)}
+
+
+def test_a_static_method_with_a_name_that_only_type_checkers_import_can_be_a_task() -> None:
+    class Billing:
+        @staticmethod
+        @orrery.task
+        def charge(day: date, amount: Hidden) -> None: ...
+
+    task = Billing.charge
+    assert task.read_payload(task.payload(DAY, Decimal(1))) == ((DAY, Decimal(1)), {})
+
+
 def test_unquoted_names_that_only_type_checkers_import() -> None:
     @dataclass
     class Line:
@@ -453,7 +478,7 @@ def test_unquoted_names_that_only_type_checkers_import() -> None:
     def unknown(ctx: orrery.Context, amount: Hidden) -> Hidden: ...  # type: ignore[empty-body]
 
     @orrery.task
-    def known(line: Line, amount: Hidden, later: Later) -> None: ...  # noqa: F821
+    def known(line: Line, amount: Hidden, later: Later) -> None: ...
 
     @dataclass
     class Later:

@@ -153,16 +153,16 @@ def test_only_a_keyword_that_the_step_could_take_is_in_doubt(
 
 def test_a_function_without_a_signature_gets_no_key_or_timeout_of_its_step() -> None:
     @orrery.handler
-    def naps(ctx: orrery.Context, _: None) -> Any:
+    def dates(ctx: orrery.Context, _: None) -> Any:
         for turn in range(2):
-            ctx.step("nap", time.sleep, 0, key=turn)
-        ctx.step("last", time.sleep, 0, timeout="1m")
+            ctx.step("date", time.ctime, 0, key=turn)
+        ctx.step("last", time.ctime, 0, timeout="1m")
         longest: Any = max  # No step has a function as its key, so this one is an argument.
         return ctx.step("longest", longest, ["b", "aa"], key=len)
 
     with TestNode(defaults="0.9") as node:
-        job = node.client.submit(naps, None)
+        job = node.client.submit(dates, None)
         assert job.result() == "aa"
-        nap, last = job.logs()
-    assert TAKEN.format("nap", "key") in nap
+        date, last = job.logs()
+    assert TAKEN.format("date", "key") in date
     assert TAKEN.format("last", "timeout") in last

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from unittest.mock import ANY, Mock
@@ -128,7 +128,7 @@ def test_assertions_compare_typed_values_and_say_what_was_submitted(node: TestNo
 
 
 def test_the_clock_moves_only_when_the_test_says_so() -> None:
-    start = datetime(2030, 1, 1, tzinfo=timezone.utc)
+    start = datetime(2030, 1, 1, tzinfo=UTC)
     with TestNode(now=start) as node:
         EARLY_CLIENT.submit(approve, None)
         (job,) = node.submitted()
@@ -157,7 +157,7 @@ def test_durations_can_be_iso_8601() -> None:
 
 def test_a_time_from_the_real_clock_is_reached(node: TestNode) -> None:
     threading.Event().wait(0.005)
-    job = send.options(run_at=datetime.now(timezone.utc) + timedelta(hours=1)).delay(1)
+    job = send.options(run_at=datetime.now(UTC) + timedelta(hours=1)).delay(1)
     node.advance("59m")
     assert job.get().state == "scheduled"
     node.advance("1m")

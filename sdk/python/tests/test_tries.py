@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import sys
 from collections.abc import Iterator
 from datetime import timedelta
 from typing import Any
@@ -188,32 +187,30 @@ def test_a_strict_test_node_raises_a_mismatch() -> None:
         node.client.submit(twice, None)
 
 
-if sys.version_info >= (3, 11):
+@pytest.mark.parametrize(
+    ("pay", "retry", "attempts"),
+    [
+        (decline, {}, 1),
+        ([].pop, {"not_on": [LookupError]}, 1),
+        ([].pop, {"on": [IndexError]}, 3),
+    ],
+)
+def test_a_step_whose_sibling_in_a_task_group_fails_is_undone(
+    pay: Any, retry: orrery.Retry, attempts: int
+) -> None:
+    seats = []
 
-    @pytest.mark.parametrize(
-        ("pay", "retry", "attempts"),
-        [
-            (decline, {}, 1),
-            ([].pop, {"not_on": [LookupError]}, 1),
-            ([].pop, {"on": [IndexError]}, 3),
-        ],
-    )
-    def test_a_step_whose_sibling_in_a_task_group_fails_is_undone(
-        pay: Any, retry: orrery.Retry, attempts: int
-    ) -> None:
-        seats = []
+    async def handle(ctx: orrery.AsyncContext, _: None) -> None:
+        async def book() -> int:
+            seats.append(7)
+            while not booking.cancelling():
+                await asyncio.sleep(0)
+            await asyncio.sleep(0.001)
+            return 7
 
-        async def handle(ctx: orrery.AsyncContext, _: None) -> None:
-            async def book() -> int:
-                seats.append(7)
-                while not booking.cancelling():
-                    await asyncio.sleep(0)
-                await asyncio.sleep(0.001)
-                return 7
+        async with asyncio.TaskGroup() as group:
+            booking = group.create_task(ctx.step("book", book, undo="unbook"))
+            group.create_task(ctx.step("pay", pay))
 
-            async with asyncio.TaskGroup() as group:
-                booking = group.create_task(ctx.step("book", book, undo="unbook"))
-                group.create_task(ctx.step("pay", pay))
-
-        job, undone, _ = run(handle, retry=retry)
-        assert (job.attempt, seats, undone) == (attempts, [7], [7])
+    job, undone, _ = run(handle, retry=retry)
+    assert (job.attempt, seats, undone) == (attempts, [7], [7])

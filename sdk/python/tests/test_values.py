@@ -1,6 +1,6 @@
 import json
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from enum import Enum
 from typing import Any, Literal
@@ -43,7 +43,7 @@ def ship(ctx: orrery.Context, order: "Order") -> list[Line]:
 
 ORDER = Order(
     UUID(int=7),
-    datetime(2027, 1, 1, tzinfo=timezone.utc),
+    datetime(2027, 1, 1, tzinfo=UTC),
     [Line(Decimal("12.50"), Unit.KG)],
     {2**70: ("é\ud800", 1.5)},
     tags={"gift"},

@@ -4,9 +4,7 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import IntEnum
-from typing import Any
-
-from typing_extensions import assert_type
+from typing import Any, assert_type
 
 import orrery
 

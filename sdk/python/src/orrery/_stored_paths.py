@@ -32,5 +32,5 @@ def keep_stored_paths() -> None:
             sys.modules[module] = sys.modules[kind.__module__]
             line = vars(kind).get("__firstlineno__")
             kind.__module__ = module
-            if line is not None:  # Python 3.13 drops it here, and `inspect.getsource` needs it.
+            if line is not None:  # A new module drops it, and `inspect.getsource` needs it.
                 kind.__firstlineno__ = line  # type: ignore[attr-defined]

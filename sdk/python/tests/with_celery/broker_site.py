@@ -10,13 +10,11 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from broker_app import make_app
 
 import orrery
-
-T = TypeVar("T")
 
 PATIENCE = 90
 REDIS = os.environ["REDIS_URL"]
@@ -24,7 +22,7 @@ ORRERY = os.environ["ORRERY_URL"]
 client = orrery.Client()
 
 
-def until(condition: Callable[[], T | None], seconds: float = PATIENCE) -> T:
+def until[T](condition: Callable[[], T | None], seconds: float = PATIENCE) -> T:
     deadline = time.monotonic() + seconds
     while not (found := condition()):
         assert time.monotonic() < deadline, "the condition never held"
@@ -65,7 +63,7 @@ class Site(contextlib.ExitStack):
     def send(self, name: str, *args: object, **options: Any) -> Any:
         return self.app.send_task(name, args, **options)
 
-    def celery(self, line: str, **variables: str) -> "subprocess.Popen[bytes]":
+    def celery(self, line: str, **variables: str) -> subprocess.Popen[bytes]:
         with (self.folder / "log").open("a") as log:
             process = subprocess.Popen(
                 [sys.executable, "-m", "celery", "-A", "broker_app", *line.split()],
@@ -80,7 +78,7 @@ class Site(contextlib.ExitStack):
         self.callback(kill, process)
         return process
 
-    def worker(self, flags: str = "-c 2", **variables: str) -> "subprocess.Popen[bytes]":
+    def worker(self, flags: str = "-c 2", **variables: str) -> subprocess.Popen[bytes]:
         count = len(self.noted("signal", "worker_ready"))
         process = self.celery(f"worker -n w{count}@test --without-mingle {flags}", **variables)
         until(lambda: process.poll() or len(self.noted("signal", "worker_ready")) > count)
@@ -105,7 +103,7 @@ class Site(contextlib.ExitStack):
         return (self.folder / "log").read_text()
 
 
-def kill(process: "subprocess.Popen[bytes]") -> None:
+def kill(process: subprocess.Popen[bytes]) -> None:
     if process.poll() is None:
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()

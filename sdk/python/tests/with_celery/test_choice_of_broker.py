@@ -19,7 +19,7 @@ with app.connection() as connection:
 """
 
 
-def send(settings: str, **variables: str) -> "subprocess.CompletedProcess[str]":
+def send(settings: str, **variables: str) -> subprocess.CompletedProcess[str]:
     code = settings + SEND.replace("QUEUE", repr(secrets.token_hex(4)))
     return subprocess.run(
         [sys.executable, "-c", code],

@@ -3,7 +3,7 @@
 import random
 from collections import Counter
 from collections.abc import Iterator
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -31,13 +31,13 @@ def _calls(site: Site) -> Iterator[Any]:
         "Grüße \0 \U0001f600",
         2**70,
         Decimal("1.10"),
-        datetime(2027, 1, 1, tzinfo=timezone.utc),
+        datetime(2027, 1, 1, tzinfo=UTC),
     ]
     yield site.send("echo", *values, kwargs={"bytes": b"\xff"})
     yield site.send("echo", "x" * 4_000_000, compression="zlib")
     yield site.send("echo", (1, 2), serializer="pickle", argsrepr=("hidden",))
     yield site.send("echo", task_id=f"order 7 / {site.prefix}")
-    yield site.send("echo", expires=datetime(2020, 1, 1, tzinfo=timezone.utc))
+    yield site.send("echo", expires=datetime(2020, 1, 1, tzinfo=UTC))
     report = "Nightly report für alle"
     yield site.send(report, queue="eilige Post", headers={"colour": "red"}, countdown=0.3)
     yield site.send(report, queue="feeds", routing_key="feed.a.b")

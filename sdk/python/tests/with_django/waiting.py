@@ -2,17 +2,14 @@
 
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 from django.db import connection
-
-T = TypeVar("T")
 
 HANGS_AFTER = 120
 QUEUES = ["threads", "processes"]
 
 
-def eventually(probe: Callable[[], T]) -> T:
+def eventually[T](probe: Callable[[], T]) -> T:
     deadline = time.monotonic() + HANGS_AFTER
     while not (found := probe()):
         assert time.monotonic() < deadline, "it never happened"

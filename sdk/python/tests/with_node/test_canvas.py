@@ -10,7 +10,7 @@ import pickle
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -327,7 +327,7 @@ def test_a_signature_is_still_the_dict_of_its_job() -> None:
 
 def test_where_the_options_go() -> None:
     def options_of(canvas: Any, **options: Any) -> list[Any]:
-        with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
+        with TestNode(now=datetime(2030, 1, 1, tzinfo=UTC)) as node:
             get(canvas.apply_async(**options))
             return [one.options for one in node.submitted()]
 
@@ -343,7 +343,7 @@ def test_where_the_options_go() -> None:
         {"queue": "q"},
     ]
     assert options_of(add.s(1).set(countdown=60).set(countdown=None)) == [plain]
-    assert options_of(late)[0]["expires"] == datetime(2030, 1, 1, 0, 0, 1, tzinfo=timezone.utc)
+    assert options_of(late)[0]["expires"] == datetime(2030, 1, 1, 0, 0, 1, tzinfo=UTC)
 
 
 def test_mistakes_are_refused_before_anything_is_submitted() -> None:

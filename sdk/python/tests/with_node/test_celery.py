@@ -11,7 +11,7 @@ import uuid
 import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -168,7 +168,7 @@ def test_a_time_without_a_zone_warns_where_it_may_be_local(
 
 
 def test_the_options_of_apply_async() -> None:
-    with TestNode(now=datetime(2030, 1, 1, tzinfo=timezone.utc)) as node:
+    with TestNode(now=datetime(2030, 1, 1, tzinfo=UTC)) as node:
         show.options(tags=["t"]).apply_async(
             ("a",), countdown=1.5, expires=60, queue="q", priority=3, time_limit=9, eta=None
         )
@@ -181,7 +181,7 @@ def test_the_options_of_apply_async() -> None:
             "timeout": timedelta(seconds=9),
         }
         orrery.group(show.s("b")).apply_async(eta=datetime(2100, 1, 1))
-        node.assert_submitted(show.options(run_at=datetime(2100, 1, 1, tzinfo=timezone.utc)), "b")
+        node.assert_submitted(show.options(run_at=datetime(2100, 1, 1, tzinfo=UTC)), "b")
     with pytest.raises(TypeError, match="no option exchange: pass queue"):
         show.apply_async(["a"], exchange="b")  # type: ignore[call-arg]
     with pytest.raises(TypeError, match="list or a tuple"):

@@ -1,7 +1,6 @@
 """A job's log names a signal of its unique key that has gone to a task which nobody awaits."""
 
 import asyncio
-import sys
 import uuid
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from typing import Any
@@ -27,6 +26,11 @@ async def as_completed(wait: Coroutine[Any, Any, Any]) -> None:
         await result
 
 
+async def in_group(wait: Coroutine[Any, Any, Any]) -> None:
+    async with asyncio.TaskGroup() as group:
+        group.create_task(wait)
+
+
 WRAPPERS: dict[str, Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]]] = {
     "task": asyncio.create_task,
     "callback": with_callback,
@@ -35,15 +39,8 @@ WRAPPERS: dict[str, Callable[[Coroutine[Any, Any, Any]], Awaitable[Any]]] = {
     "wait": in_wait,
     "wait_for": lambda wait: asyncio.wait_for(wait, 3600),
     "as_completed": as_completed,
+    "TaskGroup": in_group,
 }
-
-if sys.version_info >= (3, 11):
-
-    async def in_group(wait: Coroutine[Any, Any, Any]) -> None:
-        async with asyncio.TaskGroup() as group:
-            group.create_task(wait)
-
-    WRAPPERS["TaskGroup"] = in_group
 
 
 @orrery.handler("forgets")

@@ -2,7 +2,7 @@
 
 import uuid
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
@@ -168,7 +168,7 @@ def test_mistakes_in_a_declaration_are_refused() -> None:
     with pytest.raises(TypeError, match="unexpected keyword argument 'prioirty'"):
         untyped(prioirty=3)
     with pytest.raises(ValueError, match="give it a duration"):
-        untyped(expires=datetime.now(timezone.utc))(lambda: None)
+        untyped(expires=datetime.now(UTC))(lambda: None)
     with pytest.raises(orrery.RefusedError, match="priority: must be"):
         orrery.Worker([untyped(name="urgent", priority=10)(lambda: None)]).start()
 

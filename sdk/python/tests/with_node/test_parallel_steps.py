@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import sys
 import threading
 import time
 from collections.abc import Callable, Coroutine
@@ -36,16 +35,18 @@ async def as_completed(branches: Branches) -> None:
         await one
 
 
-JOINS: list[Callable[[Branches], Coroutine[Any, Any, None]]] = [gather, gather_all, as_completed]
+async def task_group(branches: Branches) -> None:
+    async with asyncio.TaskGroup() as group:
+        for one in branches:
+            group.create_task(one)
 
-if sys.version_info >= (3, 11):
 
-    async def task_group(branches: Branches) -> None:
-        async with asyncio.TaskGroup() as group:
-            for one in branches:
-                group.create_task(one)
-
-    JOINS.append(task_group)
+JOINS: list[Callable[[Branches], Coroutine[Any, Any, None]]] = [
+    gather,
+    gather_all,
+    as_completed,
+    task_group,
+]
 
 
 @pytest.mark.parametrize("failing", ["render 0", "render 3", "send 0", "send 2"])

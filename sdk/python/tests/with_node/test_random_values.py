@@ -14,7 +14,7 @@ import operator
 import random
 import uuid
 from collections.abc import Callable, Iterator
-from datetime import date, datetime, time, timedelta, timezone
+from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypedDict, TypeVar
@@ -95,7 +95,7 @@ def parsed(value: object) -> object:
 class Kinds:
     def __init__(self, seed: int) -> None:
         self._random = pick = random.Random(seed)
-        zones = [None, timezone.utc, timezone(timedelta(hours=-3, minutes=-30))]
+        zones = [None, UTC, timezone(timedelta(hours=-3, minutes=-30))]
         texts = ["", "1", "null", "red", 'é😀"\\\n', "2027-01-01", str(uuid.UUID(int=1)), "$types"]
 
         def moment() -> datetime:

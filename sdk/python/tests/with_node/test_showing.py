@@ -1,7 +1,6 @@
 """What a job shows of its steps and its status, and what its log says of traps."""
 
 import asyncio
-import sys
 from typing import Any
 
 import pytest
@@ -103,7 +102,7 @@ def test_the_log_says_that_a_timeout_of_asyncio_is_lost(shared_rig: Rig, how: st
                 await ctx.wait_for("go")
             finally:
                 other.cancel()
-        elif sys.version_info >= (3, 11) and how == "timeout":
+        elif how == "timeout":
             async with asyncio.timeout(600):
                 await ctx.wait_for("go")
         else:

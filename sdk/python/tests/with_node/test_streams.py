@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import contextvars
-import sys
 import threading
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
@@ -158,7 +157,6 @@ def test_threads_of_a_step_need_its_context(rig: Rig) -> None:
         assert [at for of, at in values if of == number] == list(range(700))
 
 
-@pytest.mark.skipif(sys.version_info < (3, 11), reason="it has no TaskGroup")
 def test_a_task_group_keeps_the_chunks_of_the_step_that_finishes(shared_rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         has_begun, has_failed = asyncio.Event(), asyncio.Event()
@@ -327,7 +325,6 @@ def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -
     result_of(shared_rig.start_def(run))
 
 
-@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs TaskGroup")
 @pytest.mark.parametrize("has_undo", [False, True])
 @pytest.mark.parametrize("drops", [False, True])
 def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
@@ -366,7 +363,6 @@ def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
     assert "drop_late_results" in log_of(job)
 
 
-@pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.timeout")
 @pytest.mark.parametrize("is_own", [False, True])
 def test_the_log_warns_of_a_step_that_swallows_its_callers_timeout(
     shared_rig: Rig, is_own: bool

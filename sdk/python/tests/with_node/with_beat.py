@@ -3,7 +3,7 @@
 import contextlib
 import importlib
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta, timezone
 from typing import Any
 
 import django
@@ -28,7 +28,7 @@ settings.configure(
 django.setup()
 call_command("migrate", run_syncdb=True, verbosity=0)
 
-LATER = datetime(2090, 1, 1, tzinfo=timezone.utc)
+LATER = datetime(2090, 1, 1, tzinfo=UTC)
 WEEKLY = {"every": 7, "period": "days"}
 
 
@@ -58,7 +58,7 @@ def actions(**options: Any) -> list[str]:
 
 
 def ago(**duration: float) -> datetime:
-    return datetime.now(timezone.utc) - timedelta(**duration)
+    return datetime.now(UTC) - timedelta(**duration)
 
 
 def daily(time: datetime) -> dict[str, str]:

@@ -171,10 +171,9 @@ def in_threads(functions: list[Callable[..., object]], *arguments: object) -> li
 
 
 async def in_task_group(*branches: Coroutine[Any, Any, object]) -> list[object]:
-    if sys.version_info >= (3, 11):
-        async with asyncio.TaskGroup() as group:
-            tasks = [group.create_task(branch) for branch in branches]
-        return [task.result() for task in tasks]
+    async with asyncio.TaskGroup() as group:
+        tasks = [group.create_task(branch) for branch in branches]
+    return [task.result() for task in tasks]
     return await asyncio.gather(*branches)
 
 

@@ -182,7 +182,7 @@ class Addresses:
 
     def _first_ready(self, places: list[int]) -> int | None:
         answers = {self._ask(at): at for at in places}
-        with contextlib.suppress(futures.TimeoutError):
+        with contextlib.suppress(TimeoutError):
             for answer in futures.as_completed(answers, SILENT_SECONDS):
                 if answer.result() == "ready":
                     return answers[answer]

@@ -119,7 +119,7 @@ def is_passing(error: RefusedError | UnreachableError) -> bool:
     return isinstance(error, UnreachableError) or error.status in (408, 429) or error.status >= 500
 
 
-def frames(follower: Follower) -> Generator[list[Frame], None, None]:
+def frames(follower: Follower) -> Generator[list[Frame]]:
     """Gives those that have arrived together, and none for a heartbeat or a lost connection."""
     while True:
         failure = None
@@ -137,7 +137,7 @@ def frames(follower: Follower) -> Generator[list[Frame], None, None]:
         time.sleep(seconds)
 
 
-async def frames_async(follower: Follower) -> AsyncGenerator[list[Frame], None]:
+async def frames_async(follower: Follower) -> AsyncGenerator[list[Frame]]:
     while True:
         failure = None
         try:
@@ -154,13 +154,13 @@ async def frames_async(follower: Follower) -> AsyncGenerator[list[Frame], None]:
         await asyncio.sleep(seconds)
 
 
-def events(follower: Follower) -> Generator[StreamEvent, None, None]:
+def events(follower: Follower) -> Generator[StreamEvent]:
     with closing(frames(follower)) as arriving:
         for some in arriving:
             yield from map(Frame.event, some)
 
 
-async def events_async(follower: Follower) -> AsyncGenerator[StreamEvent, None]:
+async def events_async(follower: Follower) -> AsyncGenerator[StreamEvent]:
     async with aclosing(frames_async(follower)) as arriving:
         async for some in arriving:
             for frame in some:

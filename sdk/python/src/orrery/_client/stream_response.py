@@ -104,7 +104,7 @@ def _text_of(some: list[Frame]) -> bytes:
     return b"".join(frame.text() for frame in some) or _HEARTBEAT
 
 
-def _body(follower: Follower | None) -> Generator[bytes, None, None]:
+def _body(follower: Follower | None) -> Generator[bytes]:
     if follower is None:
         return
     yield _HEARTBEAT  # Servers send the headers only with the first piece.
@@ -115,7 +115,7 @@ def _body(follower: Follower | None) -> Generator[bytes, None, None]:
         pass  # The browser asks again, and then gets a status.
 
 
-async def _body_async(follower: Follower | None) -> AsyncGenerator[bytes, None]:
+async def _body_async(follower: Follower | None) -> AsyncGenerator[bytes]:
     if follower is None:
         return
     yield _HEARTBEAT

@@ -7,7 +7,7 @@ import time
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent import futures
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+from typing import Any, Generic, Self, TypeVar, Unpack, cast, overload
 
 from .._errors import UnreachableError
 from .._handler.definition import Handler
@@ -28,9 +28,6 @@ from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
 from .stream_response import StreamResponse, WebRequest, stream_response
-
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -246,7 +243,7 @@ class JobHandle(Generic[R]):
         """The lines of its log."""
         return self._client._run(self._calls.logs(self.id))
 
-    def stream(self, *, after: str | None = None) -> Generator[StreamEvent, None, None]:
+    def stream(self, *, after: str | None = None) -> Generator[StreamEvent]:
         """Its stream from the start, or `after` the event with this id, until the job has ended.
 
         It reconnects by itself. To stop earlier, leave the loop.

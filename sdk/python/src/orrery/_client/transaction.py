@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, overload
+from typing import Any, Protocol, Unpack, overload
 
 from .._handler.definition import Handler
 from .._protocol import stand_in
@@ -12,11 +12,6 @@ from .._values.json_text import to_text
 from . import databases
 from .async_client import AsyncClient
 from .sync_client import Client
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
-P = TypeVar("P")
 
 
 class _WithCursor(Protocol):
@@ -32,7 +27,7 @@ Connection = _WithCursor | _WithExecute
 
 
 @overload
-def submit_in(
+def submit_in[P](
     connection: Connection,
     job: Handler[P, Any],
     payload: P,
@@ -71,7 +66,7 @@ def submit_in(
 
 
 @overload
-async def submit_in_async(
+async def submit_in_async[P](
     connection: Connection,
     job: Handler[P, Any],
     payload: P,

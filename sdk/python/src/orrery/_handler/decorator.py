@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine, Mapping
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, overload
+from typing import Any, Generic, Literal, TypeVar, Unpack, overload
 
 from .._protocol.options import DeclaredCollect, JobDefaults, Retry
 from .._protocol.task_settings import Delivery
@@ -12,9 +12,6 @@ from .context.async_context import AsyncContext
 from .context.sync_context import Context
 from .definition import Handler, Schedules, checked_defaults, declared_of, warn_of_ignored_options
 from .lists import CollectingHandler
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -52,9 +49,11 @@ class _Decorator(Generic[Collects]):
 
 
 @overload
-def handler(name: Callable[[AsyncContext, P], Coroutine[Any, Any, R]], /) -> Handler[P, R]: ...
+def handler[P, R](
+    name: Callable[[AsyncContext, P], Coroutine[Any, Any, R]], /
+) -> Handler[P, R]: ...
 @overload
-def handler(name: Callable[[Context, P], R], /) -> Handler[P, R]: ...
+def handler[P, R](name: Callable[[Context, P], R], /) -> Handler[P, R]: ...
 @overload
 def handler(
     name: str | None = None,

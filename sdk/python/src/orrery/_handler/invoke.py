@@ -95,7 +95,7 @@ async def run_async(attempt: Attempt) -> None:
         await _until_ended(attempt, tasks)
 
 
-async def _until_ended(attempt: Attempt, tasks: list["asyncio.Task[Any]"]) -> None:
+async def _until_ended(attempt: Attempt, tasks: list[asyncio.Task[Any]]) -> None:
     """Steps have outlived their handler. A child process's loop runs only as long as this."""
     ended = pending_verdict()
     with attempt.lock:

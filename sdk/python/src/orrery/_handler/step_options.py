@@ -104,7 +104,7 @@ def _way_into(
         return "name"
     try:
         parameters = signature_of(function).parameters
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return "kwargs"
     named = parameters.get(key)
     if named is not None and named.kind in (named.POSITIONAL_OR_KEYWORD, named.KEYWORD_ONLY):
@@ -185,7 +185,7 @@ class UndoCall:
     job: Handler[Any, Any] | str
 
     @staticmethod
-    def of(option: object) -> "UndoCall":
+    def of(option: object) -> UndoCall:
         """Raises `ValueError` for a wrong option."""
         given = {"name": option} if isinstance(option, Handler | str) else option
         if callable(given):

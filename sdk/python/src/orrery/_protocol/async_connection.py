@@ -7,10 +7,7 @@ import http.client
 import io
 import ssl
 from collections.abc import Awaitable, Mapping
-from typing import TypeVar
 from urllib.parse import urlsplit
-
-T = TypeVar("T")
 
 _PIECE_BYTES_MAX = 64 * 1024
 
@@ -103,8 +100,8 @@ class AsyncConnection:
             raise http.client.HTTPException("the response has too long a line") from None
 
 
-async def _within(seconds: float, awaitable: Awaitable[T]) -> T:
-    """Before Python 3.12, `asyncio.wait_for` may swallow the cancellation of its caller."""
+async def _within[T](seconds: float, awaitable: Awaitable[T]) -> T:
+    """`asyncio.timeout` would time out even if the data has come while the loop was blocked."""
     task = asyncio.ensure_future(awaitable)
     try:
         await asyncio.wait([task], timeout=seconds)

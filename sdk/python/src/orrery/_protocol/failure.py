@@ -1,6 +1,5 @@
 """Describes a handler's exception for the node."""
 
-import asyncio
 import contextlib
 import time
 import traceback
@@ -59,7 +58,7 @@ def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> Timeou
 
 def error_name(error: object) -> object:
     """What stands in `on` and `not_on` for a class. Two libraries' `ConnectionError`s differ."""
-    if error is TimeoutError or error is asyncio.TimeoutError:
+    if error is TimeoutError:
         return "TimeoutError"  # The node's name for an attempt that has timed out.
     if error is AttemptTimeoutError:
         return "AttemptTimeoutError"
@@ -68,7 +67,7 @@ def error_name(error: object) -> object:
 
 
 def grouped_errors(error: BaseException) -> tuple[BaseException, ...]:
-    """The members of an exception group, also of the backport for Python 3.10."""
+    """The members of an exception group, or of another error that has a tuple `exceptions`."""
     group = attribute(error, "exceptions")
     if isinstance(group, tuple) and all(isinstance(one, BaseException) for one in group):
         return group

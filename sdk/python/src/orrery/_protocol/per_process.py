@@ -2,12 +2,9 @@
 
 import os
 from collections.abc import Callable
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 
-class PerProcess(Generic[T]):
+class PerProcess[T]:
     """Call it to get this process's own `T`. Two threads may each make one, but get the same.
 
     It looks at the process id, because servers that fork in C may not run Python's fork hooks.

@@ -18,6 +18,6 @@ def round_trip_seconds(sock: socket.socket) -> float | None:
     try:
         info = sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _TIMES.size)
         sent_ms, received_ms = _TIMES.unpack(info)
-    except (OSError, struct.error):
+    except OSError, struct.error:
         return None
     return float(sent_ms - received_ms) / 1000

@@ -62,7 +62,7 @@ def context_of(settings: TlsSettings) -> ssl.SSLContext:
             context.load_verify_locations(cadata=copied["authorities"])
     else:
         context = ssl.create_default_context(cafile=settings.get("ca_file"))
-        # From Python 3.13 on, it would refuse the authorities that `openssl req -x509` makes.
+        # With this flag, it would refuse the authorities that `openssl req -x509` makes.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     if cert_file := settings.get("cert_file"):
         context.load_cert_chain(cert_file, settings.get("key_file"))

@@ -7,7 +7,7 @@ import functools
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, Self, TypeVar, Unpack, cast
 
 from .._compat import asks_for
 from .celery_delivery import Start, handed_down
@@ -22,9 +22,6 @@ from .celery_options import (
 )
 from .flow_plan import FlowPlan, Output
 from .submissions import warn_in_replay
-
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
 
 T = TypeVar("T")
 U = TypeVar("U")

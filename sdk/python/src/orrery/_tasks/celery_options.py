@@ -4,7 +4,7 @@ import functools
 import logging
 import time
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any, TypedDict, cast
 from uuid import UUID
 
@@ -82,7 +82,7 @@ def from_celery(options: Mapping[str, Any], is_later: bool = False) -> SubmitOpt
     elif expires is not None and is_later and "run_at" not in own:
         own["expires"] = _seconds(expires, "expires") - own.get("delay", timedelta())
     elif expires is not None:
-        now = datetime.now(timezone.utc) if (node := stand_in.active) is None else node.now
+        now = datetime.now(UTC) if (node := stand_in.active) is None else node.now
         own["expires"] = now + _seconds(expires, "expires")
     return cast(SubmitOptions, own)
 
@@ -117,7 +117,7 @@ def _time(value: object, what: str) -> datetime:
         return value
     if time.localtime().tm_gmtoff:
         _warn_of_zone(what)
-    return value.replace(tzinfo=timezone.utc)
+    return value.replace(tzinfo=UTC)
 
 
 @functools.cache

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 from signal import Signals
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypedDict, TypeVar, cast, overload
+from typing import Any, Generic, Literal, TypedDict, TypeVar, Unpack, cast, overload
 from uuid import UUID
 
 from .._client.calls import Submitted
@@ -21,9 +21,6 @@ from .._job import Job
 from .._protocol.task_settings import task_settings
 from .expiry import EXPIRED
 from .flow_jobs import FlowJob
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 R = TypeVar("R")
 
@@ -302,7 +299,7 @@ def _warn_of_retry(name: str) -> None:
     )
 
 
-def result_of_delay(job: JobHandle[R]) -> Any:
+def result_of_delay[R](job: JobHandle[R]) -> Any:
     """A `TaskHandle`, unless the settings ask for Celery's meanings."""
     # A test may have replaced the client's `submit`, and a mock with a spec passes `isinstance`.
     if not issubclass(type(cast(object, job)), JobHandle):

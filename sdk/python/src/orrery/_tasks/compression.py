@@ -50,7 +50,7 @@ def expanded(payload: object) -> object:
     stream = zlib.decompressobj()
     try:
         data = stream.decompress(base64.b64decode(payload[_DATA]), _EXPANDED_BYTES_MAX)
-    except (KeyError, TypeError, ValueError, zlib.error):
+    except KeyError, TypeError, ValueError, zlib.error:
         raise ValueError(f"payload.{_DATA} must be zlib data in base64") from None
     if not stream.eof:
         raise ValueError(f"payload.{_DATA} is cut off, or has over {_EXPANDED_BYTES_MAX} bytes")

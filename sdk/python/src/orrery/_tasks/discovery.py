@@ -4,12 +4,10 @@ import importlib
 import pkgutil
 from collections.abc import Iterable, Iterator
 from types import ModuleType
-from typing import Any, TypeVar
+from typing import Any
 
 from .._handler.definition import Handler, declared_tasks
 from .._handler.middleware import Middleware
-
-T = TypeVar("T")
 
 _SKIPPED = frozenset({"__main__", "conftest", "migrations", "test", "tests"})
 
@@ -37,7 +35,7 @@ def discover(*module_names: str, imported: bool | None = None) -> list[Handler[A
     return list(dict.fromkeys(found))
 
 
-def instances_in(modules: Iterable[ModuleType], kind: type[T]) -> list[T]:
+def instances_in[T](modules: Iterable[ModuleType], kind: type[T]) -> list[T]:
     """Those at the top level of the modules."""
     return [
         value

@@ -1,7 +1,7 @@
 """Ends a retry that begins after its job's `expires`. A node looks only at the first attempt."""
 
 import logging
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from .._client.default_client import default_client
 from .._errors import JobError, OrreryError
@@ -26,7 +26,7 @@ def refuse_if_expired(ctx: BaseContext) -> None:
     except OrreryError as error:
         logger.warning("Job %s is retried, because its expiry can't be read: %s", ctx.job_id, error)
         return
-    now = datetime.now(timezone.utc) if (node := stand_in.active) is None else node.now
+    now = datetime.now(UTC) if (node := stand_in.active) is None else node.now
     if expires is not None and parse_time(expires) <= now:
         message = f"the job expired at {expires} before its retry started"
         raise JobError(message, name=EXPIRED, retryable=False)

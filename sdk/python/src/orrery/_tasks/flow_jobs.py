@@ -7,7 +7,7 @@ import re
 import time
 from collections.abc import Iterator
 from dataclasses import replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from .._client.sync_client import Client
@@ -192,7 +192,7 @@ def _connected(key: str, nodes: dict[str, Any]) -> list[Any]:
 
 
 def _never_created(job_id: str, name: str) -> Job:
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     return Job(job_id, name, "", "cancelled", 0, None, now, now, None, None, None, None, None, {})
 
 

@@ -6,7 +6,7 @@ import contextlib
 import copy
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import Any, Self, TypeVar, Unpack, overload
 
 from .._client.calls import Outcome
 from .._errors import OrreryError
@@ -18,9 +18,6 @@ from .celery_results import AsyncResult, GroupResult, result_of_delay
 from .flow_plan import FlowPlan, FlowSizeError, Output
 from .group_submission import MemberFlows, submit_jobs
 from .signature import Signature
-
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -227,10 +224,10 @@ def group(*jobs: _Jobs, **options: Unpack[SignatureOptions]) -> Group:
 
 
 @overload
-def chord(header: _Jobs, body: Canvas[T], **options: Unpack[SignatureOptions]) -> Chord[T]: ...
+def chord[T](header: _Jobs, body: Canvas[T], **options: Unpack[SignatureOptions]) -> Chord[T]: ...
 @overload
 def chord(header: _Jobs, body: None = None, **options: Unpack[SignatureOptions]) -> Chord[Any]: ...
-def chord(
+def chord[T](
     header: _Jobs, body: Canvas[T] | None = None, **options: Unpack[SignatureOptions]
 ) -> Chord[T]:
     """Runs the jobs of `header`, and then `body` with the list of their results."""

@@ -93,7 +93,7 @@ class Inputs:
             value = self._result(input["result"])
             is_read = self._is_typed or not is_plain(value)
             return (value if is_read else read(value, first, "the result before it"),)
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             message = f"payload.{_INPUT} must name jobs that this one follows in a flow"
             raise InvalidPayloadError(message, retryable=False) from None
         except ValueError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import operator
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Protocol, Self, TypeVar, Unpack, cast, overload
 
 from .._client.default_client import default_client
 from .arguments import ArgumentError, Arguments
@@ -19,8 +19,6 @@ from .inputs import ERROR_ARGUMENTS, with_input
 from .submissions import TaskCall, announced_alone, warn_in_replay
 
 if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
-
     # It passes for a `NewJob`, from which no class can be derived.
     _Job: Any
 else:
@@ -147,7 +145,7 @@ class Signature(Canvas[AsyncResult[R]], _Job):  # type: ignore[misc]
     def _updated(self) -> Self:
         """Writes the payload again if an argument was added, removed or replaced."""
         now, then = self._values(), self._written_from
-        if len(now) != len(then) or any(map(operator.is_not, now, then)):
+        if len(now) != len(then) or any(map(operator.is_not, now, then, strict=True)):
             self._write_payload()
         return self
 

@@ -20,6 +20,7 @@ from typing import (
     NoReturn,
     ParamSpec,
     TypeVar,
+    Unpack,
     cast,
     overload,
 )
@@ -47,6 +48,7 @@ from .._protocol.ids import new_id
 from .._protocol.options import JobDefaults, Retry, SubmitOptions
 from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
+from .._values.annotations import annotations_of, signature_of
 from .._values.durations import Duration
 from .advice import (
     INSTEAD_OF_ATTRIBUTE,
@@ -66,9 +68,6 @@ from .signature import Incomplete, Signature
 from .submissions import TaskCall, announced, announced_alone, warn_in_replay
 from .task_base import BaseEvents, TaskBase, base_for
 from .wrapped_arguments import WrappedArguments, arguments_of
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 A = ParamSpec("A")
 B = ParamSpec("B")
@@ -227,6 +226,8 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
                 " make it a function, or a @staticmethod"
             )
         functools.update_wrapper(self, function, updated=())
+        # That copies only `__annotate__`, so `get_type_hints` would find those of this class.
+        self.__annotations__ = annotations_of(function)
         declared = dict(declared)
         base = declared.pop("base", None)
         Handler.__init__(self, function, name or _default_name(function), declared)
@@ -362,7 +363,7 @@ class AsyncTask(Task[A, R]):
 
 def _is_method(function: Callable[..., Any]) -> bool:
     is_in_class = "." in _own_name(function)
-    return is_in_class and next(iter(inspect.signature(function).parameters), "") in ("self", "cls")
+    return is_in_class and next(iter(signature_of(function).parameters), "") in ("self", "cls")
 
 
 def _own_name(function: Callable[..., Any]) -> str:
@@ -399,9 +400,9 @@ class _Decorator:
 
 
 @overload
-def task(name: Callable[A, Coroutine[Any, Any, R]], /) -> AsyncTask[A, R]: ...
+def task[**A, R](name: Callable[A, Coroutine[Any, Any, R]], /) -> AsyncTask[A, R]: ...
 @overload
-def task(name: Callable[A, R], /) -> Task[A, R]: ...
+def task[**A, R](name: Callable[A, R], /) -> Task[A, R]: ...
 @overload
 def task(
     name: str | None = None,

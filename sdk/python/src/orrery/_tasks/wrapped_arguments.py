@@ -83,7 +83,7 @@ class WrappedArguments(Arguments):
             given[name] = self._read_one(name, data, notes.get(name))
         try:
             return tuple([given.pop(name) for name in places]), given
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             raise ValueError(f"payload.{_PLACES} must be a list of the payload's fields") from None
 
     def read_after(self, count: int, payload: object) -> tuple[tuple[Any, ...], dict[str, Any]]:

@@ -1,4 +1,4 @@
-"""Finds the `Shape` of an annotation, in every version of Python."""
+"""Finds the `Shape` of an annotation."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ import inspect
 import sys
 import types
 import typing
+from annotationlib import Format, get_annotations
 from collections import abc
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from enum import Enum
 from functools import lru_cache
@@ -18,24 +19,6 @@ from .classes import fields_of, is_model
 from .records import Keys, Model, NamedRow, Record
 from .shapes import ANY, Choice, Entries, Items, Member, OneOf, Row, Scalar, Shape, Text, Unresolved
 from .texts import text_type_of
-
-if sys.version_info >= (3, 14):
-    from annotationlib import Format, get_annotations
-
-    def signature_of(
-        function: Callable[..., Any], *, follow_wrapped: bool = True
-    ) -> inspect.Signature:
-        """Works also if an annotation's name is imported only for type checkers."""
-        return inspect.signature(
-            function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF
-        )
-
-    def _own_annotations(kind: type) -> Mapping[str, Any]:
-        return get_annotations(kind, format=Format.FORWARDREF)
-
-else:
-    signature_of = inspect.signature
-    _own_annotations = inspect.get_annotations
 
 _WRAPPERS = ("Annotated", "Final", "Required", "NotRequired", "ReadOnly")
 _ITEMS: dict[Any, Any] = {
@@ -60,7 +43,7 @@ class _Scope:
     def evaluate(self, reference: Any) -> Any:
         """Raises whatever the annotation's text does."""
         owner = self.owner
-        if sys.version_info >= (3, 14) and getattr(reference, "__cell__", None):
+        if getattr(reference, "__cell__", None):
             return reference.evaluate()
         module = getattr(reference, "__forward_module__", None) or getattr(owner, "__module__", "")
         names = getattr(owner, "__globals__", None) or getattr(
@@ -73,6 +56,18 @@ class _Scope:
         parameters = {one.__name__: one for one in getattr(owner, "__type_params__", ())}
         text = getattr(reference, "__forward_arg__", reference)
         return eval(text, inner, collections.ChainMap(parameters, names))
+
+
+def signature_of(function: Callable[..., Any], *, follow_wrapped: bool = True) -> inspect.Signature:
+    """Works also if an annotation's name is imported only for type checkers."""
+    return inspect.signature(
+        function, follow_wrapped=follow_wrapped, annotation_format=Format.FORWARDREF
+    )
+
+
+def annotations_of(owner: Callable[..., Any]) -> dict[str, Any]:
+    """Those of a function, or a class's own. A name that isn't defined becomes a `ForwardRef`."""
+    return get_annotations(owner, format=Format.FORWARDREF)
 
 
 def shape_of(annotation: Any) -> Shape:
@@ -110,7 +105,7 @@ def _build(annotation: Any, scope: _Scope) -> Shape:
     if isinstance(annotation, str | typing.ForwardRef):
         try:
             return _shape(scope.evaluate(annotation), scope)
-        except (NameError, AttributeError, TypeError, SyntaxError):
+        except NameError, AttributeError, TypeError, SyntaxError:
             return Unresolved() if isinstance(scope.owner, type) else ANY
     if isinstance(annotation, typing.TypeVar):
         bound = dict(scope.bindings).get(annotation)
@@ -134,7 +129,7 @@ def _build(annotation: Any, scope: _Scope) -> Shape:
         return _shape(arguments[0], scope)
     if name == "Literal":
         return OneOf(arguments)
-    if origin in (typing.Union, types.UnionType):
+    if origin is typing.Union:
         return Choice(object, parts)
     if kind is Any or kind is object or not isinstance(kind, type):
         return ANY
@@ -192,7 +187,7 @@ def _field_shapes(kind: Any, arguments: list[Shape]) -> dict[str, Shape]:
     shapes = {}
     for owner in scopes if is_merged else reversed(kind.__mro__):
         if owner in scopes:
-            for name, annotation in _own_annotations(owner).items():
+            for name, annotation in annotations_of(owner).items():
                 shapes[name] = _shape(annotation, scopes[owner])
     return shapes
 

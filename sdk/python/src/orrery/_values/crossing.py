@@ -2,7 +2,7 @@
 
 import contextlib
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from .field_notes import FIELDS, note_fields, with_restored_fields
 from .models import fields_set_note, restore_fields_set
@@ -13,12 +13,10 @@ from .sameness import is_plain, require_same
 from .shapes import ANY, Flaws, Scalar, Shape, is_exact
 from .writing import encode, to_data, why_unwritable
 
-T = TypeVar("T")
-
 _FIELDS_SET = "fields_set"
 
 
-def for_handler(cross: Callable[..., T], *args: Any) -> T:
+def for_handler[T](cross: Callable[..., T], *args: Any) -> T:
     """Reads or writes by the rules for handlers, whose JSON has no notes."""
     previous = is_exact.set(False)
     try:

@@ -2,7 +2,7 @@
 
 import contextlib
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 
 from .._errors import UnsendableError
@@ -56,13 +56,13 @@ def parse_retry_after(header: str) -> timedelta | datetime | None:
             return time
     try:
         date = parsedate_to_datetime(text)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
-    return date.replace(tzinfo=date.tzinfo or timezone.utc)
+    return date.replace(tzinfo=date.tzinfo or UTC)
 
 
 def parse_time(text: str) -> datetime:
-    """As a node reads it. Python 3.10 by itself reads only what `isoformat` writes."""
+    """As a node reads it: also in lower case, and with `UTC` or `GMT` as its zone."""
     text = re.sub(r"[.,](\d+)", lambda found: f".{found[1]:0<6.6}", text.strip().upper())
     text = re.sub("(Z|UTC|GMT)$", "+00", text)
     if parts := re.fullmatch(r"(.*:[\d.]+) ?([+-]\d\d):?(\d\d)?", text):

@@ -37,7 +37,7 @@ def with_restored_fields(data: Any, note: Any) -> Any:
             for step in steps:
                 owner = owner[step]
             owner[last] = Restored(restore(owner[last], field_note))
-    except (ValueError, TypeError, LookupError):
+    except ValueError, TypeError, LookupError:
         raise Misfit("doesn't fit its note in $types") from None
     return data
 

@@ -14,7 +14,7 @@ def to_text(value: object, what: str) -> str:
         return "null"
     try:
         text = encode(value)
-    except (TypeError, ValueError, RecursionError):
+    except TypeError, ValueError, RecursionError:
         pass
     else:
         # The encoder would write both of the keys 1 and "1".

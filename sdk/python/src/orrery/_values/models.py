@@ -48,7 +48,7 @@ def restore_fields_set(value: object, note: Any) -> None:
             if (names := note.get(path)) is not None:
                 known = set(names) & set(values_of(model) or ())
                 object.__setattr__(model, "__pydantic_fields_set__", known)
-    except (TypeError, AttributeError):
+    except TypeError, AttributeError:
         raise Misfit("doesn't fit its note in $types") from None
 
 

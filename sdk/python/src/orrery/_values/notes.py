@@ -96,7 +96,7 @@ def restore(data: Any, note: Any) -> Any:
     """Raises a `Misfit`."""
     try:
         return _restore(data, note)
-    except (ValueError, TypeError, KeyError, AttributeError, OverflowError):
+    except ValueError, TypeError, KeyError, AttributeError, OverflowError:
         raise Misfit("doesn't fit its note in $types") from None
 
 

@@ -12,12 +12,10 @@ from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from decimal import Decimal
 from enum import Enum
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 from .classes import fields_of
-
-T = TypeVar("T")
 
 _keeps_hash_order = ContextVar("orrery_keeps_hash_order", default=False)
 
@@ -28,7 +26,7 @@ def keep_hash_order() -> None:
         _keeps_hash_order.set(True)
 
 
-def in_stable_order(value: T) -> T:
+def in_stable_order[T](value: T) -> T:
     """Replaces the sets in a value that was just built from JSON, in place where it can."""
     stable: T = value if _keeps_hash_order.get() else _stable(value)
     return stable

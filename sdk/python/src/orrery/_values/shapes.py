@@ -145,7 +145,7 @@ class Member(Shape):
     def read(self, data: Any, flaws: Flaws) -> Any:
         try:
             return self.kind(data)
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             # Its values may be tuples or dates.
             for member in self.kind:
                 if has_data(member, data):
@@ -310,7 +310,7 @@ class Entries(Shape):
                 data = int(text) if text.removeprefix("-").isdecimal() else parse(text)
                 if not isinstance(data, str | list | dict):
                     return self.parts[0].read(data, flaws)
-            except (ValueError, Misfit):
+            except ValueError, Misfit:
                 pass
             raise problem.under("'s key") from None
 

@@ -37,7 +37,7 @@ _INTERVAL = re.compile(r"(?=.)(?:(-?\d+) days? ?)?(?:([+-]?)(\d+):(\d\d):([\d.]+
 
 
 def _for_python(text: str) -> str:
-    """Python 3.10 reads only times with 0, 3 or 6 decimals, and offsets such as +01:00."""
+    """Completes the decimals and the offset: `fromisoformat` refuses an offset such as `+01:`."""
     if (match := _CLOCK.fullmatch(text)) is None:
         return text
     clock, fraction, utc, hours, minutes = match.groups("")

@@ -177,7 +177,7 @@ class Connection:
         transport = self._transports[turn % self.addresses]["report"]
         try:
             self._exchange(transport, _Request(turn, b"", _PROBE_SECONDS))
-        except (RefusedError, UnreachableError):
+        except RefusedError, UnreachableError:
             return False
         return True
 
@@ -322,7 +322,7 @@ class _FirstLine:
             return
         try:
             verdicts = parse(line[:-2] + b"}")["verdicts"]
-        except (ValueError, KeyError):
+        except ValueError, KeyError:
             return
         self.after_ms = (time.monotonic() - self._sent_at) * 1000
         self._on_verdicts(verdicts, give_up)

@@ -68,7 +68,7 @@ class Forker:
             try:
                 socket.send_fds(self._socket, [_NUMBER.pack(request)], files)
                 return int(_NUMBER.unpack(self._socket.recv(_NUMBER.size))[0])
-            except (OSError, struct.error):
+            except OSError, struct.error:
                 raise ForkerGoneError from None
 
 

@@ -82,7 +82,7 @@ class Heartbeat:
         self._bell.close()
         self._far_bell.close()
 
-    def _spawn(self) -> "subprocess.Popen[bytes]":
+    def _spawn(self) -> subprocess.Popen[bytes]:
         bell = self._far_bell.fileno()
         process = subprocess.Popen(
             [sys.executable, "-S", "-c", _PROGRAM, str(Path(__file__).parents[1])],
@@ -100,7 +100,7 @@ class Heartbeat:
             raise OrreryError(f"the heartbeat process didn't start with {sys.executable}")
         return process
 
-    def _reap(self, process: "subprocess.Popen[bytes]") -> None:
+    def _reap(self, process: subprocess.Popen[bytes]) -> None:
         with self._input_lock, process:
             pass
 
@@ -124,7 +124,7 @@ class Heartbeat:
                 try:
                     self._process = self._spawn()
                     break
-                except (OSError, OrreryError):
+                except OSError, OrreryError:
                     time.sleep(1)
             if self._closing:
                 self._process.kill()
@@ -132,7 +132,7 @@ class Heartbeat:
                 return
             self._on_restart()
 
-    def _write(self, process: "subprocess.Popen[bytes]", message: Mapping[str, Any]) -> None:
+    def _write(self, process: subprocess.Popen[bytes], message: Mapping[str, Any]) -> None:
         assert process.stdin is not None
         data = memoryview(to_bytes(message) + b"\n")
         # If the process has died, the listener starts another.

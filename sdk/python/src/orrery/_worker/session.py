@@ -63,7 +63,7 @@ class Session:
         worker: Mapping[str, Any],
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
-        start_runners: Callable[["Session"], Runners],
+        start_runners: Callable[[Session], Runners],
         defaults: Defaults,
         on_refusal: Callable[[RefusedError], None],
         is_paused: bool = False,
@@ -303,7 +303,7 @@ class Session:
         checks = to_bytes([{"token": token, "kind": "check"} for token in tokens])
         try:
             answer = self._connection.send("poll", b',"reports":' + checks, RESPONSE_SECONDS)
-        except (RefusedError, UnreachableError):
+        except RefusedError, UnreachableError:
             return False
         return all(one["verdict"] == "ok" for one in answer["verdicts"])
 

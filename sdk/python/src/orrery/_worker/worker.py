@@ -13,7 +13,7 @@ import socket
 import ssl
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
 
 from .._client.default_client import configured, note_worker
 from .._client.sync_client import Client
@@ -42,9 +42,6 @@ from .sentry import sentry_middleware
 from .session import HELD_MAX, Session
 from .signals import handling_stop_signals
 from .spawning import StartMethod, is_fork_unsafe, link_to_worker, run_command_again
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 logger = logging.getLogger("orrery")
 

@@ -265,7 +265,7 @@ def _watched(base: Any) -> type:
                     "The worker died while it ran this task. Set acks_late to repeat such tasks."
                     " If it was only frozen or cut off, raise lease in broker_transport_options."
                 )
-            except (TaskError, WorkerLostError):
+            except TaskError, WorkerLostError:
                 self.on_failure(ExceptionInfo())
 
         def _complete_for_dead_process(self) -> None:

@@ -49,7 +49,7 @@ class Sorter:
 class EventReceiver:
     """It listens from the moment at which it is made."""
 
-    open_ones: ClassVar[WeakSet["EventReceiver"]] = WeakSet()
+    open_ones: ClassVar[WeakSet[EventReceiver]] = WeakSet()
 
     def __init__(self, log: EventLog) -> None:
         self._log = log

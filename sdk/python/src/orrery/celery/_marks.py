@@ -7,12 +7,10 @@ import itertools
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from .._client.sync_client import Client
 from ._nodes import ONLY_TASKS, Nodes, unless_too_late
-
-T = TypeVar("T")
 
 _WAITING = ("scheduled", "pending")
 """In the order in which a job has them, so that none slips between two lists."""
@@ -54,7 +52,7 @@ def _update(job_id: str, tags: list[str], client: Client) -> None:
         client.job(job_id).update(tags=tags, delay="0s")
 
 
-def _for_each(work: Callable[[Any], T], items: Sequence[Any]) -> list[T]:
+def _for_each[T](work: Callable[[Any], T], items: Sequence[Any]) -> list[T]:
     """Works on several items at once. After an error, it begins no further ones."""
     if len(items) <= 1:
         return list(map(work, items))

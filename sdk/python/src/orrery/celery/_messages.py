@@ -2,9 +2,9 @@
 
 import base64
 from collections.abc import Mapping
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any, Unpack
 
 from celery import signals
 from celery._state import _get_active_apps
@@ -21,9 +21,6 @@ from ._delays import submit_delayed
 from ._names import COMMAND_PREFIX, job_name, valid_tag
 from ._nodes import Nodes, logger
 from ._revocations import mark_if_revoked, tags_for_stamps
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 Message = dict[str, Any]
 """As kombu's virtual transports have it, with a body in Base64."""
@@ -53,7 +50,7 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     if headers.get(_TENANT) is not None:
         options["concurrency_key"] = valid_tag(headers[_TENANT])
     send = partial(submit, nodes, job_name(headers["task"]), message, **options)
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     due = due_time(headers["eta"]) if headers.get("eta") else now
     if due <= now:
         send()
@@ -65,7 +62,7 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
         mark_if_revoked(nodes, headers["id"], stamp_tags)
 
 
-def submit(nodes: Nodes, name: str, message: Message, **options: "Unpack[SubmitOptions]") -> None:
+def submit(nodes: Nodes, name: str, message: Message, **options: Unpack[SubmitOptions]) -> None:
     # kombu repeats a publication with the same properties, so an id kept there makes one job.
     ids = message["properties"].setdefault(_JOB_IDS, {})
     key = key_for_id(ids.setdefault((options["queue"], name), new_id()))
@@ -150,7 +147,7 @@ def _priority(given: Any, highest: int | None) -> int:
 def due_time(eta: str) -> datetime:
     """Celery takes a time without a zone as UTC."""
     due: datetime = maybe_iso8601(eta)
-    return due if due.tzinfo else due.replace(tzinfo=timezone.utc)
+    return due if due.tzinfo else due.replace(tzinfo=UTC)
 
 
 def _add_tenant(sender: str, body: Any, headers: dict[str, Any], **_: object) -> None:

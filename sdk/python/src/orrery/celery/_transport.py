@@ -54,7 +54,7 @@ class Channel(virtual.Channel):  # type: ignore[misc]
     supports_fanout = True
     from_transport_options = ()
 
-    def __init__(self, connection: "Transport", **options: Any) -> None:
+    def __init__(self, connection: Transport, **options: Any) -> None:
         super().__init__(connection, **options)
         self.nodes = connection.nodes
         self.client = RedisClient(self.nodes)

@@ -5,7 +5,7 @@ when it last ran.
 """
 
 from collections.abc import Mapping
-from datetime import datetime, time, timedelta, timezone
+from datetime import UTC, datetime, time, timedelta
 from typing import Any
 
 from django.utils.timezone import get_default_timezone, is_naive, make_aware
@@ -125,7 +125,7 @@ def iso(moment: datetime) -> str:
 
 
 def _now() -> datetime:
-    return datetime.now(timezone.utc)
+    return datetime.now(UTC)
 
 
 def _utc(moment: datetime | str | None) -> datetime | None:
@@ -134,7 +134,7 @@ def _utc(moment: datetime | str | None) -> datetime | None:
         return None
     read = parse_time(moment) if isinstance(moment, str) else moment
     read = make_aware(read, get_default_timezone()) if is_naive(read) else read
-    return read.astimezone(timezone.utc).replace(microsecond=read.microsecond // 1000 * 1000)
+    return read.astimezone(UTC).replace(microsecond=read.microsecond // 1000 * 1000)
 
 
 def _latest(*moments: datetime | None) -> datetime | None:
@@ -154,7 +154,7 @@ def _latest_of_crontab(crontab: Any, until: datetime) -> datetime | None:
         for hour in sorted(crontab.hour, reverse=True):
             for minute in sorted(crontab.minute, reverse=True):
                 moment = datetime.combine(day, time(hour, minute), until.tzinfo)
-                utc = moment.astimezone(timezone.utc)
+                utc = moment.astimezone(UTC)
                 if utc <= until and utc.astimezone(until.tzinfo) == moment:
                     return utc
     return None

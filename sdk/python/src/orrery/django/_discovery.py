@@ -1,7 +1,7 @@
 """Finds the tasks of a project."""
 
 import sys
-from typing import Any, TypeVar
+from typing import Any
 
 from django.apps import apps
 from django.utils.module_loading import module_has_submodule
@@ -9,8 +9,6 @@ from django.utils.module_loading import module_has_submodule
 from .._handler.definition import Handler
 from .._tasks.discovery import discover, instances_in
 from ._settings import setting
-
-T = TypeVar("T")
 
 
 def import_tasks() -> list[Handler[Any, Any]]:
@@ -22,7 +20,7 @@ def import_tasks() -> list[Handler[Any, Any]]:
     return discover(*included, *setting("IMPORTS") or (), imported=False)
 
 
-def loaded(kind: type[T]) -> list[T]:
+def loaded[T](kind: type[T]) -> list[T]:
     """The instances at the top level of the project's modules, as far as these are imported."""
     roots = [*(app.name for app in apps.get_app_configs()), *(setting("IMPORTS") or ())]
     prefixes = tuple(f"{root}." for root in roots)

@@ -10,7 +10,7 @@ import dataclasses
 import traceback
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from django.conf import settings
 from django.tasks import Task, TaskResult, TaskResultStatus
@@ -20,9 +20,6 @@ from django.utils import timezone
 from .._errors import AttemptTimeoutError, UnsendableError
 from .._job import Job
 from .._protocol.task_results import read_any_result
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 _ERRORS_MAX = 5
 _TRACEBACK_CHARS_MAX = 8_000
@@ -88,7 +85,7 @@ def call_in(payload: object) -> dict[str, Any] | None:
     return call if all(isinstance(call[name], _FIELDS[name]) for name in call) else None
 
 
-def new_result(
+def new_result[**P, T](
     task: Task[P, T], job_id: str, queue: str, payload: object, **fields: Any
 ) -> TaskResult[P, T]:
     """Of a job that hasn't started, unless `fields` say otherwise."""
@@ -193,7 +190,7 @@ def _returned(job: Job) -> object:
         return _NotStored(str(error))
 
 
-def _with(frozen: T, **fields: Any) -> T:
+def _with[T](frozen: T, **fields: Any) -> T:
     for name, value in fields.items():
         object.__setattr__(frozen, name, value)
     return frozen

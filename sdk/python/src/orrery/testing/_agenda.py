@@ -5,7 +5,7 @@ from __future__ import annotations
 import heapq
 import itertools
 import math
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 
 class _Scheduled(Protocol):
@@ -13,13 +13,10 @@ class _Scheduled(Protocol):
     ticket: int
 
 
-J = TypeVar("J", bound=_Scheduled)
-
-
 _tickets = itertools.count(1)
 
 
-class Agenda(Generic[J]):
+class Agenda[J: _Scheduled]:
     """The node has one. Each eager call has its own, whose clock runs ahead of the node's.
 
     So a call runs only its own jobs in its thread, and what it skips times no other job out.

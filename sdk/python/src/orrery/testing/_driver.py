@@ -58,7 +58,7 @@ def _outer() -> tuple[_Call | None, tuple[StoredJob, ...]]:
     return (None, ()) if within is None or within[0].is_over else within
 
 
-def drive(work: Work[T]) -> T:
+def drive[T](work: Work[T]) -> T:
     try:
         while True:
             if host := next(work):
@@ -71,7 +71,7 @@ def drive(work: Work[T]) -> T:
         work.close()
 
 
-async def drive_async(work: Work[T]) -> T:
+async def drive_async[T](work: Work[T]) -> T:
     try:
         while True:
             await (run_in_loop(host) if (host := next(work)) else asyncio.sleep(_PAUSE_SECONDS))

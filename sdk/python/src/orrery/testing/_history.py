@@ -5,18 +5,17 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from .._protocol.checks import hash_of
 from .._protocol.keys import BACKOFF_SUFFIX
 from ._signals import Signal
 
-J = TypeVar("J")
 """A child job."""
 
 
 @dataclass(eq=False)
-class OpenWait(Generic[J]):
+class OpenWait[J]:
     id: str
     terms: Mapping[str, Any]
     """As the attempt has reported it."""
@@ -44,7 +43,7 @@ def _try_of(step: Mapping[str, Any]) -> tuple[str, int, int]:
     return step["name"], step["turn"], step.get("try", 1)
 
 
-class History(Generic[J]):
+class History[J]:
     def __init__(self, mailbox: Iterable[Signal] = ()) -> None:
         self.mailbox = list(mailbox)
         self.has_warned = False

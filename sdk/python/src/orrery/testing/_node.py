@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterable
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
 
 from .._client.async_client import AsyncClient
 from .._client.sync_client import Client
@@ -26,9 +26,6 @@ from ._jobs import Jobs
 from ._records import Expected, Named, SubmittedJob, name_of
 from ._replays import InTestThread
 from ._stored_job import time_of
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 _LISTED_MAX = 20
 

@@ -74,7 +74,7 @@ class Streams:
     ) -> AsyncIterator[tuple[Response, AsyncIterator[bytes]]]:
         response, reader = self._open(path, headers)
 
-        async def pieces() -> AsyncGenerator[bytes, None]:
+        async def pieces() -> AsyncGenerator[bytes]:
             while reader is not None:
                 yield await drive_async(reader.next_piece())
 

@@ -71,7 +71,7 @@ class _Installation:
         for process in self._processes.values():
             process.start()
 
-    def _work(self, name: str, start: "Connection") -> None:
+    def _work(self, name: str, start: Connection) -> None:
         queues = ",".join(start.recv())
         flags = f"-n {name}@test -Q {queues} -P {self._plan.pool} -c {self._plan.concurrency}"
         flags += f" --prefetch-multiplier {self._plan.multiplier} --loglevel info"

@@ -24,7 +24,7 @@ class Call:
     retry_after: tuple[float, ...] = ()
     """The countdown of each retry."""
     gate: str | None = None
-    then: "Call | None" = None
+    then: Call | None = None
     """The next link of its chain."""
 
 

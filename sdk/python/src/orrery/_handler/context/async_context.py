@@ -22,7 +22,7 @@ from concurrent.futures import Future
 from datetime import datetime
 from enum import Enum
 from functools import partial
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
+from typing import Any, ParamSpec, TypeVar, TypeVarTuple, Unpack, overload
 
 from ..._compat import asks_for
 from ..._errors import Stopped
@@ -46,11 +46,7 @@ from .fan_out import AsyncFanOut, Items, call_each
 from .shielded_try import ShieldedTry
 from .step_types import Json, P, Record
 
-if TYPE_CHECKING:
-    from typing_extensions import TypeVarTuple, Unpack
-
-    Args = TypeVarTuple("Args")
-
+Args = TypeVarTuple("Args")
 A = ParamSpec("A")
 T = TypeVar("T")
 R = TypeVar("R")
@@ -108,7 +104,7 @@ class AsyncContext(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], Awaitable[Enum] | Enum],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> Json: ...
     @overload
@@ -117,7 +113,7 @@ class AsyncContext(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], Awaitable[P] | P],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> P: ...
     @overload
@@ -126,7 +122,7 @@ class AsyncContext(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], Awaitable[Record] | Record],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> dict[str, Any]: ...
     @overload
@@ -135,7 +131,7 @@ class AsyncContext(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], object],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> Json: ...
     async def step(  # type: ignore[misc]
@@ -480,18 +476,18 @@ class _Room:
     def __init__(self, obstacle: Future[Verdict] | None) -> None:
         self._obstacle = obstacle
 
-    def __await__(self) -> Generator[Any, None, None]:
+    def __await__(self) -> Generator[Any]:
         if self._obstacle is not None:
             yield from asyncio.wrap_future(self._obstacle).__await__()
 
 
 def _cancellations() -> int:
-    """How often the running task was cancelled. Python 3.10 doesn't count that."""
-    count: Callable[[], int] = getattr(asyncio.current_task(), "cancelling", lambda: 0)
-    return count()
+    """How often the running task was cancelled."""
+    task = asyncio.current_task()
+    return 0 if task is None else task.cancelling()
 
 
-async def _in_time(step: Step, running: Awaitable[T]) -> T:
+async def _in_time[T](step: Step, running: Awaitable[T]) -> T:
     """Cancels a step's function at its timeout. It may return all the same."""
     task = asyncio.ensure_future(running)
     try:
@@ -505,7 +501,7 @@ async def _in_time(step: Step, running: Awaitable[T]) -> T:
     return task.result()
 
 
-async def _each_of(items: Iterable[T] | AsyncIterable[T]) -> AsyncIterator[T]:
+async def _each_of[T](items: Iterable[T] | AsyncIterable[T]) -> AsyncIterator[T]:
     if isinstance(items, AsyncIterable):
         async for item in items:
             yield item

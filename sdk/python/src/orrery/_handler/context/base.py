@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from functools import cached_property
 from typing import Any, Literal, NoReturn, TypeVar, cast
 
@@ -97,7 +97,7 @@ class BaseContext:
     def created_at(self) -> datetime:
         """When the job was submitted. Nodes before 0.6.0 don't tell, and it is `scheduled_for`."""
         created_ms = self._data.get("createdAtMs", self._data["scheduledForMs"])
-        return datetime.fromtimestamp(created_ms / 1000, timezone.utc)
+        return datetime.fromtimestamp(created_ms / 1000, UTC)
 
     @property
     def attempt(self) -> int:
@@ -132,7 +132,7 @@ class BaseContext:
     @property
     def scheduled_for(self) -> datetime:
         """When the job was due."""
-        return datetime.fromtimestamp(self._data["scheduledForMs"] / 1000, timezone.utc)
+        return datetime.fromtimestamp(self._data["scheduledForMs"] / 1000, UTC)
 
     @property
     def last_checkpoint(self) -> Any:

@@ -16,7 +16,7 @@ from ..step_history import Step, current_step
 
 
 class ShieldedTry:
-    """Await it in a task of a `TaskGroup`, which implies Python 3.11 or later."""
+    """Await it in a task of a `TaskGroup`."""
 
     def __init__(
         self,
@@ -36,7 +36,7 @@ class ShieldedTry:
         self._timer: asyncio.TimerHandle | None = None
         self._owes_cancellation = False
 
-    def __await__(self) -> Generator[Any, None, None]:
+    def __await__(self) -> Generator[Any]:
         try:
             yield from self._run()
         except asyncio.CancelledError:
@@ -57,7 +57,7 @@ class ShieldedTry:
         if self._is_cancelled:
             raise asyncio.CancelledError
 
-    def _run(self) -> Generator[Any, None, None]:
+    def _run(self) -> Generator[Any]:
         thrown: BaseException | None = None
         while True:
             try:

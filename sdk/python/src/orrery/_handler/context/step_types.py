@@ -9,8 +9,6 @@ from ..._values.annotations import shape_of
 from ..._values.crossing import read
 from ..._values.sets import in_stable_order
 
-T = TypeVar("T")
-
 Json: TypeAlias = dict[str, Any] | list[Any] | str | int | float | bool | None
 """Parsed JSON."""
 
@@ -39,7 +37,7 @@ Record: TypeAlias = _Dataclass | _Model | Mapping[Any, Any]
 """What else comes back as a dict."""
 
 
-def from_json(kind: type[T], value: object) -> T:
+def from_json[T](kind: type[T], value: object) -> T:
     """Builds a type from parsed JSON, as for a payload. Raises a `ValueError` if it doesn't fit.
 
     Use it for a step's result or a signal's body: `from_json(Booking, ctx.step("book", book))`.

@@ -13,7 +13,16 @@ from contextlib import nullcontext
 from datetime import datetime
 from enum import Enum
 from functools import partial
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
+from typing import (
+    Any,
+    Generic,
+    ParamSpec,
+    TypeVar,
+    TypeVarTuple,
+    Unpack,
+    cast,
+    overload,
+)
 
 from ..._errors import Stopped
 from ..._protocol.keys import Key
@@ -33,11 +42,7 @@ from .current_step import CurrentStep
 from .fan_out import FanOut, Items, call_each
 from .step_types import Json, P, Record
 
-if TYPE_CHECKING:
-    from typing_extensions import TypeVarTuple, Unpack
-
-    Args = TypeVarTuple("Args")
-
+Args = TypeVarTuple("Args")
 A = ParamSpec("A")
 T = TypeVar("T")
 R = TypeVar("R")
@@ -104,7 +109,7 @@ class Context(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], Enum],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> Json: ...
     @overload
@@ -113,7 +118,7 @@ class Context(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], P],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> P: ...
     @overload
@@ -122,7 +127,7 @@ class Context(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], Record],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> dict[str, Any]: ...
     @overload
@@ -131,7 +136,7 @@ class Context(BaseContext):
         name: str,
         function: Callable[[Unpack[Args]], object],
         /,
-        *args: Unpack[Args],
+        *args: *Args,
         **options: Unpack[StepOptions],
     ) -> Json: ...
     def step(  # type: ignore[misc]

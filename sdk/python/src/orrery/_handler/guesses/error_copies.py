@@ -25,7 +25,7 @@ _DETAILS_MAX = 18
 """A node keeps 20, and two are the lists of names."""
 _UNCUT_CHARS_MAX = 2_000
 _REDACTED = "[redacted]"
-_REPORTERS = ("orrery", "contextlib", "traceback", "exceptiongroup", "sentry_sdk")
+_REPORTERS = ("orrery", "contextlib", "traceback", "sentry_sdk")
 """These packages read an error only to show it or to pass it on."""
 
 
