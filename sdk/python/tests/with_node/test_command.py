@@ -111,7 +111,7 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
     assert result_of(orrery.default_client().job(result_of(worker.of(tasks.delegate).delay())))
     declined = worker.of(tasks.decline).delay("visa")
     order = orrery.default_client().submit(tasks.order, 4200, queue=worker.queue)
-    pools = worker.of(tasks.use_pools).delay()
+    pools = [worker.of(tasks.use_pools).delay(method) for method in ("fork", "forkserver")]
     loops = [worker.of(tasks.loop_id).delay() for _ in range(2)]
 
     assert failure_of(declined) == (1, "ValueError: visa was declined")
@@ -123,7 +123,7 @@ def test_it_finds_and_runs_a_package(start: Start, mode: tuple[str, ...]) -> Non
     order.signal("approval", "ann")
     assert result_of(order) == [4200, "ann", True]
     assert log_of(order).count("charged 4200") == 1
-    assert result_of(pools) == [-signal.SIGTERM] * 3
+    assert [result_of(job) for job in pools] == [[-signal.SIGTERM] * 3] * 2
     assert result_of(loops[0]) == result_of(loops[1])
     assert result_of(worker.of(tasks.Sms.process_id).delay()) == "sms"
     if mode:
@@ -332,10 +332,17 @@ def test_a_child_has_a_log_and_its_own_seed_but_no_terminal(start: Start, method
     assert ("threads of the application: log-shipper. " in worker.output) == (method == "fork")
 
 
-def test_multiprocessing_starts_no_second_worker(start: Start) -> None:
-    worker = start(main="without_guard")
+@pytest.mark.parametrize("method", ["spawn", "forkserver"])
+def test_multiprocessing_starts_no_second_worker(start: Start, method: str) -> None:
+    worker = start(main="without_guard", START_METHOD=method)
     assert result_of(orrery.default_client().submit("without_guard.use_pool")) == [1]
     assert 'under if __name__ == "__main__"' in worker.output
+
+
+def test_a_child_can_use_multiprocessing_after_the_application_did(start: Start) -> None:
+    worker = start(main="with_early_pool")
+    assert result_of(orrery.default_client().submit("with_early_pool.use_pool")) == [1]
+    assert "Traceback" not in worker.output
 
 
 def test_the_command_spawns_on_macos(monkeypatch: pytest.MonkeyPatch) -> None:

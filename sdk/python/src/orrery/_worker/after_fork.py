@@ -1,6 +1,7 @@
 """What a forked child would silently get wrong.
 
-Queued logging and NumPy's random seed are mended. The application's other threads are named.
+Queued logging, NumPy's random seed and the fork server of `multiprocessing` are mended. The
+application's other threads are named.
 """
 
 import logging
@@ -34,8 +35,16 @@ def repairs_after_fork(has_start_hook: bool) -> Callable[[], None]:
                 handler.enqueue = listener.handle  # type: ignore[method-assign]
         if (numpy_random := sys.modules.get("numpy.random")) is not None:
             numpy_random.seed()
+        _forget_fork_server()
 
     return repair
+
+
+def _forget_fork_server() -> None:
+    """`multiprocessing` would fail to wait for the worker's server. Now it starts another one."""
+    server = getattr(sys.modules.get("multiprocessing.forkserver"), "_forkserver", None)
+    if server is not None:
+        server._forkserver_pid = None
 
 
 def _name_lost_threads(has_start_hook: bool) -> None:

@@ -13,6 +13,7 @@ import struct
 import sys
 import threading
 import traceback
+import warnings
 from collections.abc import Callable
 from typing import NoReturn
 
@@ -36,7 +37,7 @@ class Forker:
         self._lock = threading.Lock()
         self._socket, other_end = socket.socketpair()
         flush_output()
-        self._pid = os.fork()
+        self._pid = _fork_without_warning()
         if self._pid == 0:
             self._socket.close()
             run_and_exit(lambda: _obey(other_end, serve))
@@ -117,13 +118,20 @@ def _fork(
 ) -> int:
     """Returns the child's id, or minus the number of the error."""
     try:
-        pid = os.fork()
+        pid = _fork_without_warning()
     except OSError as error:
         return -(error.errno or 1)
     if pid == 0:
         worker.close()
         run_and_exit(lambda: serve(link))
     return pid
+
+
+def _fork_without_warning() -> int:
+    """The worker names the lost threads. Python's warning of them may be set to raise."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".* is multi-threaded", DeprecationWarning)
+        return os.fork()
 
 
 def run_and_exit(main: Callable[[], None]) -> NoReturn:

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Any
 
 import orrery
 
@@ -57,11 +58,11 @@ def decline(card: str) -> None:
 
 
 @orrery.task(retry=ONCE)
-def use_pools() -> list[int | None]:
-    fork = multiprocessing.get_context("fork")
-    with fork.Pool(2) as pool:
+def use_pools(method: str) -> list[int | None]:
+    context: Any = multiprocessing.get_context(method)
+    with context.Pool(2) as pool:
         pool.map_async(time.sleep, [600] * 4)
-    sleepers = [fork.Process(target=time.sleep, args=[600]) for _ in range(3)]
+    sleepers = [context.Process(target=time.sleep, args=[600]) for _ in range(3)]
     for sleeper in sleepers:
         sleeper.start()
         sleeper.terminate()
