@@ -8,7 +8,7 @@
  * @module
  */
 import { hash32 } from "../runtime/ring/hash.ts";
-import { eventParserFile } from "./deps.ts";
+import { eventParserFiles } from "./deps.ts";
 
 /** One file as it is sent. */
 export interface Asset {
@@ -46,8 +46,9 @@ function readDashboard(folder: URL): Dashboard {
   const texts = new Map(
     [...filesOf(folder)].sort().map((name) => [name, Deno.readTextFileSync(new URL(name, folder))]),
   );
-  const parser = Deno.readTextFileSync(eventParserFile());
-  texts.set("deps.js", parser.replace(/^\/\/# sourceMappingURL=.*/m, ""));
+  for (const [name, file] of Object.entries(eventParserFiles())) {
+    texts.set(name, Deno.readTextFileSync(file).replace(/^\/\/# sourceMappingURL=.*/m, ""));
+  }
   const hash = digest(Array.from(texts, ([name, text]) => `${name} ${hash32(text)}`).join());
   // Relative to the page: a proxy may have put it below a path of its own.
   const base = `dashboard/${hash}`;

@@ -49,7 +49,7 @@ export const CORE_PROGRAMS: readonly Program[] = [
   { name: "ip", package: "iproute2", tests: "nodes that lose sight of each other" },
   { name: "git", package: "git", tests: "the rolling upgrade, and the installation" },
   { name: "npm", package: "npm", tests: "the Node library, and the installation" },
-  { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
+  { name: "python3", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
 ];
 

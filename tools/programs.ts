@@ -57,7 +57,7 @@ export const BROWSER_PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "the dashboard of a cluster" },
   { name: "nginx", package: "nginx", tests: "the dashboard behind a proxy" },
   { name: "openssl", package: "openssl", tests: "signing in" },
-  { name: "python3", package: "python3-pip python3-venv", tests: "Flower" },
+  { name: "python3", tests: "Flower" },
 ];
 
 /** Those of `deno task test:faults`. */
@@ -75,7 +75,6 @@ export const UPGRADE_PROGRAMS: readonly Program[] = [
   { name: "node", package: "nodejs", tests: "the Node library of earlier releases" },
   {
     name: "python3",
-    package: "python3-pip python3-venv",
     tests: "the Python library of earlier releases",
   },
   { name: "go", tests: "the Go library of earlier releases" },
@@ -110,7 +109,6 @@ export const DRILL_PROGRAMS: readonly Program[] = [
   { name: "node", package: "nodejs", tests: "the Node client at a silent host" },
   {
     name: "python3",
-    package: "python3-pip python3-venv",
     tests: "the Python client at a silent host",
   },
   { name: "go", tests: "the Go client at a silent host" },
@@ -124,7 +122,7 @@ export const DATABASE_PROGRAMS: readonly Program[] = [
   { name: "mongod", tests: "MongoDB as the store" },
   { name: "openssl", package: "openssl", tests: "databases with TLS" },
   { name: "redis-server", package: "redis-server", tests: "copies between stores" },
-  { name: "python3", package: "python3-pip", tests: "jobs from SQL with psycopg, and Django" },
+  { name: "python3", tests: "jobs from SQL with psycopg, and Django" },
   { name: "go", tests: "jobs from SQL with database/sql" },
 ];
 
@@ -155,7 +153,7 @@ export const SDK_PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "the conformance of all languages" },
   { name: "node", package: "nodejs", tests: "the Node library" },
   { name: "git", package: "git", tests: "packing and installing" },
-  { name: "python3", package: "python3-pip python3-venv", tests: "the Python library" },
+  { name: "python3", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
   { name: "javac", package: "default-jdk-headless", tests: "generated clients" },
   { name: "mvn", package: "maven", tests: "generated clients" },

@@ -25,7 +25,7 @@ Deno.test("CI installs the runtimes that are tested", () => {
 });
 
 Deno.test("the packages require the versions that the manual names, and CI pins those it names", () => {
-  const [oldestDjango, django, recentDjango] = platform("Django").tested!.split(", ");
+  const [django, recentDjango] = platform("Django").tested!.split(", ");
   const latest = (title: string) => platform(title).tested!.split(", ").at(-1);
   const expected = [
     ["package.json", `"node": ">=${platform("Node.js").oldest}"`],
@@ -38,7 +38,6 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     [".ci/run", `DENO_VERSION=${platform("Deno").tested}\n`],
     [".ci/run", `GO_VERSION=${latest("Go")}\n`],
     [".ci/run", `mongodb=${latest("MongoDB")}\n`],
-    [".ci/run", `OLDEST_DJANGO=${oldestDjango}.`],
     [".ci/run", `redis-server=${platform("Redis").oldest} `],
     [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
     [".ci/run", `mongodb=${platform("MongoDB").oldest} `],

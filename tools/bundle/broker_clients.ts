@@ -4,7 +4,7 @@
  * As dependencies they would add some forty packages to every installation.
  * @module
  */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { esbuild } from "./deps.ts";
 import { licensesOf } from "./licenses.ts";
 
@@ -22,6 +22,15 @@ const INLINE_WASM: esbuild.Plugin = {
     ),
 };
 
+/** The Kafka client's partitioner loads a package with a `require` of its own, which would hide it from the bundler. */
+const PLAIN_REQUIRE: esbuild.Plugin = {
+  name: "plain require",
+  setup: (build) =>
+    build.onLoad({ filter: /[\\/]kafka[\\/]dist[\\/]protocol[\\/]murmur2\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace(/^const require = .*/m, ""),
+    })),
+};
+
 /** Replaces each adapter's `deps.js` below `folder`, and writes the licenses of its packages beside it. */
 export async function bundleBrokerClients(folder: string): Promise<void> {
   try {
@@ -35,7 +44,7 @@ export async function bundleBrokerClients(folder: string): Promise<void> {
         format: "esm",
         platform: "node",
         banner: { js: REQUIRE },
-        plugins: [INLINE_WASM],
+        plugins: [INLINE_WASM, PLAIN_REQUIRE],
         minifyWhitespace: true,
         lineLimit: 200,
         metafile: true,

@@ -5,8 +5,10 @@
  * package.json of its own, so Node.js and TypeScript take its files for CommonJS.
  * @module
  */
+import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import type { esbuild } from "../bundle/deps.ts";
+import { licensesOf } from "../bundle/licenses.ts";
 import { ts } from "../rules/deps.ts";
 import { bundle } from "./bundle.ts";
 
@@ -65,6 +67,19 @@ const TESTING: esbuild.BuildOptions = {
   }],
 };
 
+const PARSER = "eventsource-parser";
+
+/** That package has only ES modules, which Jest can't require. So the bundles in CommonJS contain it. */
+const WITH_PARSER: esbuild.Plugin = {
+  name: "event parser",
+  setup: (build) =>
+    build.onResolve({ filter: RegExp(`^${PARSER}$`) }, () => ({ path: parserFile() })),
+};
+
+function parserFile(): string {
+  return createRequire(`${Deno.cwd()}/`).resolve(PARSER);
+}
+
 /** `text` with `.js` in place of `.ts` in the names of modules. */
 export function withJsNames(text: string): string {
   return text.replace(MODULE_NAME, "$1$2.js$1");
@@ -86,11 +101,13 @@ export async function writeEntries(
     await bundle({
       ...common,
       ...own,
+      plugins: [WITH_PARSER, ...own.plugins ?? []],
       entryPoints: [entry],
       outdir: `${folder}/cjs`,
       format: "cjs",
     });
   }
+  write(`${folder}/cjs/LICENSES.txt`, licensesOf([parserFile()]));
   write(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n');
   for (const [path, text] of declarationsOf([...commonJs, ...typed])) {
     write(`${folder}/${path}`, withJsNames(text));

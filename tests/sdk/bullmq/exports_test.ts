@@ -29,7 +29,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
     withDetachedContext JobsAddedMetricAttributes`,
   "its own utilities": `
     tryCatch lengthInUtf8Bytes isEmpty array2obj objectToFlatArray forwardConnectionError
-    increaseMaxListeners invertObject decreaseMaxListeners isNotConnectionError
+    increaseMaxListeners invertObject decreaseMaxListeners isNotConnectionError isReservedJobId
     removeUndefinedFields randomUUID errorObject optsDecodeMap optsEncodeMap
     clientCommandMessageReg DELAY_TIME_5 DELAY_TIME_1 parseObjectValues errorToJSON toString`,
 };

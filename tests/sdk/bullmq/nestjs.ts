@@ -18,6 +18,7 @@ const PACKAGES = {
 const COMPILER_OPTIONS = {
   module: "nodenext",
   target: "es2022",
+  types: ["node"],
   strict: true,
   experimentalDecorators: true,
   emitDecoratorMetadata: true,
