@@ -40,7 +40,7 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     [".ci/run", `mongodb=${latest("MongoDB")}\n`],
     [".ci/run", `redis-server=${platform("Redis").oldest} `],
     [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
-    [".ci/run", `mongodb=${platform("MongoDB").oldest} `],
+    [".ci/run", `mongodb=${platform("MongoDB").oldest})`],
   ] as const;
   assert.deepEqual(expected.filter(([path, text]) => !textOf(path).includes(text)), []);
 });
