@@ -144,7 +144,7 @@ export const DEPLOY_PROGRAMS = [
   { name: "logrotate", package: "logrotate", tests: "rotating the audit log" },
   { name: "jaeger", tests: "traces in Jaeger" },
   { name: "opensearch", tests: "logs in OpenSearch" },
-  { name: "java", package: "default-jre-headless", tests: "logs in OpenSearch" },
+  { name: "java", tests: "logs in OpenSearch" },
   { name: "curl", package: "curl", tests: "logs in OpenSearch" },
 ] as const satisfies readonly Program[];
 
@@ -155,7 +155,7 @@ export const SDK_PROGRAMS: readonly Program[] = [
   { name: "git", package: "git", tests: "packing and installing" },
   { name: "python3", tests: "the Python library" },
   { name: "go", tests: "the Go library" },
-  { name: "javac", package: "default-jdk-headless", tests: "generated clients" },
+  { name: "javac", tests: "generated clients" },
   { name: "mvn", package: "maven", tests: "generated clients" },
   ...RUNTIMES.map((runtime) => ({
     name: programOf(runtime),

@@ -23,7 +23,7 @@ RUN cd node_modules \
   && rm -rf typescript/lib/_ts*.js typescript/lib/*/ \
   && find . -type f \( -name '*.map' -o -name '*.ts' -o -name '*.[cm]ts' \) -delete \
   && find orrery/docs orrery/design -type f \( -name '*.md' -o -name '*.png' \) -delete \
-  && rm -rf zeromq/src @opentelemetry/*/build/esnext @opentelemetry/*/build/esm \
+  && rm -rf zeromq/src \
   && find . -type f ! -path './orrery/*' \( -iname 'readme.md' -o -iname 'changelog.md' \) -delete
 
 FROM ${BASE}

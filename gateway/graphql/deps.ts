@@ -4,13 +4,25 @@
  * @module
  */
 export { createSchema, createYoga } from "graphql-yoga";
-export { getIntrospectionQuery, GraphQLError, GraphQLScalarType, Kind, parse } from "graphql";
+export {
+  getIntrospectionQuery,
+  GraphQLError,
+  GraphQLScalarType,
+  Kind,
+  parse,
+  SingleFieldSubscriptionsRule,
+  validate,
+  visit,
+} from "graphql";
 export type {
+  DirectiveNode,
   DocumentNode,
   FieldDefinitionNode,
   FieldNode,
+  GraphQLSchema,
   InputValueDefinitionNode,
   OperationDefinitionNode,
+  SelectionNode,
   SelectionSetNode,
   TypeNode,
   ValueNode,

@@ -326,6 +326,21 @@ Deno.test("a subscription to one job ends with it, and to none is refused", asyn
   assert.match(await none.toEnd(), /"code":"not-found"/);
 });
 
+Deno.test("a subscription may choose its one field with @skip and @include", async () => {
+  const test = setup();
+  await test.ask("POST /job", { body: { name: "mail", id: "m", delay: "1h" } });
+  const chosen = `subscription { jobEvents @skip(if: true) { jobId }
+    job(id: "m") @include(if: true) { state } }`;
+  // The second time, the result of its validation comes from a cache.
+  for (let time = 0; time < 2; time++) {
+    const reader = await subscribe(test, chosen);
+    assert.match(await reader.until("scheduled"), /"job":\{"state":"scheduled"/);
+    await reader.stop();
+  }
+  const { errors } = await send(test, chosen.replace("@skip", "@include"));
+  assert.match(errors[0]?.message ?? "", /must select only one top level field/);
+});
+
 Deno.test("a subscription ends when the node stops", async () => {
   const test = setup();
   const reader = await subscribe(test, "subscription { jobEvents { jobId } }");

@@ -138,7 +138,7 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
         answer = outgoing(answer, incoming);
       }
     } catch (error) {
-      // Hono's onError only gets instances of Error, and writes no line to the audit log.
+      // Hono's onError writes no line to the audit log.
       answer = failureProblem(error, { where: context.req.path, unexpected });
     } finally {
       if (!(result instanceof LateAnswer)) memory.release();

@@ -15,8 +15,8 @@ import { CALL_MS, CONNECT_MS } from "./limits.ts";
 const DEFAULT_DATABASE = "orrery";
 /** Anywhere but in the value of a parameter. */
 const SECOND_AT_SIGN = /^[^@?]*@[^?]*(\?[^=]*)?@/;
-/** Older drivers needed these options, and this one would refuse them. */
-const OBSOLETE_OPTION = /^(useNewUrlParser|useUnifiedTopology)=/i;
+/** Older drivers needed the first two, and we replace the third. The driver would refuse them, or some of their values. */
+const IGNORED_OPTION = /^(useNewUrlParser|useUnifiedTopology|readPreference)=/i;
 /** These need packages that we lack. */
 const UNSUPPORTED_MECHANISM = /[?&]authMechanism=(MONGODB-AWS|GSSAPI)(&|$)/i;
 
@@ -76,7 +76,7 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
       enableUtf8Validation: false,
       ...(tls && tlsOptions(tls)),
     };
-    const client = new MongoClient(withPassword(withoutObsoleteOptions(url), password), options);
+    const client = new MongoClient(withPassword(withoutIgnoredOptions(url), password), options);
     client.db(databaseOf(url));
     adjust(client.options);
     return client;
@@ -91,9 +91,9 @@ function refuse(message: string): Fault {
   return new Fault("store.open", "mismatch", { message });
 }
 
-function withoutObsoleteOptions(url: string): string {
+function withoutIgnoredOptions(url: string): string {
   return url.replace(/\?(.*)$/, (_, query: string) => {
-    const kept = query.split("&").filter((option) => !OBSOLETE_OPTION.test(option));
+    const kept = query.split("&").filter((option) => !IGNORED_OPTION.test(option));
     return kept.length === 0 ? "" : `?${kept.join("&")}`;
   });
 }

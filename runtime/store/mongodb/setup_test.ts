@@ -79,4 +79,8 @@ Deno.test("clientFor() accepts a URL with the options that older drivers needed"
   assert.equal(clientFor(url, {}).options.dbName, "jobs");
   const mixed = "mongodb://127.0.0.1/?usenewurlparser=1&replicaSet=a&useUnifiedTopology=false";
   assert.equal(clientFor(mixed, {}).options.replicaSet, "a");
+  for (const mode of ["Primary", "secondarypreferred", "nearest"]) {
+    const { readPreference } = clientFor(`mongodb://127.0.0.1/?readPreference=${mode}`, {}).options;
+    assert.equal(readPreference.mode, "primary");
+  }
 });

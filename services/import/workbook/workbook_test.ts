@@ -1,5 +1,6 @@
 /**
  * The workbooks in testing/ were written by other programs: openpyxl, XlsxWriter, xlwt, odfpy and msoffcrypto.
+ * Those named xml_… were written as XML.
  * @module
  */
 import assert from "node:assert/strict";
@@ -52,6 +53,12 @@ Deno.test("a workbook's sheet can be chosen, and its columns renamed or left out
   assert.deepEqual(without.jobs, [{ name: "a" }]);
 });
 
+Deno.test("a date that a workbook stores as ISO text keeps its offset", async () => {
+  assert.deepEqual((await read(sample("xml_iso_date.xlsx"))).jobs, [
+    { name: "bill", payload: { value: "2030-02-01T09:00:00+02:00" } },
+  ]);
+});
+
 Deno.test("a workbook that can't be read reliably is refused with the cause", async () => {
   const cases: [string, RegExp, object?][] = [
     ["openpyxl_problems.xlsx", /^has the sheets "Uncalculated", .*: choose one with --sheet$/],
@@ -62,6 +69,8 @@ Deno.test("a workbook that can't be read reliably is refused with the cause", as
     ["openpyxl_problems.xlsx", /^line 1: the titles take several rows/, { sheet: "Header" }],
     ["openpyxl_problems.xlsx", /no row has a column called name/, { sheet: "Renamed" }],
     ["xlsxwriter_uncalculated.xlsx", /^line 2: n is a formula that was never calculated/],
+    ["xml_failed_formula.xlsx", /^line 2: value is #SPILL!: its formula failed/],
+    ["xml_shared_formula.xlsx", /^line 2: value is a formula that was never calculated/],
     ["old.xls", /^is an old Excel workbook \(\.xls\)/],
     ["other.ods", /^is an OpenDocument file \(\.ods\)/],
     ["password.xlsx", /^is protected by a password/],

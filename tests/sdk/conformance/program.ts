@@ -69,7 +69,9 @@ export class Program implements AsyncDisposable {
   /** Sends a call to the client, and returns its answer. */
   async call(call: object): Promise<Readonly<Record<string, unknown>>> {
     const at = this.#lines.length;
-    await this.#input.write(new TextEncoder().encode(`${writeJson(call)}\n`));
+    // The programs of the oldest releases read with `readline`, which also ends a line at these characters.
+    const line = writeJson(call).replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
+    await this.#input.write(new TextEncoder().encode(`${line}\n`));
     return await this.#line(at) as Record<string, unknown>;
   }
 

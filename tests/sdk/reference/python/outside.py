@@ -174,7 +174,6 @@ async def in_task_group(*branches: Coroutine[Any, Any, object]) -> list[object]:
     async with asyncio.TaskGroup() as group:
         tasks = [group.create_task(branch) for branch in branches]
     return [task.result() for task in tasks]
-    return await asyncio.gather(*branches)
 
 
 async def settled(*branches: Awaitable[Any]) -> list[object]:
