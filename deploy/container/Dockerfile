@@ -15,7 +15,7 @@ RUN set -- /tmp/orrery-*.tgz \
   && { [ $# = 1 ] || { echo "Keep only one of these packages beside the Dockerfile: $*"; exit 1; }; } \
   && npm install --ignore-scripts --no-audit --no-fund --no-save "$1"
 # Leaves one Deno, this machine's libzmq, TypeScript without its command line, and no types, sources, source maps,
-# builds for bundlers, manual, or READMEs and changelogs of dependencies.
+# manual, or READMEs and changelogs of dependencies.
 RUN cd node_modules \
   && cp "$(node -p 'require("deno/install_api.cjs").runInstall()')" /usr/bin/deno \
   && rm -rf deno @deno .bin cmake-ts node-addon-api \

@@ -3,7 +3,7 @@
  * GraphQL request, not when a node starts.
  * @module
  */
-export { createSchema, createYoga } from "graphql-yoga";
+export { createSchema, createYoga, type Plugin } from "graphql-yoga";
 export {
   getIntrospectionQuery,
   GraphQLError,

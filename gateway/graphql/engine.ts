@@ -18,7 +18,7 @@ import { complexityError, documentError, TOKENS_MAX } from "./query_complexity.t
 import { createSchema, createYoga, GraphQLError, parse } from "./deps.ts";
 import { type DocumentMeans, InternalClient } from "./internal_client.ts";
 import { type DocumentContext, resolvers } from "./resolvers.ts";
-import { allowingConditions } from "./subscription_conditions.ts";
+import { SUBSCRIPTION_CONDITIONS } from "./subscription_conditions.ts";
 import { TYPE_DEFS } from "./type_defs.ts";
 
 /** A document as it was sent, in JSON. */
@@ -58,15 +58,13 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
         const { variables } = context as DocumentContext;
         setParams({ ...params, variables });
       },
-      onValidate: ({ params: { schema, documentAST } }) => ({ result, setResult }) =>
-        setResult([...allowingConditions(result, schema, documentAST)]),
       onExecutionResult: ({ result, setResult }) => {
         // A subscription is a stream of small events.
         if (result === undefined || Symbol.asyncIterator in result) return;
         if (!writesMoreThan(result, GRAPHQL_RESPONSE_BYTES_MAX)) return;
         setResult({ data: null, errors: [documentError(TOO_LARGE)] }); // (graphql.N3)
       },
-    }],
+    }, SUBSCRIPTION_CONDITIONS],
   });
   return async ({ variables, ...document }, request, means) => {
     const refused = validationError(document.query);

@@ -7,9 +7,9 @@
 import {
   type DirectiveNode,
   type DocumentNode,
-  type GraphQLError,
   type GraphQLSchema,
   Kind,
+  type Plugin,
   type SelectionNode,
   SingleFieldSubscriptionsRule,
   validate,
@@ -18,12 +18,17 @@ import {
 
 const FORBIDDEN = /must not use `@skip` or `@include` directives in the top level/;
 
+export const SUBSCRIPTION_CONDITIONS: Plugin = {
+  onValidate: ({ params: { schema, documentAST } }) => ({ result, setResult }) =>
+    setResult([...allowingConditions(result, schema, documentAST)]),
+};
+
 /** The `errors` of a document's validation, without those that are only about such conditions. */
-export function allowingConditions(
-  errors: readonly GraphQLError[],
+function allowingConditions(
+  errors: readonly Error[],
   schema: GraphQLSchema,
   document: DocumentNode,
-): readonly GraphQLError[] {
+): readonly Error[] {
   const others = errors.filter(({ message }) => !FORBIDDEN.test(message));
   if (others.length === errors.length) return errors;
   const decided = visit(document, {

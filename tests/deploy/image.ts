@@ -39,9 +39,10 @@ export async function buildImage(dir: string): Promise<Image> {
   await buildah("commit", base, "base");
   const baseRoot = await buildah("mount", base);
   const baseBytes = await bytesOf(baseRoot);
-  // The builder is the base with this machine's Node.js and npm.
+  // The builder is the base with this machine's Node.js and npm. The official builds need libatomic.
   const addNode = `cp -L "$(command -v node)" usr/local/bin/
     cp -r "$(dirname "$(realpath "$(command -v npm)")")/.." usr/local/npm
+    ldd "$(command -v node)" | awk '/libatomic/ { print $3 }' | xargs -r cp -L -t usr/lib/
     ln -s ../npm/bin/npm-cli.js usr/local/bin/npm
     install -D ${CERTIFICATES} .${CERTIFICATES}`;
   await run(["sh", "-ec", addNode], baseRoot);
