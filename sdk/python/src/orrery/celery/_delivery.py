@@ -173,8 +173,13 @@ def _watched(base: Any) -> type:
             self.delivery.complete(states.SUCCESS, result=str(outcome[1])[:TEXT_MAX])
 
         def on_failure(self, exc_info: Any, *args: Any, **options: Any) -> None:
+            is_lost = exc_info.type is WorkerLostError
+            if is_lost and state.should_terminate is not None and not self._is_cut_off:
+                # In a cold shutdown, Celery 5.3 doesn't call `cancel`, but ends the task's process.
+                state.task_ready(self)
+                return self.delivery.give_back()
             try:
-                if exc_info.type is WorkerLostError:
+                if is_lost:
                     with contextlib.suppress(Exception):  # Celery reports a backend that is away.
                         free_claim(self)
                 super().on_failure(exc_info, *args, **options)
