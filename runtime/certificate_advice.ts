@@ -36,7 +36,7 @@ export function certificateAdvice(error: unknown, setting: string): string | und
       /certificate (of the server )?(has )?expired|peer certificate: Expired/,
       "renew the server's expired certificate, or correct this machine's clock",
     ],
-    // Deno has this one message for most causes.
+    // Deno has this one message for several causes.
     [
       /unable to verify the first/,
       "the server's certificate has expired, is of X.509 version 1, or was signed by an authority " +
@@ -44,8 +44,18 @@ export function certificateAdvice(error: unknown, setting: string): string | und
     ],
     [/no trusted authority signed/, trust],
     [
-      /self.signed cert|unable to get (local )?issuer|UnknownIssuer|certificate: BadSignature/,
+      /self.signed cert|unable to get (local )?issuer|UnknownIssuer|certificate: BadSignature|certificate signature failure/,
       `${REFUSALS.unsigned}: ${trust}`,
+    ],
+    [
+      /unsupported certificate purpose/,
+      "the server's certificate is not for servers, or its issuer may not issue certificates or " +
+      "is of X.509 version 1: issue it again, see docs/reference/tls.md",
+    ],
+    // Where Deno has no message, it gives OpenSSL's code.
+    [
+      /path length constraint|unhandled critical extension|(^|: )CERT_[A-Z_]+/m,
+      "the server's certificate was refused: see docs/reference/tls.md",
     ],
   ];
   const text = textOf(error);

@@ -56,7 +56,10 @@ const WRONG: Readonly<Record<string, readonly [Chain, RegExp]>> = {
     [certify("server", { issuer: root, isExpired: true })],
     /expired.*renew|renew.*expired/i,
   ],
-  "of version 1, forged": [[forged], /version 1.*(issue it again|renew it)/],
+  "of version 1, forged": [
+    [forged],
+    /version 1.*(issue it again|renew it)|no trusted authority signed.*set SETTING/,
+  ],
   "of version 1, signed by the authority": [
     [certify("server", { issuer: root, kind: "version 1" })],
     /version 1.*(issue it again|renew it)/,
