@@ -28,6 +28,13 @@ export const BROWSER = {
   tests: "the dashboard in a browser",
 } as const satisfies Program;
 
+/** The tests of earlier releases import this too. */
+export const RECENT_PYTHON = {
+  name: "python3",
+  or: ["python3.15"],
+  tests: "the app for Django",
+} as const satisfies Program;
+
 /** Those of `deno task test`. */
 export const PROGRAMS: readonly Program[] = [
   { name: "redis-server", package: "redis-server", tests: "clusters, and Redis as the store" },

@@ -2,7 +2,7 @@
  * The shop of examples/django, with its database as the store. The cases are in sdk/python/tests/with_django/.
  */
 import { hashOfKey } from "../../services/keys/key_ring.ts";
-import { isInstalled } from "../../tools/programs.ts";
+import { isInstalled, RECENT_PYTHON } from "../../tools/programs.ts";
 import { PYTHON, pythonWith, run } from "../sdk/conformance/languages.ts";
 import { ROOT } from "../support/node_process.ts";
 import { APP_PASSWORD, HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
@@ -11,10 +11,10 @@ import { Workspace } from "../support/workspace.ts";
 const SHOP = `${ROOT}examples/django`;
 const CASES = `${PYTHON}/tests/with_django`;
 const REQUIREMENTS = [`${SHOP}/requirements.txt`, `${CASES}/requirements.txt`];
-const HAS_PYTHON = isInstalled("python3");
+const PROGRAM = [RECENT_PYTHON.name, ...RECENT_PYTHON.or].find((name) => isInstalled(name));
 
-Deno.test("a Django project", { ignore: !HAS_POSTGRES || !HAS_PYTHON }, async () => {
-  const python = pythonWith("python3", REQUIREMENTS);
+Deno.test("a Django project", { ignore: !HAS_POSTGRES || PROGRAM === undefined }, async () => {
+  const python = pythonWith(PROGRAM!, REQUIREMENTS);
   await using server = await PostgresProcess.start();
   await server.sql("alter role app createdb");
   await using workspace = await Workspace.create();
@@ -42,12 +42,12 @@ Deno.test("a Django project", { ignore: !HAS_POSTGRES || !HAS_PYTHON }, async ()
   });
 });
 
-Deno.test("results of tasks for an observer", { ignore: !HAS_PYTHON }, async () => {
+Deno.test("results of tasks for an observer", { ignore: PROGRAM === undefined }, async () => {
   const keys = Object.entries({ app: ["read", "write", "work"], support: ["observe"] })
     .map(([name, scopes]) => ({ name, scopes, sha256: hashOfKey(name) }));
   await using workspace = await Workspace.create({ config: { security: { keys } } });
   const [python, { url }] = await Promise.all([
-    pythonWith("python3", REQUIREMENTS),
+    pythonWith(PROGRAM!, REQUIREMENTS),
     workspace.start(),
   ]);
   await run([python, "-m", "pytest", "--quiet", "tests/as_observer.py"], {
