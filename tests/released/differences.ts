@@ -70,7 +70,6 @@ export const DIFFERENCES: readonly Difference[] = [
   ...[
     "test_the_option_keeps_the_key_with_the_step",
     "test_only_a_keyword_that_the_step_could_take_is_in_doubt",
-    "test_a_function_without_a_signature_gets_no_key_or_timeout_of_its_step",
   ].map((test) =>
     silentGuess(
       test,
@@ -313,9 +312,15 @@ export const DIFFERENCES: readonly Difference[] = [
     isOccasional: true,
   },
   {
+    releases: ["0.9.0"],
+    test: "orrery/bullmq exports the values and types of BullMQ",
+    failure: /^(?:(?!\n[+-] {3}).)*\n\+ {3}'isReservedJobId',(?:(?!\n[+-] {3}).)*$/s,
+    reason: "wrong: the list of what is left out lacks a utility that BullMQ has added since",
+  },
+  {
     releases: ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"],
     test: "is one small file without anything of a platform's own",
-    failure: /AssertionError: 14\d{4} characters/,
+    failure: /AssertionError: 15\d{4} characters/,
     reason:
       "lifted: the client takes reruns, keys of signals, descendants, cooldowns, batches of unique jobs, counts of whole selections, collected items, streams, hidden values and lists of addresses, which adds to its size",
   },

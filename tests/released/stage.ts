@@ -46,6 +46,7 @@ export async function stageOf(release: Release, against: string | undefined): Pr
   await copy(against, folder, (path) => !matchesAny(path, TEST_SIDE));
   const files = await copy(COMMITS[release], folder, (path) => matchesAny(path, TEST_SIDE));
   await raiseGoVersions(folder, files);
+  await raiseBilliard(folder, files);
   await run([Deno.execPath(), "install", "--quiet", "--frozen"], { cwd: folder });
   return { folder, files, [Symbol.dispose]: () => lock.close() };
 }
@@ -62,6 +63,17 @@ async function raiseGoVersions(folder: string, files: readonly string[]): Promis
     const isLower = goLine.exec(text)![0].localeCompare(wanted, "en", { numeric: true }) < 0;
     if (isLower) await Deno.writeTextFile(folder + path, text.replace(goLine, wanted));
   }
+}
+
+/** With billiard 4.1, Celery starts no worker on Python 3.15, whatever its broker. Users have to raise it too. */
+async function raiseBilliard(folder: string, files: readonly string[]): Promise<void> {
+  const [path, pin] = ["sdk/python/tests/with_celery/oldest.txt", /^billiard==.*$/m];
+  if (!files.includes(path)) return;
+  const [wanted] = pin.exec(await Deno.readTextFile(ROOT + path))!;
+  await Deno.writeTextFile(
+    folder + path,
+    (await Deno.readTextFile(folder + path)).replace(pin, wanted),
+  );
 }
 
 /** Some tests of `release` run earlier releases, but can't get them from git on a stage. */
