@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { certificateAdvice } from "./certificate_advice.ts";
 
-Deno.test("each of Deno's refusals gets advice, by which PostgreSQL's sslmode=prefer knows not to go on without TLS", () => {
+Deno.test("each of Deno's refusals gets advice", () => {
   const refusals = [
     "certificate has expired",
     "certificate is not yet valid",

@@ -2,9 +2,11 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
-import { connect } from "node:tls";
+import { type AddressInfo, createServer } from "node:net";
+import { connect, TLSSocket } from "node:tls";
 import { fileURLToPath } from "node:url";
 import { serverCheck } from "../../runtime/server_check_driver.ts";
+import { Server } from "../../runtime/store/postgres/link/server.ts";
 import { type Certificate, certify, pemOf } from "../../runtime/testing/certificates.ts";
 import type { ClientName } from "./certificates/clients.ts";
 import { MockServer, type Preface } from "./certificates/mock_server.ts";
@@ -149,4 +151,45 @@ Deno.test("an unreadable authority in a CA file doesn't hide the others", async 
   });
   await once(socket, "secureConnect").finally(() => socket.destroy());
   assert.ok(socket.authorized);
+});
+
+Deno.test("PostgreSQL's sslmode=prefer doesn't go on without TLS, whatever a refusal says", async () => {
+  await using stack = new AsyncDisposableStack();
+  const caFile = stack.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
+  await Deno.writeTextFile(caFile, pemOf(root));
+  const { destroy } = TLSSocket.prototype;
+  stack.defer(() => void (TLSSocket.prototype.destroy = destroy));
+  TLSSocket.prototype.destroy = function (error) {
+    return destroy.call(this, error && new Error("words of a later Deno"));
+  };
+  const own = certify("server", { issuer: namesake });
+  const key = own.key.export({ type: "pkcs8", format: "pem" });
+  const mock = stack.use(new MockServer({ cert: pemOf(own), key }, "postgres"));
+  const url = `postgres://me:pw@127.0.0.1:${await mock.listen()}/db?sslrootcert=${caFile}`;
+  const server = new Server(url, {}, () => {});
+  await assert.rejects(server.connect(new AbortController().signal), /words of a later Deno/);
+  await stack.disposeAsync();
+  assert.equal(mock.received, 0);
+});
+
+Deno.test("PostgreSQL's sslmode=prefer goes on without TLS if the server breaks off the handshake", async () => {
+  await using stack = new AsyncDisposableStack();
+  const caFile = stack.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
+  await Deno.writeTextFile(caFile, pemOf(root));
+  // Nothing, and TLS's alerts protocol_version and handshake_failure.
+  for (const answer of ["", "15030100020246", "15030300020228"]) {
+    let logins = 0;
+    await using mock = createServer((socket) =>
+      socket.on("error", () => {}).on("data", (data: Buffer) => {
+        if (data.length === 8) return void socket.write("S");
+        if (data[0] === 0) logins++;
+        socket.end(Buffer.from(data[0] === 0 ? "" : answer, "hex"));
+      })
+    );
+    await once(mock.listen(0, "127.0.0.1"), "listening");
+    const { port } = mock.address() as AddressInfo;
+    const url = `postgres://me@127.0.0.1:${port}/db?sslrootcert=${caFile}`;
+    await assert.rejects(new Server(url, {}, () => {}).connect(new AbortController().signal));
+    assert.equal(logins, 1, answer);
+  }
 });

@@ -14,6 +14,9 @@ import { type Address, type Host, hostName, parseAddress } from "./address.ts";
 import { type Credentials, credentialsOf } from "./credentials.ts";
 import { CA_SETTING, faultOf, stateOf } from "./faults.ts";
 
+/** The errors of a handshake that the server has ended, or for which it has no protocol in common with us. */
+const BROKEN_OFF = /alert|incompatible|disconnected|terminated|ECONNRESET|EPIPE/i;
+
 /** The answer of sql/server.sql. */
 export interface ServerFacts {
   readonly version: number;
@@ -165,8 +168,10 @@ export class Server {
       const isDirect = client.processID === facts.pid;
       return { client, host, facts, isDirect, reset, prepared: isDirect ? new Map() : null };
     } catch (error) {
+      const isRefused = ssl && ssl.rejectUnauthorized && hasRefusedServer(client, error);
       destroy(client);
-      throw error;
+      // A `Fault` ends the attempts at this host: it must not get the password without TLS instead.
+      throw isRefused ? faultOf("open", error) : error;
     } finally {
       clearTimeout(timer);
       signal.removeEventListener("abort", giveUp);
@@ -230,9 +235,15 @@ async function oneSucceedsSoon(attempts: readonly Promise<unknown>[]): Promise<b
   return await promise.finally(() => clearTimeout(timer));
 }
 
+/** Deno's words for a refused certificate change, so every failed handshake counts that the server hasn't broken off. */
+function hasRefusedServer(client: PgClient, error: unknown): boolean {
+  const { encrypted, authorized } = client.connection.stream as Partial<TLSSocket>;
+  return encrypted === true && !authorized && !BROKEN_OFF.test(String(error));
+}
+
 /** Tells whether the other way to connect, with or without TLS, could succeed. */
 function mayBeAboutTls(error: unknown): boolean {
-  // A server whose certificate is refused must not get the password without TLS instead.
+  // Even without a CA file, a certificate can be refused, as for channel binding.
   if (error instanceof Fault || certificateAdvice(error, CA_SETTING)) return false;
   const state = stateOf(error);
   if (state !== undefined) return state === "28000" || /SSL/.test((error as Error).message);
