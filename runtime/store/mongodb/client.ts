@@ -18,7 +18,7 @@ const SECOND_AT_SIGN = /^[^@?]*@[^?]*(\?[^=]*)?@/;
 /** Older drivers needed the first two, and we replace the third. The driver would refuse them, or some of their values. */
 const IGNORED_OPTION = /^(useNewUrlParser|useUnifiedTopology|readPreference)=/i;
 /** These need packages that we lack. */
-const UNSUPPORTED_MECHANISM = /[?&]authMechanism=(MONGODB-AWS|GSSAPI)(&|$)/i;
+const UNSUPPORTED_MECHANISM = /^authMechanism=(MONGODB-AWS|GSSAPI)$/i;
 
 /** What the files hold at one moment. */
 export interface Secrets {
@@ -57,7 +57,7 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
   try {
     // The driver would take the rest of the password for the host, look it up, and name it in its errors.
     if (SECOND_AT_SIGN.test(url)) throw new Error("write @ in the user name or password as %40");
-    const mechanism = UNSUPPORTED_MECHANISM.exec(url)?.[1];
+    const mechanism = unsupportedMechanismOf(url);
     if (mechanism !== undefined) {
       throw refuse(
         `store.url has authMechanism=${mechanism}, which Orrery doesn't support: ` +
@@ -89,6 +89,11 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
 
 function refuse(message: string): Fault {
   return new Fault("store.open", "mismatch", { message });
+}
+
+function unsupportedMechanismOf(url: string): string | undefined {
+  const options = [...new URLSearchParams(/\?(.*)$/.exec(url)?.[1])];
+  return options.find((option) => UNSUPPORTED_MECHANISM.test(option.join("=")))?.[1];
 }
 
 function withoutIgnoredOptions(url: string): string {

@@ -67,6 +67,7 @@ Deno.test("what needs a package that we lack is not offered to the server, or is
   const refusals = {
     "authMechanism=MONGODB-AWS": /MONGODB-AWS, which Orrery doesn't support: use a password/,
     "authMechanism=GSSAPI": /GSSAPI, which Orrery doesn't support/,
+    "authMechanism=MONGODB%2DAWS": /MONGODB-AWS, which Orrery doesn't support/,
     "proxyHost=127.0.0.1": /can't use a SOCKS proxy/,
   };
   for (const [query, message] of Object.entries(refusals)) {
