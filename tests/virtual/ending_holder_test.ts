@@ -21,6 +21,19 @@ const HANDLERS: readonly JobDefinition<never>[] = [
   },
   // Its child is run by a worker that the test plays.
   { name: "caller", sla, run: (ctx) => ctx.call("greet", null) },
+  {
+    name: "impatient",
+    async run(ctx) {
+      await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
+    },
+  },
+  {
+    name: "impatient-actor",
+    async run(ctx) {
+      await ctx.waitFor("pick");
+      await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
+    },
+  },
 ];
 
 async function shop() {
@@ -82,19 +95,24 @@ for (const [what, more] of Object.entries(SUBMISSIONS)) {
     assert.equal(late.warnings, undefined);
   });
 
-  Deno.test(`${what} is warned only while a child of the key's previous job runs`, async () => {
-    for (const hasStopped of [false, true]) {
-      const { pass, submit, workerOf } = await shop();
-      const worker = workerOf("w", { leaseMs: 60_000 });
-      await submit({ name: "caller", unique: { key: "k" } });
-      await pass(1_000);
-      const attempt = only(await worker.poll());
-      await pass(SPAN_MS + 2_000);
-      if (hasStopped) await worker.report(attempt, { kind: "cancelled" });
-      const { warnings = [] } = await submit({ name: "waits", unique: { key: "k" }, ...more });
-      assert.match(warnings.join(), hasStopped ? /^$/ : /before that job's children have stopped/);
-    }
-  });
+  for (const [end, name] of [["cancelled", "caller"], ["completed", "impatient"]]) {
+    Deno.test(`${what} is warned only while a child of the key's ${end} job runs`, async () => {
+      for (const hasStopped of [false, true]) {
+        const { pass, submit, workerOf } = await shop();
+        const worker = workerOf("w", { leaseMs: 60_000 });
+        await submit({ name, unique: { key: "k" } });
+        await pass(1_000);
+        const attempt = only(await worker.poll());
+        await pass(SPAN_MS + 2_000);
+        if (hasStopped) await worker.report(attempt, { kind: "cancelled" });
+        const { warnings = [] } = await submit({ name: "waits", unique: { key: "k" }, ...more });
+        assert.match(
+          warnings.join(),
+          hasStopped ? /^$/ : /before that job's children have stopped/,
+        );
+      }
+    });
+  }
 }
 
 const KEYS: Record<string, Json> = {
@@ -107,12 +125,13 @@ for (const [kind, key] of Object.entries(KEYS)) {
     const rests = {
       undone: "its steps are undone",
       caller: "its children have stopped",
+      impatient: "its children have stopped",
       waits: "",
     };
     for (const [name, rest] of Object.entries(rests)) {
       const { ask, job, linesOf, logOf, pass, submit } = await shop();
       await ask("PUT /queue/default", { perKey: { ordered: true } });
-      const first = await submit({ name, sla, ...key });
+      const first = await submit({ name, ...name !== "impatient" && { sla }, ...key });
       await pass(1_000);
       const next = await submit({ name: "quick", ...key });
       await pass(SPAN_MS + 5_000);
@@ -122,3 +141,15 @@ for (const [kind, key] of Object.entries(KEYS)) {
     }
   });
 }
+
+Deno.test("a job says if its successor starts before its children end", async () => {
+  for (const signals of [1, 2]) {
+    const { logOf, pass, submit } = await shop();
+    const request = { name: "impatient-actor", unique: { key: "k" }, signal: { name: "pick" } };
+    const { id } = await submit(request);
+    if (signals === 2) await submit(request);
+    await pass(SPAN_MS + 5_000);
+    const isLogged = /unique key can start before its children have stopped/.test(await logOf(id));
+    assert.equal(isLogged, signals === 2);
+  }
+});

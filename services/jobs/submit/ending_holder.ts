@@ -2,7 +2,7 @@
  * EndingHolder: the warnings for a submission that comes while the job of its unique key is ending: that job is kept
  * although it is being cancelled, or it has freed the key while its undos or children are still at work.
  *
- * Cost: only after a job that has failed or was cancelled with unfinished children, those are read.
+ * Cost: only after a job that has ended with unfinished children, those are read.
  * @module
  */
 import { decodeJob } from "../../../actors/job/codec.ts";
