@@ -315,13 +315,13 @@ Deno.test({
         );
         assert.equal(await run(app, "node", "common.cjs"), "true\n");
       });
-      const oldestNode = findRuntime(RUNTIMES.find(({ command }) => command === "node")!);
+      const nodePath = findRuntime(RUNTIMES.find(({ command }) => command === "node")!);
       for (const [name, cwd] of [["orrery", dir], ["orrery-sdk", `${dir}/application`]] as const) {
         await test.step({
-          name: `the test node of ${name} passes its own tests on the oldest Node.js`,
-          ignore: oldestNode === undefined,
+          name: `the test node of ${name} passes its own tests on Node.js`,
+          ignore: nodePath === undefined,
           fn: () =>
-            checkTestNode({ dir: cwd, name, node: (...args) => run(cwd, oldestNode!, ...args) }),
+            checkTestNode({ dir: cwd, name, node: (...args) => run(cwd, nodePath!, ...args) }),
         });
       }
       await onEachRuntime(test, ["node", "bun"], async (runtime, program) => {
