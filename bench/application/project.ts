@@ -37,23 +37,23 @@ export function buildsOf({ against }: { readonly against: string | undefined }):
 
 /** The program alone: the package that usually installs it also reports the installation to a third party. */
 export const RESTATE_SERVER = `@restatedev/restate-server-${platform}-${arch}`;
-export const RESTATE_VERSION = "1.7.12";
+export const RESTATE_VERSION = "1.8.1";
 
 /** The peers' packages. */
 export const PEERS = {
   "@agendajs/mongo-backend": "4.0.3",
   "@dbos-inc/dbos-sdk": "5.3.0",
-  "@restatedev/restate-sdk": "1.17.2",
-  "@restatedev/restate-sdk-clients": "1.17.2",
+  "@restatedev/restate-sdk": "1.18.4",
+  "@restatedev/restate-sdk-clients": "1.18.4",
   [RESTATE_SERVER]: RESTATE_VERSION,
   "agenda": "6.2.6",
   "bee-queue": "2.0.0",
-  "bullmq": "6.7.0",
-  "graphile-worker": "0.18.0",
-  "ioredis": "6.0.0",
-  "mongodb": "6.22.0",
+  "bullmq": "6.9.14",
+  "graphile-worker": "0.18.1",
+  "ioredis": "6.2.0",
+  "mongodb": "7.10.1",
   "pg": "8.23.1",
-  "pg-boss": "12.38.0",
+  "pg-boss": "12.45.0",
 } as const;
 
 /** Programs of the project, and their sources below `bench/`. Files in `handlers/` are the nodes' handlers. */
