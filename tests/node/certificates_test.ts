@@ -159,17 +159,22 @@ Deno.test("PostgreSQL's sslmode=prefer doesn't go on without TLS, whatever a ref
   await Deno.writeTextFile(caFile, pemOf(root));
   const { destroy } = TLSSocket.prototype;
   stack.defer(() => void (TLSSocket.prototype.destroy = destroy));
-  TLSSocket.prototype.destroy = function (error) {
-    return destroy.call(this, error && new Error("words of a later Deno"));
+  const refusals = {
+    "words of a later Deno": certify("server", { issuer: namesake }),
+    // This one is refused after the handshake, where a message can quote the certificate's names.
+    "it is for alerts.test": certify("server", { issuer: root, kind: "version 1" }),
   };
-  const own = certify("server", { issuer: namesake });
-  const key = own.key.export({ type: "pkcs8", format: "pem" });
-  const mock = stack.use(new MockServer({ cert: pemOf(own), key }, "postgres"));
-  const url = `postgres://me:pw@127.0.0.1:${await mock.listen()}/db?sslrootcert=${caFile}`;
-  const server = new Server(url, {}, () => {});
-  await assert.rejects(server.connect(new AbortController().signal), /words of a later Deno/);
-  await stack.disposeAsync();
-  assert.equal(mock.received, 0);
+  for (const [words, own] of Object.entries(refusals)) {
+    TLSSocket.prototype.destroy = function (error) {
+      return destroy.call(this, error && new Error(words));
+    };
+    const key = own.key.export({ type: "pkcs8", format: "pem" });
+    await using mock = new MockServer({ cert: pemOf(own), key }, "postgres");
+    const url = `postgres://me:pw@127.0.0.1:${await mock.listen()}/db?sslrootcert=${caFile}`;
+    const server = new Server(url, {}, () => {});
+    await assert.rejects(server.connect(new AbortController().signal), new RegExp(words));
+    assert.equal(mock.received, 0);
+  }
 });
 
 Deno.test("PostgreSQL's sslmode=prefer goes on without TLS if the server breaks off the handshake", async () => {

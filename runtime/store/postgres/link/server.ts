@@ -237,8 +237,10 @@ async function oneSucceedsSoon(attempts: readonly Promise<unknown>[]): Promise<b
 
 /** Deno's words for a refused certificate change, so every failed handshake counts that the server hasn't broken off. */
 function hasRefusedServer(client: PgClient, error: unknown): boolean {
-  const { encrypted, authorized } = client.connection.stream as Partial<TLSSocket>;
-  return encrypted === true && !authorized && !BROKEN_OFF.test(String(error));
+  const socket = client.connection.stream as Partial<TLSSocket>;
+  // The message of such a refusal may quote the certificate, so its words must not decide.
+  if (socket.authorizationError) return true;
+  return socket.encrypted === true && !socket.authorized && !BROKEN_OFF.test(String(error));
 }
 
 /** Tells whether the other way to connect, with or without TLS, could succeed. */
