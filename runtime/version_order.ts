@@ -3,6 +3,9 @@
  * @module
  */
 
+/** The oldest release whose nodes and libraries work beside this version. */
+export const PREVIOUS_RELEASE = "0.10.0";
+
 /** Ends the refusal of the version 0.1, which is what YAML, JSON and programs make of 0.10 without quotes. */
 export function numberHint(version: unknown): string {
   const hint = '. If you wrote 0.10, put it in quotes ("0.10"): as a number, it is 0.1';

@@ -153,7 +153,6 @@ function skipped(): string[] {
     ...HEAVY_SUITES.map(({ name, tests }) =>
       `skipped: ${tests} (deno task test:${name} runs them)`
     ),
-    "skipped: the last release's own tests (deno task test:released runs them)",
   ];
 }
 

@@ -38,7 +38,6 @@ jobs:
           - deploy
           - sdk
           - upgrades
-          - released
           - oldest
     steps:
       - uses: actions/checkout@v7

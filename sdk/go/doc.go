@@ -26,4 +26,4 @@
 package orrery
 
 // Version is the version of this library.
-const Version = "0.10.0"
+const Version = "0.11.0"

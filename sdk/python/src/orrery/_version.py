@@ -1,2 +1,2 @@
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 SDK_NAME = f"orrery-python/{__version__}"
