@@ -5,7 +5,6 @@
  * problems were printed.
  * @module
  */
-import { COMPAT_VARIABLE, compatProblem } from "./runtime/compat_driver.ts";
 import {
   type ConfigSources,
   describeProblems,
@@ -27,6 +26,7 @@ import { type RunningNode, startNode } from "./node.ts";
 import { builtinModule } from "./runtime/builtin_module_driver.ts";
 import { systemClock } from "./runtime/system/system_clock.ts";
 import { isCaughtBug } from "./runtime/caught_bug.ts";
+import { compatRefusal } from "./runtime/environment_driver.ts";
 import { readTextFileIfAny } from "./runtime/files/text_file_driver.ts";
 import { configureLog, log, type LogOptions, takeConsole } from "./runtime/telemetry/log.ts";
 import { VERSION } from "./runtime/version.ts";
@@ -40,7 +40,7 @@ type Configured = Extract<LoadOutcome, { readonly kind: "config" }>;
 /** The configuration; if it is invalid, or no node can run on this system, prints the problems and ends the process. */
 export function configure(sources: ConfigSources): Configured {
   const outcome = loadConfig(sources);
-  const unsupported = compatProblem(sources.env[COMPAT_VARIABLE]) ?? platformProblem(Deno.build.os);
+  const unsupported = compatRefusal((name) => sources.env[name]) ?? platformProblem(Deno.build.os);
   if (unsupported !== null && outcome.kind !== "help") {
     console.error(`orrery: ${unsupported}`);
     return Deno.exit(EXIT_MISCONFIGURED);

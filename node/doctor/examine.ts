@@ -2,7 +2,7 @@
  * Examine: all checks of `orrery doctor`, for one configuration.
  * @module
  */
-import { COMPAT_VARIABLE, compatProblem } from "../../runtime/compat_driver.ts";
+import { compatRefusal } from "../../runtime/environment_driver.ts";
 import { type ConfigSources, loadConfig } from "../../config/load.ts";
 import { isShared } from "../../config/peer.ts";
 import { platformProblem } from "../platform.ts";
@@ -51,7 +51,7 @@ export async function* examine(
 ): AsyncGenerator<Finding> {
   const unsupported = platformProblem(Deno.build.os);
   if (unsupported !== null) return yield error("machine", unsupported);
-  const compat = compatProblem(sources.env[COMPAT_VARIABLE]);
+  const compat = compatRefusal((name) => sources.env[name]);
   if (compat !== undefined) return yield error("configuration", compat);
   const loaded = loadConfig(sources);
   if (loaded.kind === "problems") yield* loaded.problems.map((one) => error(one.path, one.message));

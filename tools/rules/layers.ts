@@ -105,6 +105,7 @@ export const LAYERS: readonly Layer[] = [
     // (bullmq.B1)
     mayImport: [
       "runtime/compat_driver.ts",
+      "runtime/environment_driver.ts",
       "runtime/version.ts",
       "sdk/typescript/bullmq/**",
       "sdk/typescript/client.ts",
@@ -125,6 +126,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
       "runtime/compat_driver.ts",
+      "runtime/environment_driver.ts",
       "runtime/whole_delay.ts",
     ],
   },

@@ -9,7 +9,7 @@
  * @module
  */
 import { randomInt, randomUUID } from "node:crypto";
-import { readVariable } from "../../../runtime/compat_driver.ts";
+import { readVariable } from "../../../runtime/environment_driver.ts";
 import { idOf } from "../foreign.ts";
 import { type Link, unless } from "./link.ts";
 import { storedIdOf } from "./names.ts";
