@@ -26,7 +26,6 @@ import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
 import type { Unchecked } from "./sdk/typescript/client/handler_types.ts";
 import { parseInstant } from "./runtime/instant.ts";
-import type { DefaultsName } from "./runtime/defaults.ts";
 
 /** The exports of a handler file. */
 export type HandlerFile = Readonly<Record<string, unknown>> & { readonly run?: never };
@@ -39,7 +38,7 @@ export interface TestNodeOptions {
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
   /** Uses the options that this release recommends, as on a node and its workers. */
-  readonly defaults?: DefaultsName;
+  readonly defaults?: "0.10";
   /** Makes the handlers strict, as in a worker. */
   readonly strict?: boolean;
   /** Drops half an answer, as in a worker. */

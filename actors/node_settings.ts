@@ -7,14 +7,10 @@
  */
 export interface NodeSettings {
   readonly jobs: {
-    readonly dropRemovedRetry: boolean;
     readonly finishStartedFirst: boolean;
     readonly progressResetsPostponements: boolean;
   };
-  /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */
-  readonly guessesProgress?: boolean;
-  readonly inherit: { readonly ordered: boolean; readonly retry: boolean };
-  readonly schedules: { readonly flowDeadlinesFromFire: boolean };
+  readonly inherit: { readonly retry: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
   readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
   readonly alerts: { readonly keepRequireTls: boolean };

@@ -26,7 +26,7 @@ export const FLAGS: readonly Flag[] = [
   }),
   flag("defaults", "NAME", {
     field: ["defaults"],
-    about: "0.10: use the options that are recommended for new projects",
+    about: "0.10: a timeout of ten minutes, which each stored step restarts",
   }),
   flag("id", "NAME", { field: ["node", "id"], about: "the node's name (default: it chooses one)" }),
   flag("http", "HOST:PORT", {

@@ -2,8 +2,7 @@
  * Load: the configuration of a node, from flags, environment and file, or all its problems.
  *
  * Invariants:
- *   config.F1. A flag wins over its variable, that over the file, and that over the table of `defaults`, and that
- *     over the field's own default.
+ *   config.F1. A flag wins over its variable, that over the file, and that over `defaults`, and that over the field's own default.
  *   config.F2. Every problem is reported at once, each with the place where it was written.
  *   config.F3. The result is deeply frozen. Only keys are read again later ({@link loadKeys}).
  * @module
@@ -17,7 +16,7 @@ import type { KnownSections, Problem } from "./problem.ts";
 import { checkRelations, duplicateKeys } from "./relations.ts";
 import { type Config, type SectionName, SECTIONS } from "./schema.ts";
 import { notesOf, warningsOf } from "./warnings.ts";
-import { defaultsNamed } from "../runtime/defaults.ts";
+import { DEFAULTS, DEFAULTS_OPTIONS } from "../runtime/defaults.ts";
 
 export interface ConfigSources {
   readonly args: readonly string[];
@@ -44,6 +43,8 @@ export type LoadOutcome =
 /** The file that is read when none is named. */
 export const CONFIG_FILE_DEFAULT = "cluster.json";
 
+const UNKNOWN = "unknown field; if an earlier version had it, see docs/upgrades.md";
+
 /** Loads a node's configuration (config.F1–config.F3). Never throws. */
 export function loadConfig(sources: ConfigSources): LoadOutcome {
   const command = parseArguments(sources.args);
@@ -65,11 +66,7 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
     })),
   ];
   if (problems.length > 0) return { kind: "problems", problems };
-  const sections = checked.sections as Config;
-  const isChosen = isSection(merged["jobs"]) &&
-    merged["jobs"]["progressResetsPostponements"] !== undefined;
-  const guessesProgress = sections.jobs.progressResetsPostponements && !isChosen;
-  const config = deepFreeze({ ...sections, guessesProgress });
+  const config = deepFreeze(checked.sections as Config);
   const isNamed = isSection(merged["node"]) && "id" in merged["node"];
   return {
     kind: "config",
@@ -163,14 +160,11 @@ function overlay(content: Section, settings: readonly Setting[]): Section {
   return merged;
 }
 
-/** Adds the fields of the table that `defaults` names, where they are missing (config.F1). */
+/** Adds the fields that `defaults` stands for, where they are missing (config.F1). */
 function withDefaults(content: Section): Section {
-  const filled: Record<string, unknown> = { ...content };
-  for (const [section, fields] of Object.entries(defaultsNamed(content["defaults"]) ?? {})) {
-    const { [section]: present = {} } = content;
-    if (isSection(present)) filled[section] = { ...fields, ...present };
-  }
-  return filled;
+  const { defaults, handlers = {} } = content;
+  if (defaults !== DEFAULTS || !isSection(handlers)) return content;
+  return { ...content, handlers: { ...DEFAULTS_OPTIONS, ...handlers } };
 }
 
 function checkSections(content: Section): {
@@ -181,7 +175,7 @@ function checkSections(content: Section): {
   const problems: Problem[] = [];
   for (const name of Object.keys(content)) {
     if (name === "$schema" || Object.hasOwn(SECTIONS, name) || name === "__proto__") continue;
-    problems.push({ path: name, message: "unknown field" });
+    problems.push({ path: name, message: UNKNOWN });
   }
   for (const name of Object.keys(SECTIONS) as SectionName[]) {
     const result = SECTIONS[name].safeParse(
@@ -204,7 +198,7 @@ function problemsOf(section: string, issue: z.core.$ZodIssue): Problem[] {
     return issue.keys.filter((key) => key !== "__proto__")
       .map((key) => ({
         path: `${path}.${key}`,
-        message: section === "queues" && refusalOfPriority(key) || "unknown field",
+        message: section === "queues" && refusalOfPriority(key) || UNKNOWN,
       }));
   }
   if (issue.code === "invalid_key") {

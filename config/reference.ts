@@ -17,10 +17,9 @@ export interface FieldReference {
 
 /** The page's headings, each with the top-level fields that stand under it. */
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
-  "Recommended settings": ["defaults"],
   "Node and cluster: ports, roles and slots": ["node", "cluster"],
   "Store and shards": ["store", "shards"],
-  "Handlers and sandboxes": ["handlers", "executors"],
+  "Handlers and sandboxes": ["handlers", "defaults", "executors"],
   "Workers and jobs": ["workers", "jobs"],
   "Queues: concurrency and rate limits": ["queues", "inherit"],
   "Schedules": ["calendars", "schedules"],

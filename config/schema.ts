@@ -22,17 +22,15 @@ import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
 import { duration, endpoint, field, name, peer, rate, storeUrl, traceUrl } from "./values.ts";
-import { DEFAULTS_NAMES, defaultsRule, NO_TIMEOUT } from "../runtime/defaults.ts";
+import { DEFAULTS, defaultsRule, NO_TIMEOUT, STRICT_RULE } from "../runtime/defaults.ts";
 
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
 
-const defaultsName = z.enum(DEFAULTS_NAMES, { error: ({ input }) => defaultsRule(input) });
+const defaultsName = z.enum([DEFAULTS], { error: ({ input }) => defaultsRule(input) });
 const defaults = field(defaultsName.nullable().default(null), {
   description:
-    "Turns on the settings that the named release recommends, except where you set a field " +
-    "yourself; see docs/new-project.md.",
-  relation: "Use the same value on all nodes and workers.",
+    'Sets `handlers.timeout` to "10m" and turns on `handlers.stepsRestartTimeout`, unless you set those yourself.',
 });
 
 const node = z.strictObject({
@@ -182,8 +180,8 @@ const handlers = z.strictObject({
     description: "Handlers that may run inside the node's process despite a cap.",
     relation: "Only matters with `handlers.permissionsCap`.",
   }),
-  strict: field(z.boolean().default(false), {
-    description: "Makes the folder's handlers strict, except those that say `strict: false`.",
+  strict: field(z.literal(true, STRICT_RULE).default(true), {
+    description: "Has no effect, because every handler is strict.",
   }),
   timeout: field(
     z.union([z.enum([NO_TIMEOUT]), duration({ minMs: 1, maxMs: 7 * DAY_MS })], {
@@ -291,16 +289,12 @@ const queue = z.strictObject({
 const queues = z.record(name(), queue).prefault({ default: {} });
 
 const inherit = z.strictObject({
-  concurrencyKey: field(z.boolean().default(false), {
+  concurrencyKey: field(z.boolean().default(true), {
     description:
       "The default of `perKey.inherit` in every queue whose limits weren't changed through the API.",
     relation: "Use the same `inherit` on all nodes.",
   }),
-  ordered: field(z.boolean().default(true), {
-    description:
-      "In an ordered queue, a job from `ctx.submit` that inherits its key takes the last place in that key's order; false: it takes no place.",
-  }),
-  retry: field(z.boolean().default(false), {
+  retry: field(z.boolean().default(true), {
     description: "The default of `retry.inherit` in new jobs; see docs/reference/retries.md.",
   }),
 }).prefault({});
@@ -317,18 +311,17 @@ const calendars = field(z.record(name(), calendarFile).default({}), {
 });
 
 const schedules = z.strictObject({
-  flowDeadlinesFromFire: field(z.boolean().default(false), {
-    description:
-      "The `expires` and `sla` of a scheduled flow's first jobs count from the scheduled time, as " +
-      "for a scheduled job. With false, they count from the creation of those jobs.",
-    relation: "Use the same value on all nodes.",
-  }),
-  pauseUndeclared: field(z.enum(["never", "removed", "always"]).default("never"), {
-    description:
-      "When to pause a schedule that code no longer declares. `removed`: if its handler is " +
-      "still deployed, but without the schedule; `always`: also if the handler is gone.",
-    relation: "Use the same value on all nodes.",
-  }),
+  pauseUndeclared: field(
+    z.enum(["removed", "always"], `must be "removed" or "always" (see docs/upgrades.md)`).default(
+      "removed",
+    ),
+    {
+      description:
+        "When to pause a schedule that code no longer declares. `removed`: if its handler is " +
+        "still deployed, but without the schedule; `always`: also if the handler is gone.",
+      relation: "Use the same value on all nodes.",
+    },
+  ),
 }).prefault({});
 
 const alerts = z.strictObject({
@@ -336,7 +329,7 @@ const alerts = z.strictObject({
     description: "Channels for alerts, by name; see docs/reference/alerts.md.",
   }),
   rules: field(rules.prefault([]), { description: "Which alerts go to which channels." }),
-  keepRequireTls: field(z.boolean().default(false), {
+  keepRequireTls: field(z.boolean().default(true), {
     description:
       "A change of a mail channel through the API keeps `requireTls` if it leaves that field out. " +
       "With false, a change that has both `from` and `to` turns it off, unless it keeps a stored password.",
@@ -500,12 +493,7 @@ type DeepReadonly<Value> = Value extends (infer Item)[] ? readonly DeepReadonly<
   : Value;
 
 /** The configuration of a node: checked, with every default filled in, deeply frozen. */
-export type Config = DeepReadonly<
-  { [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> } & {
-    /** No field of the file: `jobs.progressResetsPostponements` is on only because of `defaults`. */
-    guessesProgress?: boolean;
-  }
->;
+export type Config = DeepReadonly<{ [Name in SectionName]: z.output<(typeof SECTIONS)[Name]> }>;
 
 /** The whole file as JSON Schema, for editors and for `docs/reference/configuration.md`. */
 export function configJsonSchema(): Readonly<Record<string, unknown>> {

@@ -37,7 +37,6 @@ import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
 import type { NodeAlerts } from "./alerts.ts";
 import type { NodeCluster } from "./cluster.ts";
 import { NodeDeclarations } from "./declarations.ts";
-import { type JobSettings, jobSettingsOf } from "./job_settings.ts";
 import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
@@ -47,7 +46,6 @@ import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 import { warnOfLostPlaces } from "./lost_places.ts";
 import { PlaceWarnings } from "./place_warnings.ts";
-import { warnOfOtherDefaults } from "./other_defaults.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
 
 export interface AssemblyOptions extends
@@ -77,7 +75,8 @@ export interface AssemblyOptions extends
   readonly traces?: NodeTraces | undefined;
 }
 
-export interface Assembly extends AssemblyOptions, NodeActors, JobSettings {
+export interface Assembly extends AssemblyOptions, NodeActors {
+  readonly newIncarnation: () => string;
   readonly host: ActorHost;
   readonly system: NodeSystem;
   readonly versions: VersionGate;
@@ -183,7 +182,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;
-  warnOfOtherDefaults(registry, config.defaults, host.log);
   const targets = { slots, permits, system, registry, host, versions, alone: nodes.isAlone };
   const timedPauses: TimedPauses = applyQueues(queues, config, targets);
 
@@ -196,8 +194,8 @@ export function assemble(options: AssemblyOptions): Assembly {
     watchesForAll: () => alerts.watchesForAll,
   });
   const retries = new Map<string, RetryPolicy>();
-  const settings = jobSettingsOf(config.jobs, { versions, log: host.log });
-  const parts = { config, clock, system, versions, quotas, queues, feed, retries, ...settings };
+  const newIncarnation = () => crypto.randomUUID().slice(-12);
+  const parts = { config, clock, system, versions, quotas, queues, feed, retries, newIncarnation };
   const { queueOf, optionsOf } = declarations;
   const submissions = submissionsOf({
     ...parts,

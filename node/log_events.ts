@@ -84,7 +84,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "worker.hidden-handler":
       "A worker has a handler of the same name as one of the node's, which [takes its " +
       "jobs](../workers.md#handlers).",
-    "worker.defaults": "A worker has other [defaults](new-project.md) than the node.",
   },
   "Jobs, queues and schedules": {
     "job.signals-unread":
@@ -99,10 +98,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +
-      "the node guesses that it makes progress. Logged once for each handler.",
-    "job.key-unordered":
-      "A job submits jobs that [inherit its ordered key](queues.md#inherited-keys), but take no " +
-      "place in its order. Logged once for each handler.",
+      "it has stored a checkpoint. Logged once for each handler.",
     "job.key-freed":
       "The next job of a key can start [before the undos or children](../guarantees.md#limits) " +
       "of the job before it have ended. Logged once for each handler.",

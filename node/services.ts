@@ -82,7 +82,6 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       versions: options.cluster?.versions,
       isForWorkers: options.isForWorkers,
       newIncarnation: options.newIncarnation,
-      hasStrictSignalKeys: options.hasStrictSignalKeys,
       onStreamRefresh: options.onStreamRefresh,
     }),
     workers: new WorkerService({

@@ -127,14 +127,6 @@ export class FlowDriver {
         return this.options.notifySchedule(effect.scheduleId, snapshot.id);
       case "check-late":
         return void this.#lateness.check(effect, snapshot);
-      case "warn-late":
-        return this.options.log(
-          "warn",
-          "a scheduled flow begins so late that the expires or sla of its first job would have " +
-            "passed, but they count from now. With the setting schedules.flowDeadlinesFromFire, " +
-            "they count from the scheduled time",
-          { event: "flow.late", jobId: effect.jobId },
-        );
       default:
         return unreachable(effect);
     }

@@ -20,8 +20,8 @@ const WARNED_MAX = 1_000;
 
 const LATE =
   "a job of a scheduled flow runs although the flow is later than the job's expires, which " +
-  "counts from the end of its parents. To stop late runs, give the first job an expires too, and " +
-  "set schedules.flowDeadlinesFromFire, or compare ctx.scheduledFor with the time in the handler";
+  "counts from the end of its parents. To stop late runs, give the first job an expires too, " +
+  "or compare ctx.scheduledFor with the time in the handler";
 
 export interface LatenessOptions {
   readonly log: (level: "warn", message: string, fields: Readonly<Record<string, unknown>>) => void;

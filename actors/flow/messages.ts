@@ -140,8 +140,6 @@ export type FlowEffect =
   }
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
-  /** Log that this job was created after a deadline that would have counted from the fire. */
-  | { readonly kind: "warn-late"; readonly jobId: ActorId }
   | LatenessCheck
   /** Cancel these jobs. */
   | {

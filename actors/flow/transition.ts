@@ -342,11 +342,10 @@ export class FlowTransition {
     const results = parents !== "" && { parents };
     const spec = this.#read(this.#state.spec.nodes[node]!.job);
     const fromFire = draftCountOf(spec) > 1 ? this.#specFromFire(node) : undefined;
-    const { flowDeadlinesFromFire } = this.settings.schedules;
     const { graph, priorities } = this.#state;
     const passed = priorities ? graph.edgesOf(node).map(({ parent }) => priorities[parent]) : [];
     const drafts = this.#drafts(jobId, {
-      ...withPassedPriority(flowDeadlinesFromFire && fromFire || spec, passed),
+      ...withPassedPriority(fromFire ?? spec, passed),
       ...results,
       observer: this.context.id,
     });
@@ -357,9 +356,6 @@ export class FlowTransition {
     this.#nodes.set(node, "o");
     for (const { body } of drafts) this.#chars += body.length;
     this.#inserts.push(...drafts);
-    if (!flowDeadlinesFromFire && fromFire && isTooLate(fromFire, this.context.nowMs)) {
-      this.#effects.push({ kind: "warn-late", jobId });
-    }
     this.#checkLateness(node, spec);
     return true;
   }
@@ -468,11 +464,4 @@ export class FlowTransition {
   #jobId(node: number): NodeJob["jobId"] {
     return flowJobId(this.#id, this.#state.graph.nodes[node]!.key);
   }
-}
-
-/** Tells whether one of the job's deadlines that count from its time has passed already. */
-function isTooLate({ runAtMs, expiry, sla }: JobSpec, nowMs: number): boolean {
-  const expiresMs = expiry !== undefined && "afterMs" in expiry ? expiry.afterMs : null;
-  return [expiresMs, sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]
-    .some((withinMs) => runAtMs + (withinMs ?? Infinity) < nowMs);
 }

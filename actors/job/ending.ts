@@ -41,7 +41,7 @@ import { backoffErrorOf } from "./waits/step_backoff.ts";
 import type { IsOrdered } from "../order/turns.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
 import { decideRetry } from "./backoff.ts";
-import { hasHandlerRules, withHandlerRules } from "./retry_policy.ts";
+import { withHandlerRules } from "./retry_policy.ts";
 import { type Collects, withContinuedList } from "./collect/list.ts";
 import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
@@ -483,18 +483,8 @@ function attemptFailed(
   const step = how === "timeout" && isUnlisted && failures < job.spec.retry.attempts
     ? withLogLine(next, unlistedTimeoutLine(nowMs))
     : withLogLine(next, verdict.kind === "give-up" ? undefined : repetitionLine(job, ending));
-  // A final error needs no rules, so a node reports its own without those of the handler.
-  if (how === "error" && judged.retryable && retry === undefined && hasHandlerRules(job)) {
-    return withLogLine(step, removedRetryLine(nowMs));
-  }
   if (job === ending.job) return step;
   return { ...step, carries: { ...step.carries, body: encodeSpec(job) } };
-}
-
-function removedRetryLine(nowMs: number): string {
-  return `${new Date(nowMs).toISOString()} the handler has no retry rules any more, but this job ` +
-    "keeps those that are stored with it. With the nodes' setting jobs.dropRemovedRetry, it would " +
-    "get the default rules";
 }
 
 function unlistedTimeoutLine(nowMs: number): string {

@@ -185,7 +185,7 @@ type JobOrder =
     readonly body: string;
     /** Only the wait with this key takes it. */
     readonly waitKey?: string;
-    /** As in `Signal`. */
+    /** Read only by nodes of 0.10.0, where a wait with a key otherwise takes a signal without one. */
     readonly strict?: true;
     readonly idempotency?: { readonly key: string; readonly request: string };
   }
@@ -378,8 +378,6 @@ export type JobReply =
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;
-    /** To `signal`: it names no key, although so many waits for it have one. */
-    readonly keyedWaits?: number;
     /** To `signal`: why none of the job's waits takes it. */
     readonly notTaken?: string;
     /** To `signal`: only this journal of the job tells whether its wait has already ended. */

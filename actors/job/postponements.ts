@@ -10,8 +10,8 @@
  * Invariants: job.PP1. Only the postponements that a handler asks for count, not those of its library or its node.
  * job.PP2. A job has progress when it stores a step's result or a new checkpoint, and when it asks for a cooldown after
  * another job of that cooldown has passed: has had a cooldown, and then progress of its own or a success.
- * job.PP3. A job passes its limit without a warning only if the nodes have chosen `progressResetsPostponements`
- * themselves, and its progress is more than a checkpoint or two. Those never reset the count of cooldowns.
+ * job.PP3. A job passes its limit only with `progressResetsPostponements`, and with a warning unless its progress is
+ * more than a checkpoint or two. Those never reset the count of cooldowns.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
@@ -83,8 +83,9 @@ export function afterProgress(job: JobState, progress: Progress, settings: NodeS
     return postponements === undefined ? kept : { ...kept, postponements };
   }
   const forgiven = forgivenPostponements + (postponements ?? 0);
-  const isGuess = progress === "checkpoint" || settings.guessesProgress;
-  return isGuess && forgiven > 0 ? { ...kept, forgivenPostponements: forgiven } : kept;
+  return progress === "checkpoint" && forgiven > 0
+    ? { ...kept, forgivenPostponements: forgiven }
+    : kept;
 }
 
 /** `step`, whose change says that its job has passed. */
@@ -140,7 +141,7 @@ export function tooManyPostponements(limit: number, ignored: Progress | undefine
   };
 }
 
-/** The warning about a job that has just passed its limit, and goes on because of a guess (job.PP3). */
+/** The warning about a job that has just passed its limit, and goes on because of a checkpoint or two (job.PP3). */
 export function passedLimitWarning(
   { postponements = 0, forgivenPostponements = 0 }: Counts,
   limit: number | undefined,
@@ -148,9 +149,8 @@ export function passedLimitWarning(
   if (limit === undefined || postponements + forgivenPostponements !== limit + 1) return undefined;
   const text = `the job has been postponed ${limit + 1} times, which is ` +
     `more than maxPostponements (${limit}) allows. It goes on because jobs.progressResetsPostponements ` +
-    "takes its checkpoints, its steps or the success of other refused jobs for progress. If the " +
-    "limit is to hold, set that option to false on the nodes. If progress is to reset the count, " +
-    "set it to true yourself, and do the work in steps, because a checkpoint may only count refusals";
+    "takes its checkpoints for progress. If the limit is to hold, turn that option off on the nodes. " +
+    "If progress is to reset the count, do the work in steps, because a checkpoint may only count refusals";
   return { event: "job.limit-passed", text };
 }
 

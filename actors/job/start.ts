@@ -34,7 +34,6 @@ import { isInStepBackoff } from "./waits/step_backoff.ts";
 import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
-import type { NodeSettings } from "../node_settings.ts";
 
 /** Whether a job has a sandbox: now; perhaps in a moment, when it is woken again; or not for the time being. */
 export type SandboxAnswer = "ready" | "soon" | "none";
@@ -59,7 +58,6 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
 
 /** What a start needs of its node. */
 export interface StartTerms {
-  readonly settings: NodeSettings;
   /** How far ahead of its time a start may be committed, ms. */
   readonly armAheadMs: number;
   /** Tells whether that node, by default this one, has a handler. */
@@ -87,7 +85,7 @@ export function start(
   job: JobState,
   slot: Slot,
   context: ReducerContext,
-  { settings, armAheadMs, hasHandler, isPaused, claimSandbox }: StartTerms,
+  { armAheadMs, hasHandler, isPaused, claimSandbox }: StartTerms,
 ): JobStep {
   const { executor = context, lane, worker: remote, beginByMs } = slot;
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
@@ -120,7 +118,6 @@ export function start(
       id: context.id,
       fence: context.nextVersion, // (job.J23)
       beginByMs,
-      settings,
     }),
     repeated: job.attempts.length > 0,
   };
@@ -142,11 +139,10 @@ const NO_STEPS: AttemptOrder["steps"] = [];
 export function orderOf(
   job: JobState,
   running: Pick<RunningAttempt, "number" | "token">,
-  { id, fence, beginByMs, settings }: {
+  { id, fence, beginByMs }: {
     readonly id: ActorId;
     readonly fence: number;
     readonly beginByMs: number | undefined;
-    readonly settings: NodeSettings;
   },
 ): AttemptOrder {
   const { spec, waits } = job;
@@ -170,7 +166,7 @@ export function orderOf(
     revision: undefined,
     valueBytesMax: undefined,
   };
-  if (settings.jobs.dropRemovedRetry && hasHandlerRules(job)) order.hasHandlerRules = true;
+  if (hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };
   if (hasList(spec)) order.isList = true;

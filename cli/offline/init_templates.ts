@@ -2,10 +2,9 @@
  * InitTemplates: the files and scripts that `orrery init` writes for JavaScript and TypeScript.
  * @module
  */
-import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
 
 /** New projects get the latest. */
-export const DEFAULTS = DEFAULTS_NAMES.at(-1)!;
+export const DEFAULTS = "0.10";
 
 const handlerOf = (payloadType = "") =>
   `import { defineJob } from "orrery";

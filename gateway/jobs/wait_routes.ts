@@ -102,13 +102,8 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
       });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") {
-        const { keyedWaits, notTaken, crowded, listWarnings = [] } = outcome;
-        const warnings = [
-          keyedWaits ? keyMissing(name, keyedWaits) : notTaken,
-          crowded,
-          repeated,
-          ...listWarnings,
-        ]
+        const { notTaken, crowded, listWarnings = [] } = outcome;
+        const warnings = [notTaken, crowded, repeated, ...listWarnings]
           .filter((text) => text !== undefined);
         return new Reply(202, { ...receipt, ...(warnings.length > 0 && { warnings }) });
       }
@@ -149,16 +144,6 @@ function dropRoute(): Route {
       return { id, signal: name, dropped: outcome.count };
     },
   });
-}
-
-function keyMissing(name: string, waits: number): string {
-  if (waits === 1) {
-    return `the job waits for a signal "${name}" with a key, and this one names no key, so a late ` +
-      "or repeated one would go to the next wait: send it with the key of its wait, and set " +
-      "jobs.strictSignalKeys";
-  }
-  return `the job waits for ${waits} signals "${name}" with different keys, and this one names no ` +
-    "key, so it may go to another item's wait: send it with the key of its item";
 }
 
 function timelineRoute(): Route {

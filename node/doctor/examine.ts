@@ -13,7 +13,6 @@ import { about } from "./about.ts";
 import { checkName } from "./cluster_name.ts";
 import { checkConnections } from "./connections.ts";
 import { checkCredentials } from "./credentials.ts";
-import { checkDefaults } from "./defaults.ts";
 import { checkEgress } from "./egress.ts";
 import { askForStoredSecrets, checkEncryptionKeys, checkStoredSecrets } from "./encryption.ts";
 import {
@@ -83,7 +82,6 @@ export async function* examine(
   yield* about("security.curve", checkPeer(config, own));
   const { publicUrl } = config.node.hosts;
   if (publicUrl !== null) yield* about("proxy", checkProxy(publicUrl, key));
-  yield* about("defaults", checkDefaults(config, key));
   if (content === "unread") yield* about("queues", askForQueueOverrides(config, key));
   yield* about("machine", checkLimits(config, limits));
   yield* about("machine", checkEnvironment(config, env, own !== undefined));

@@ -64,8 +64,8 @@ export interface FlowServiceDeps extends FirstPlacesDeps {
   readonly quotas: QuotaAccount;
   /** Tells whether jobs of the queue are being removed. */
   readonly hasHold: (queue: string) => boolean;
-  /** As in `JobSettings` (node/job_settings.ts). */
-  readonly newIncarnation: () => string | undefined;
+  /** Returns the `incarnation` of new jobs whose ids may have been used before. */
+  readonly newIncarnation: () => string;
 }
 
 /** The node's flow service. It holds no resources: nothing to close. */

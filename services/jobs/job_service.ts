@@ -104,8 +104,6 @@ import { retakeUniqueKey } from "./unique_retry.ts";
 export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
   readonly clock: Clock;
-  /** Tells whether `jobs.strictSignalKeys` applies. */
-  readonly hasStrictSignalKeys: () => boolean;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   /** The retry rules that the handler of this name declares, on any node or worker. */
@@ -462,7 +460,7 @@ class Jobs implements JobService {
   }
 
   signal(id: string, signal: SignalRequest): Promise<SignalOutcome> {
-    return sendSignal(this.#system, id, signal, this.#deps.hasStrictSignalKeys());
+    return sendSignal(this.#system, id, signal);
   }
 
   dropSignals(id: string, choice: SignalChoice): Promise<DropOutcome> {

@@ -155,8 +155,6 @@ export type DropOutcome = { readonly kind: "dropped"; readonly count: number } |
 export type SignalOutcome =
   | {
     readonly kind: "accepted";
-    /** It names no key, although so many waits for it have one. */
-    readonly keyedWaits?: number;
     /** Why no wait takes it. */
     readonly notTaken?: string;
     /** The warning that the mailbox is filling up. */

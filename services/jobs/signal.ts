@@ -22,7 +22,6 @@ export async function sendSignal(
   system: Pick<ActorSystem, "ref" | "journal">,
   id: string,
   { name, body, key, waitKey, onBehalfOf }: SignalRequest,
-  strict = false,
 ): Promise<SignalOutcome> {
   if (!isJobId(id)) return { kind: "missing" };
   const request = waitKey === undefined ? body : `${body}\n${waitKey}`;
@@ -31,7 +30,7 @@ export async function sendSignal(
     name,
     body,
     ...(waitKey !== undefined && { waitKey }),
-    ...(strict && { strict }),
+    strict: true,
     ...(key !== null &&
       { idempotency: { key: hash(`${name} ${key}`, 14), request: hash(request, 6) } }),
     ...(onBehalfOf && { onBehalfOf }),
@@ -39,9 +38,7 @@ export async function sendSignal(
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;
-  const { repeated, keyedWaits, lookIn, crowded, notTaken: said } = reply.kind === "done"
-    ? reply
-    : {};
+  const { repeated, lookIn, crowded, notTaken: said } = reply.kind === "done" ? reply : {};
   if (repeated) return { kind: "repeated" };
   const isStale = lookIn !== undefined && waitKey !== undefined &&
     await hasEnded(system, { id, stream: lookIn }, { name, key: waitKey });
@@ -50,7 +47,6 @@ export async function sendSignal(
   return {
     kind: "accepted",
     ...(listWarnings.length > 0 && { listWarnings }),
-    ...(keyedWaits && { keyedWaits }),
     ...(notTaken && { notTaken }),
     ...(crowded && { crowded }),
   };

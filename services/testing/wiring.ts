@@ -11,16 +11,15 @@ import type { Sealing } from "../secrets/encryption.ts";
 import { type NamespaceSlots, QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
 import type { QueueSettings } from "../jobs/service.ts";
 
-/** No job is for remote workers, and none gets an incarnation. */
+/** No job is for remote workers, and no id is used twice. */
 export const PLAIN_SUBMISSIONS = {
   isForWorkers: () => false,
-  newIncarnation: () => undefined,
+  newIncarnation: () => "first",
 } satisfies Partial<SubmissionDeps>;
 
 /** No handler declares anything or is missing, and due jobs wait only for a slot. */
 export const PLAIN_JOBS = {
   ...PLAIN_SUBMISSIONS,
-  hasStrictSignalKeys: () => false,
   declaredRetry: () => undefined,
   missing: () => () => null,
   waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },
@@ -30,7 +29,7 @@ export const PLAIN_FLOWS = {
   isOrdered: () => false,
   quotas: NO_QUOTAS,
   hasHold: () => false,
-  newIncarnation: () => undefined,
+  newIncarnation: () => "first",
 } satisfies Partial<FlowServiceDeps>;
 
 export const PLAIN_SCHEDULES = {

@@ -180,11 +180,8 @@ export class SimProcess {
         ...PLAIN_SETTINGS,
         jobs: {
           progressResetsPostponements: true,
-          dropRemovedRetry: true,
           finishStartedFirst: true,
         },
-        guessesProgress: true,
-        schedules: { flowDeadlinesFromFire: true },
         workers: {
           probation: options.hasProtections ?? true,
           retryOnProbation: options.retriesOnProbation ?? false,

@@ -7,7 +7,7 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, may block its ordered key, or take no place in its order. The last two also go to the node's log.
+ * pause, or may block its ordered key. The latter also goes to the node's log.
  * With its items, it says that their inherited key splits their list. submit.IK4. A job that has only inherited its place
  * says in both logs that it blocks its key when it waits: by its own choice, in a long backoff, or for a missing handler.
  * @module
@@ -24,7 +24,6 @@ import { childrenOf } from "../waits/outbox.ts";
 import { isInStepBackoff } from "../waits/step_backoff.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
-import type { NodeSettings } from "../../node_settings.ts";
 
 /** What the queues' settings say now. */
 export interface KeyRules {
@@ -38,7 +37,6 @@ export interface KeyRules {
 }
 
 interface KeyTerms {
-  readonly settings: NodeSettings;
   readonly keyRules: KeyRules;
 }
 
@@ -125,7 +123,7 @@ function turnOf({ queue, concurrencyKey }: JobSpec): string {
 
 function keyedJob(
   spec: JobSpec,
-  { creator, terms: { settings, keyRules: rules }, isAwaited }: {
+  { creator, terms: { keyRules: rules }, isAwaited }: {
     readonly creator: Creator;
     readonly terms: KeyTerms;
     readonly isAwaited: boolean;
@@ -148,15 +146,9 @@ function keyedJob(
     return { spec, warning };
   }
   const heir = { ...spec, concurrencyKey: key };
-  const withoutPlace = { ...heir, keyOrigin: "caller" } as const;
   const escaping = whyEscaping(heir, queue, rules);
-  if (isAwaited) return { spec: withoutPlace, warning: escaping }; // (submit.IK2)
-  if (!rules.isOrdered(heir.queue)) {
-    return { spec: settings.inherit.ordered ? heir : withoutPlace, warning: escaping };
-  }
-  if (!settings.inherit.ordered) {
-    return { spec: withoutPlace, warning: whyUnordered(heir), event: "job.key-unordered" };
-  }
+  if (isAwaited) return { spec: { ...heir, keyOrigin: "caller" }, warning: escaping }; // (submit.IK2)
+  if (!rules.isOrdered(heir.queue)) return { spec: heir, warning: escaping };
   const withPlace = { ...heir, keyOrigin: "submitter" } as const;
   return { spec: withPlace, warning: whyBlocking(heir, creator), event: "job.key-blocked" };
 }
@@ -211,13 +203,6 @@ function blockingWaitOf(
   }
   const waits = isBlockedBy(job, "waits") || job.state === "scheduled";
   return waits ? `waits, ${effect}. If it waits for one of them, it never ends` : undefined;
-}
-
-/** For a submitted job that takes no place with its inherited key. */
-function whyUnordered({ concurrencyKey, queue }: JobSpec): string {
-  return `that inherit its ordered key "${concurrencyKey}" in the queue ${queue}, but take no place ` +
-    "in its order, because inherit.ordered is false on the nodes. So they can run in any order, " +
-    `and beside the key's other jobs. To order them, name the key in the call. If they need no order, ${WITHOUT_PLACE}`;
 }
 
 /** For a submitted job that takes a place with its inherited key; undefined: it just follows the job before it. */

@@ -22,13 +22,11 @@ export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
 
 /** The settings of a node without a `cluster.json`. */
 export const PLAIN_SETTINGS: NodeSettings = {
-  jobs: { dropRemovedRetry: false, finishStartedFirst: false, progressResetsPostponements: false },
-  guessesProgress: false,
-  inherit: { ordered: true, retry: false },
-  schedules: { flowDeadlinesFromFire: false },
+  jobs: { finishStartedFirst: false, progressResetsPostponements: false },
+  inherit: { retry: true },
   workers: { probation: true, retryOnProbation: false },
   namespaces: {},
-  alerts: { keepRequireTls: false },
+  alerts: { keepRequireTls: true },
 };
 
 /** A node that has every handler, runs them all itself, and pauses none. */

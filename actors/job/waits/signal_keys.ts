@@ -42,7 +42,7 @@ export function whyNotTaken(signal: Signal, waits: JobWaits): string | undefined
     (named.length > WAITS_NAMED_MAX ? " and others" : "");
   const key = signal.key === undefined ? "without a key" : `with the key "${signal.key}"`;
   return `no wait takes the signal "${signal.name}" ${key} now, because the job waits for ${names}, ` +
-    "and with jobs.strictSignalKeys the keys must be equal. The signal stays in the mailbox. " +
+    "and the keys must be equal. The signal stays in the mailbox. " +
     (signal.byKey
       ? "A signal for a unique key has no key of its own, so the handler must wait for it without one"
       : "If it is meant for a present wait, send it again with that wait's key");
@@ -114,7 +114,7 @@ export function staleWarning(name: string, key: string): string {
 export function whyDoubtful(signal: Signal, wait: OpenWait): string | undefined {
   if (signal.key !== undefined || keyOf(wait.name) === undefined) return undefined;
   return `the wait "${wait.name}" has taken a signal without a key, which may have been meant for ` +
-    "another wait. Send each signal with the key of its wait, and set jobs.strictSignalKeys";
+    "another wait. Send each signal with the key of its wait";
 }
 
 /** Logs the job's `signalWarning`. A commit adds lines to one journal only, so that may have to wait for the next. */

@@ -8,15 +8,14 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { TakenSignal } from "../attempt/attempt.ts";
-import { keyOf } from "../attempt/keys.ts";
 import type { JobMessage, SignalRefusal } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobStep, refused, unchanged } from "../step.ts";
 import { isBeingCancelled } from "../deadlines/being_cancelled.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { WaitsChange } from "./change.ts";
-import { DROP_ADVICE, isForAnyKey, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
-import { awaitedOf, type JobWaits, NO_WAITS, type Signal } from "./state.ts";
+import { DROP_ADVICE, mayBeForgotten, whyNotTaken, whyStale } from "./signal_keys.ts";
+import { type JobWaits, NO_WAITS, type Signal } from "./state.ts";
 import { isPassingOn, PASSING_ON } from "./key_signal_state.ts";
 
 /** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
@@ -32,7 +31,7 @@ const BEING_CANCELLED = "the job is being cancelled, so only a retry of it would
 
 export function receiveSignal(
   job: JobState,
-  { name, body, waitKey, strict, idempotency }: Extract<JobMessage, { kind: "signal" }>,
+  { name, body, waitKey, idempotency }: Extract<JobMessage, { kind: "signal" }>,
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
   const change = new WaitsChange(job, nowMs);
@@ -49,14 +48,12 @@ export function receiveSignal(
   if (job.finishedAtMs !== null) {
     return refused(job, `the job is already ${job.state}, so it takes no more signals`);
   }
-  const keyedWaits = awaitedOf(change.waits)
-    .filter((wait) => wait.signal === name && keyOf(wait.name) !== undefined).length;
-  const signal = {
+  const signal: Signal = {
     name,
     body,
     atMs: nowMs,
     ...(waitKey !== undefined && { key: waitKey }),
-    ...(strict && { strict }),
+    strict: true,
   };
   const stale = whyStale(signal, change.waits);
   const notTaken = isBeingCancelled(job, nowMs)
@@ -76,10 +73,8 @@ export function receiveSignal(
     const warns = fill > 0.5 && !hasWarned;
     if (warns) change.warn(HALF_FULL);
     if (warns || warnedOfFill) change.set({ warnedOfFill: warns || hasWarned || undefined });
-    const isAmbiguous = isForAnyKey(signal) && keyedWaits > 0;
     return change.step({
       kind: "done",
-      ...(isAmbiguous && { keyedWaits }),
       ...(notTaken && { notTaken }),
       ...(isUnsure && { lookIn: change.history }),
       ...(warns && { crowded: HALF_FULL }),

@@ -198,7 +198,7 @@ export interface Signal {
   readonly atMs: number;
   /** Only the wait with this key takes it. */
   readonly key?: string;
-  /** It was accepted with `jobs.strictSignalKeys`: if it has no key, no wait with a key takes it. */
+  /** If it has no key, no wait with a key takes it. Absent only from signals that 0.10.0 or earlier has accepted. */
   readonly strict?: true;
   /** It was sent to the job's unique key (key_signals.ts). */
   readonly byKey?: true;

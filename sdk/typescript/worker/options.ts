@@ -10,7 +10,6 @@ import type {
 } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
 import type { ReplayOptions, ReplayReport } from "../trial/report.ts";
-import type { DefaultsName } from "../../../runtime/defaults.ts";
 
 export interface WorkerOptions {
   /** The API's address, as in `http://127.0.0.1:8080`. Of several, a random one is used, and the next when it fails. */
@@ -38,7 +37,7 @@ export interface WorkerOptions {
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
   /** Uses the options that this release recommends, unless you set them. Give the nodes the same. */
-  readonly defaults?: DefaultsName | undefined;
+  readonly defaults?: "0.10" | undefined;
   /** The timeout of its handlers that don't set one, or `"none"`. */
   readonly timeout?: DurationLike | undefined;
   /** Each stored step restarts that timeout, so that it ends only the attempts that hang. */

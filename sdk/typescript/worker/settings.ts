@@ -19,7 +19,7 @@ import {
 } from "../../../runtime/duration.ts";
 import type { GivenOptions, WorkerOptions } from "./options.ts";
 import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";
-import { defaultsNamed, defaultsRule, NO_TIMEOUT } from "../../../runtime/defaults.ts";
+import { DEFAULTS, DEFAULTS_OPTIONS, defaultsRule, NO_TIMEOUT } from "../../../runtime/defaults.ts";
 
 const CONCURRENCY_DEFAULT = 10;
 const LEASE_MS = { default: 15_000, min: 1_000, max: 3_600_000 };
@@ -96,9 +96,9 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     "`key` must be text without line breaks or other special characters",
   );
   checkConcurrency(concurrency, "createWorker");
-  const table = defaultsNamed(defaults)?.handlers;
+  const table = defaults === DEFAULTS ? DEFAULTS_OPTIONS : undefined;
   check(defaults === undefined || table !== undefined, `\`defaults\` ${defaultsRule(defaults)}`);
-  const { strict = table?.strict ?? false, timeout = table?.timeout ?? NO_TIMEOUT } = options;
+  const { strict = true, timeout = table?.timeout ?? NO_TIMEOUT } = options;
   check(isTimeout(timeout), '`timeout` must be a duration above zero, such as "10m", or "none"');
   check(typeof strict === "boolean", "`strict` must be true or false");
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;

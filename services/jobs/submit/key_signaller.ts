@@ -332,8 +332,8 @@ function whyElsewhere(asked: JobSpec, own: JobSpec): string | undefined {
     "for other senders' signals. Use the same for all signals of a unique key";
 }
 
-function contentOf({ deps, signal: { name, body } }: Request) {
-  return { name, body, ...(deps.hasStrictSignalKeys?.() && { strict: true } as const) };
+function contentOf({ signal: { name, body } }: Request) {
+  return { name, body, strict: true } as const;
 }
 
 function receiptOf(

@@ -44,8 +44,6 @@ export interface SubmissionDeps {
   readonly areAccepted?: true;
   /** Tells whether remote workers run such a job: it enters their lane at once. */
   readonly isForWorkers: IsForWorkers;
-  /** Tells whether `jobs.strictSignalKeys` applies; absent: it doesn't. */
-  readonly hasStrictSignalKeys?: () => boolean;
-  /** As in `JobSettings` (node/job_settings.ts). */
-  readonly newIncarnation: () => string | undefined;
+  /** Returns the `incarnation` of new jobs whose ids may have been used before. */
+  readonly newIncarnation: () => string;
 }
