@@ -10,8 +10,6 @@ export interface NodeSettings {
     readonly finishStartedFirst: boolean;
     readonly progressResetsPostponements: boolean;
   };
-  readonly inherit: { readonly retry: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
   readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
-  readonly alerts: { readonly keepRequireTls: boolean };
 }

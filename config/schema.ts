@@ -266,10 +266,9 @@ const queue = z.strictObject({
       description:
         "The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted.",
     }),
-    inherit: field(z.boolean().optional().meta({ default: false }), {
+    inherit: field(z.boolean().optional().meta({ default: true }), {
       description: "A job that a handler calls or submits into this queue gets its parent's " +
         "`concurrencyKey`, unless the call or the new job's handler names a key.",
-      relation: "`inherit.concurrencyKey` changes its default.",
     }),
   }).prefault({}),
   keys: z.record(
@@ -287,17 +286,6 @@ const queue = z.strictObject({
 });
 
 const queues = z.record(name(), queue).prefault({ default: {} });
-
-const inherit = z.strictObject({
-  concurrencyKey: field(z.boolean().default(true), {
-    description:
-      "The default of `perKey.inherit` in every queue whose limits weren't changed through the API.",
-    relation: "Use the same `inherit` on all nodes.",
-  }),
-  retry: field(z.boolean().default(true), {
-    description: "The default of `retry.inherit` in new jobs; see docs/reference/retries.md.",
-  }),
-}).prefault({});
 
 const calendarFile = z.union([
   z.string().min(1),
@@ -329,12 +317,6 @@ const alerts = z.strictObject({
     description: "Channels for alerts, by name; see docs/reference/alerts.md.",
   }),
   rules: field(rules.prefault([]), { description: "Which alerts go to which channels." }),
-  keepRequireTls: field(z.boolean().default(true), {
-    description:
-      "A change of a mail channel through the API keeps `requireTls` if it leaves that field out. " +
-      "With false, a change that has both `from` and `to` turns it off, unless it keeps a stored password.",
-    relation: "Use the same value on all nodes.",
-  }),
 }).prefault({});
 
 const dashboard = z.strictObject({
@@ -466,7 +448,6 @@ export const SECTIONS = {
   workers,
   jobs,
   queues,
-  inherit,
   calendars,
   schedules,
   security,

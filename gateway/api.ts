@@ -81,10 +81,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...schedulesRoutes(services, parts),
     ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
     ...failureRoutes(alerts.settings, clock),
-    ...alertSettingsRoutes(alerts, {
-      ...parts.webhooks,
-      keepsRequireTls: parts.settings.alerts.keepRequireTls,
-    }),
+    ...alertSettingsRoutes(alerts, parts.webhooks),
     ...alertRoutes({ alerts, clock }),
     ...webhookRoutes({ webhooks, rules: parts.webhooks }),
     historyRoute(services.history),
@@ -187,7 +184,6 @@ function defaultsOf(
 ): JobDefaults {
   return {
     retention,
-    inheritsRetry: settings.inherit.retry,
     inheritsPriority: settings.jobs.finishStartedFirst,
     retryOf,
     queueOf,

@@ -119,7 +119,6 @@ Deno.test("no JSON makes validation throw, and what passes makes a storable spec
     nowMs: 0,
     retention: { completedMs: 1_000, failedMs: 1_000 },
     traceId: null,
-    inheritsRetry: false,
     retryOf: () => undefined,
     fingerprint: null,
   };
@@ -142,7 +141,6 @@ Deno.test("no JSON makes validation throw, and what passes makes a storable spec
 
 const JOB_DEFAULTS = {
   retention: { completedMs: 1_000, failedMs: 1_000 },
-  inheritsRetry: false,
   retryOf: () => undefined,
 };
 

@@ -171,7 +171,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     keyRules: {
       inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
       isOrdered: (queue) => queues.isOrdered(queue),
-      declinesKeys: (queue) => config.queues[queue]?.perKey?.inherit === false,
+      declinesKeys: (queue) => queues.declinesKeys(queue),
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
     mayEndWithLog: () => versions.allows("end-with-log"),

@@ -24,7 +24,7 @@ import type { ScheduleService } from "../services/schedules/service.ts";
 import { watchForHiddenHandlers } from "./hidden_handlers.ts";
 
 export interface NodeDeclarationsOptions {
-  readonly config: Pick<Config, "retention" | "schedules" | "inherit">;
+  readonly config: Pick<Config, "retention" | "schedules">;
   readonly host: ActorHost;
   readonly registry: WorkerRegistry;
   readonly calendars: { has(name: string): boolean };
@@ -129,7 +129,6 @@ export class NodeDeclarations {
     const { config: { retention }, host: { clock } } = this.#options;
     const defaults = {
       retention,
-      inheritsRetry: this.#options.config.inherit.retry,
       optionsOf: this.optionsOf,
       retryOf: () => undefined,
     };
@@ -156,10 +155,7 @@ export class NodeDeclarations {
   #schedulesOf({ handler, key }: LiveVersion) {
     const { config, calendars, versions } = this.#options;
     const queue = scheduleQueueOf(handler, key);
-    const read = readDeclaredSchedules(
-      { ...handler, queue },
-      { retention: config.retention, inheritsRetry: config.inherit.retry },
-    );
+    const read = readDeclaredSchedules({ ...handler, queue }, config.retention);
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`);
     return read.value.map(({ id, spec, paused }) => {
       const refusal = paused && versions.refusal("declared-pause") ||

@@ -53,11 +53,7 @@ export interface QueueSettingsTargets {
 
 /** The cache of queue settings, with the configured ones. */
 export function queueCacheOf(config: Config): QueueSettingsCache {
-  return new QueueSettingsCache(
-    configuredQueues(config),
-    slottedNamespaces(config),
-    config.inherit.concurrencyKey,
-  );
+  return new QueueSettingsCache(configuredQueues(config), slottedNamespaces(config));
 }
 
 /** This node's slots, in all and for each of its namespaces. */
@@ -177,9 +173,9 @@ export function warnOfOverrides(queues: QueueSettingsCache, log: Log): void {
 }
 
 /** The queues of the configuration. Those for which it sets anything have `followsConfiguration`. */
-export function configuredQueues(config: Pick<Config, "queues" | "inherit">): QueueSettings[] {
+export function configuredQueues(config: Pick<Config, "queues">): QueueSettings[] {
   return Object.entries(config.queues).map(([name, limits]) => {
-    const { inherit = config.inherit.concurrencyKey } = limits.perKey;
+    const { inherit = true } = limits.perKey;
     const perKey = { ...limits.perKey, inherit };
     const settings = updatedQueue({ name, paused: false, ...limits, perKey });
     const isSet = hasAnyLimit(settings) || perKey.ordered || limits.perKey.inherit !== undefined ||

@@ -53,7 +53,7 @@ export function handlerPolicy(rules: RetryRules): RetryPolicy {
 export function droppedRules(
   handler: RetryRules,
   given: JobRules,
-  policy: RetryPolicy = jobPolicy(given),
+  policy: RetryPolicy,
 ): (keyof RetryRules)[] {
   if (!isOwn(policy) || policy.attempts === 1) return [];
   const wanted = policyOf(handler);

@@ -118,7 +118,7 @@ function changed(state: QueueState, message: QueueMessage): QueueState {
 export function sameSettings(left: QueueState, right: QueueState): boolean {
   return left.paused === right.paused && sameLimits(left, right) && left.weight === right.weight &&
     !left.perKey.ordered === !right.perKey.ordered &&
-    !left.perKey.inherit === !right.perKey.inherit &&
+    left.perKey.inherit === right.perKey.inherit &&
     sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys) &&
     JSON.stringify(left.pauses) === JSON.stringify(right.pauses);
 }

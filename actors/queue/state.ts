@@ -25,7 +25,10 @@ export interface QueueState extends QueueLimits {
   readonly perKey: RunLimits & {
     /** The jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
     readonly ordered?: boolean;
-    /** Jobs that handlers create get their parent's key (actors/job/submitting/inherited_keys.ts). */
+    /**
+     * Jobs that handlers create get their parent's key (actors/job/submitting/inherited_keys.ts). Absent: they don't, but
+     * that may be nobody's choice, because 0.10.0 and earlier stored their default and an explicit false alike.
+     */
     readonly inherit?: boolean;
   };
   /** Only patterns have any; never empty. */
@@ -64,7 +67,7 @@ export function updatedQueue(
   const rest = {
     ...settings,
     ...(weight !== 1 && { weight }),
-    perKey: { ...perKey, ...(ordered && { ordered }), ...(inherit && { inherit }) },
+    perKey: { ...perKey, ...(ordered && { ordered }), ...(inherit !== undefined && { inherit }) },
     ...(pauses.length > 0 && { pauses }),
     ...(only !== undefined && { followsConfiguration: true as const }),
   };

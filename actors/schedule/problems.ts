@@ -159,8 +159,7 @@ function undeclaredProblem(
   const [why, advice] = cause === "removed"
     ? [
       `the handler ${job.name} no longer declares it`,
-      "delete or pause the schedule, or declare it again; " +
-      'the setting schedules.pauseUndeclared: "removed" pauses such schedules',
+      "delete or pause the schedule, or declare it again",
     ]
     : [
       `no node or connected worker has its handler ${job.name}` +

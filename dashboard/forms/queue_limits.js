@@ -149,7 +149,7 @@ export function editLimits(queue, taken = []) {
           "Jobs that a tenant's job calls or submits into this queue get its key, and so its limits and its pause.",
       }),
     ],
-    value: queue ?? {},
+    value: queue ?? { perKey: { inherit: true } },
     confirm: "Set",
     /** @param {api.QueueUpdate & {name?: string}} values */
     submit({ name = "", concurrency = null, rate = null, weight, perKey }) {

@@ -171,8 +171,8 @@ function limits(settings) {
     perKey.ordered ? "in order" : null,
     perKey.concurrency === null ? null : `${count(perKey.concurrency)} at once`,
     perKey.rate === null ? null : rateText(perKey.rate),
-    perKey.inherit ? "with its children" : null,
   ].filter((one) => one !== null);
+  if (each.length > 0 && perKey.inherit) each.push("with its children");
   const all = [
     concurrency !== null && use(inUse.running, concurrency, " at once"),
     rate !== null && use(inUse.starts ?? 0, rate.limit, ` ${paceText(rate)}`),

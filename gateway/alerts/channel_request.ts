@@ -65,12 +65,10 @@ export const channelResponseSchema = z.strictObject({
 /** What is stored for a request; `before`: the channel whose fields it keeps if it leaves them out (alert.AS5). */
 export function channelToStore(
   asked: z.output<typeof channelSchema>,
-  { name, before, allowHttp, keepsRequireTls }: {
+  { name, before, allowHttp }: {
     readonly name: string;
     readonly before: StoredChannel | undefined;
     readonly allowHttp: boolean;
-    /** False: a request with `from` and `to` that keeps no password describes the whole mail channel. */
-    readonly keepsRequireTls: boolean;
   },
 ): Checked<StoredChannel> {
   const { type } = asked;
@@ -100,11 +98,7 @@ export function channelToStore(
       return refused(field, "is required");
     }
   }
-  // A password that is kept also keeps its protection.
-  const keepsPassword = asked.secret === undefined && secret !== null;
-  const isWhole = !keepsRequireTls && !keepsPassword && asked.from !== undefined &&
-    asked.to !== undefined;
-  return { ok: true, value: { ...(!isWhole && kept), ...asked, name, url, secret } };
+  return { ok: true, value: { ...kept, ...asked, name, url, secret } };
 }
 
 function mailServerProblem(text: string): string | null {

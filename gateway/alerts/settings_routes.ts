@@ -42,13 +42,8 @@ const params = z.strictObject({
 /** The body of `PUT /alerts/rules/{name}`: a rule as in the configuration file. */
 const ruleSchema = rule.meta({ id: "AlertRuleRequest" });
 
-type ChannelRules = WebhookRules & { readonly keepsRequireTls: boolean };
-
-const DROPPED_TLS = "the change has turned requireTls off, because it leaves that field out: " +
-  "send requireTls with each change, or give the nodes the setting alerts.keepRequireTls";
-
 /** The routes; they go before `/alerts/{id}`. */
-export function alertSettingsRoutes(alerts: AlertService, rules: ChannelRules): Route[] {
+export function alertSettingsRoutes(alerts: AlertService, rules: WebhookRules): Route[] {
   return [...ruleRoutes(alerts.settings), ...channelRoutes(alerts, rules)];
 }
 
@@ -100,7 +95,7 @@ function ruleRoutes(settings: AlertSettingsService): Route[] {
   ];
 }
 
-function channelRoutes(alerts: AlertService, rules: ChannelRules): Route[] {
+function channelRoutes(alerts: AlertService, rules: WebhookRules): Route[] {
   const { settings } = alerts;
   const list = z.strictObject({ channels: z.array(channelResponseSchema) });
   return [
@@ -141,10 +136,7 @@ function channelRoutes(alerts: AlertService, rules: ChannelRules): Route[] {
         if (outcome.kind !== "done") return unmetProblem(outcome, "channel", name);
         const channel = channelOfStored(checked.value, false);
         const exposed = await channelsExposingPasswords({ [name]: channel }, SECRET_STORE);
-        const dropsTls = body.type === "email" && before?.requireTls === true &&
-          checked.value.requireTls === undefined;
         const warnings = [
-          ...(dropsTls ? [DROPPED_TLS] : []),
           ...privateAddressWarnings(checked.value.url.split(/\s+/), rules).warnings ?? [],
           ...exposed.map(() => EXPOSED_PASSWORD),
         ];

@@ -59,7 +59,7 @@ const UNKNOWN = unauthorized("the API key is not recognized", { invalid: true })
 const EXPIRED = unauthorized("the key has expired", { invalid: true });
 
 /** What handlers declare, for the warnings of answers. */
-interface Handlers extends Pick<JobDefaults, "queueOf" | "optionsOf" | "inheritsRetry"> {
+interface Handlers extends Pick<JobDefaults, "queueOf" | "optionsOf"> {
   readonly declaredRetry: DeclaredRetry;
 }
 
@@ -153,14 +153,13 @@ export class Guard {
     const known = this.#callers.get(principal);
     if (known !== undefined) return known;
     const { jobs, schedules, flows } = servicesFor(principal, this.#services);
-    const { declaredRetry, inheritsRetry, queueOf, optionsOf } = this.#handlers;
+    const { declaredRetry, queueOf, optionsOf } = this.#handlers;
     const caller: Caller = {
       jobs,
       schedules,
       flows,
       principal,
       declaredRetry: (name) => declaredRetry(name, principal.namespaces),
-      inheritsRetry,
       isAtMostOnce: (name, queue = defaultQueue(name, { queueOf, caller: principal })) =>
         optionsOf?.(name, queue)?.delivery === "at-most-once",
       recheck: () => {

@@ -37,7 +37,6 @@ Deno.test("Guard.authorize() answers at once for keys, and makes one caller of e
   const guard = new Guard(services, {
     security,
     clock,
-    inheritsRetry: false,
     declaredRetry: () => undefined,
   });
   const headers = new Headers({ "x-api-key": "root" });
@@ -188,7 +187,6 @@ Deno.test("a caller that was let in is refused at the next check once its key is
   const guard = new Guard({ jobs, schedules, flows: {} as never }, {
     security,
     clock,
-    inheritsRetry: false,
     declaredRetry: () => undefined,
   });
   const caller = await guard.authorize(new Headers({ "x-api-key": "root" }), "known");

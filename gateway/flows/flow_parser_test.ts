@@ -8,7 +8,6 @@ import { FlowParser, type FlowSubmission } from "./flow_parser.ts";
 const reader = new FlowParser({
   valueBytesMax: VALUE_BYTES_MAX,
   retention: RETENTION_DEFAULT,
-  inheritsRetry: false,
   retryOf: (name) => name === "patient" ? { ...RETRY_DEFAULT, attempts: 9 } : undefined,
 });
 

@@ -1,5 +1,5 @@
 /**
- * InheritedRetry: applies the node's `inherit.retry` to the retry rules of a new job.
+ * InheritedRetry: lets a new job take the retry rules that it leaves out from its handler.
  * @module
  */
 import type { JobRules } from "../../actors/job/retry_policy.ts";

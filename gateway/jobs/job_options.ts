@@ -43,7 +43,8 @@ const retrySchema = z.strictObject({
     [z.boolean(), z.array(z.enum(RETRY_RULES)).max(RETRY_RULES.length)],
     "must be true, false or a list of retry rules",
   ).optional().meta({
-    description: "Take the other retry rules from the handler. A list names the rules to take.",
+    description:
+      "Take the other retry rules from the handler, as a new job does by default. A list names the rules to take.",
   }),
 }).superRefine((retry, context) => {
   if (retry.base !== undefined && retry.max !== undefined && retry.base > retry.max) {

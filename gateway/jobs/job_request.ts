@@ -218,8 +218,6 @@ export interface JobDefaults {
   readonly retention: { readonly completedMs: number; readonly failedMs: number };
   /** What the handler's own retry rules come to. */
   readonly retryOf: (name: string) => RetryPolicy | undefined;
-  /** The default of `retry.inherit`. */
-  readonly inheritsRetry: boolean;
   /** `jobs.finishStartedFirst`: the later jobs of a workflow or flow follow its priority. */
   readonly inheritsPriority?: boolean;
   /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
@@ -322,9 +320,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     return refused("sla.cancelAfter", NO_CANCEL_AFTER_RULE, "not-for-items");
   }
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
-  const rules = own.retry && defaults.inheritsRetry
-    ? inheritingByDefault(own.retry, own.metadata)
-    : own.retry;
+  const rules = own.retry && inheritingByDefault(own.retry, own.metadata);
   const retry = rules === undefined ? standard : jobPolicy(rules, standard);
   const hasOwnDelivery = own.delivery === "at-least-once" &&
     (!defaults.mayBeShown || declared?.delivery === "at-most-once");

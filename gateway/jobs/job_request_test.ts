@@ -23,7 +23,6 @@ function spec(fields: Record<string, unknown>) {
     retention: { completedMs: 1, failedMs: 2 },
     traceId: null,
     fingerprint: null,
-    inheritsRetry: false,
     retryOf: HANDLERS,
   });
   if (!made.ok) assert.fail(JSON.stringify(made.errors));
@@ -111,7 +110,6 @@ Deno.test("jobSpec() measures the payload in bytes of its JSON", () => {
     retention: { completedMs: 1, failedMs: 2 },
     traceId: null,
     fingerprint: null,
-    inheritsRetry: false,
     retryOf: HANDLERS,
   };
   for (const payload of [`${full}x`, "é".repeat(SMALL_VALUE_BYTES_MAX / 2)]) {

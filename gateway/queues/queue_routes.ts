@@ -322,11 +322,12 @@ async function currentView(
 /** `now` with what was asked for in its place. */
 function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueUpdate {
   const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
+  const inherit = perKey?.inherit ?? now.perKey.inherit;
   const keys = perKey === null ? UNLIMITED : {
     concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
     rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
     ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),
-    ...((perKey?.inherit ?? now.perKey.inherit) && { inherit: true }),
+    ...(inherit !== undefined && { inherit }),
   };
   return {
     ...now,

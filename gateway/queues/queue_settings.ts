@@ -94,7 +94,7 @@ export const queueSettingsSchema = z.strictObject({
     }),
     inherit: z.boolean().optional().meta({
       description:
-        "Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one.",
+        "Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one. On by default.",
     }),
   }).nullable().optional().meta({
     description:

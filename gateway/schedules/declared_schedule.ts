@@ -45,17 +45,13 @@ const handlerSchema = z.object({
 /** The schedules that a handler declares. The paths of errors begin at the handler. */
 export function readDeclaredSchedules(
   handler: ScheduledHandler,
-  { retention, inheritsRetry }: Pick<JobDefaults, "retention" | "inheritsRetry">,
+  retention: JobDefaults["retention"],
 ): Checked<DeclaredSchedule[]> {
   const payloads = [handler.schedulePayload].flat();
   const value: DeclaredSchedule[] = [];
   for (const [at, schedule] of scheduleList(handler.schedule).entries()) {
     const place = Array.isArray(handler.schedule) ? `schedule[${at}]` : "schedule";
-    const read = readOne({ ...handler, schedule }, {
-      written: payloads[at] ?? null,
-      retention,
-      inheritsRetry,
-    });
+    const read = readOne({ ...handler, schedule }, { written: payloads[at] ?? null, retention });
     if (!read.ok) {
       const errors = read.errors.map((one) => ({
         ...one,
@@ -73,9 +69,7 @@ export function readDeclaredSchedules(
 
 function readOne(
   handler: ScheduledHandler,
-  { written, ...ofNode }:
-    & { written: string | null }
-    & Pick<JobDefaults, "retention" | "inheritsRetry">,
+  { written, retention }: { written: string | null } & Pick<JobDefaults, "retention">,
 ): Checked<DeclaredSchedule> {
   const checked = check(handlerSchema, handler);
   if (!checked.ok) return checked;
@@ -83,7 +77,7 @@ function readOne(
   const { id = name, payload: parsed, paused = false, ...fields } = schedule;
   const payload = written === null ? parsed : new JsonPart(written);
   // Without retry rules of their own, its jobs follow the handler's.
-  const defaults = { ...ofNode, retryOf: () => undefined, optionsOf: () => handler.options };
+  const defaults = { retention, retryOf: () => undefined, optionsOf: () => handler.options };
   const made = scheduleSpec({ timing: fields, job: { ...fields, name, queue, payload } }, defaults);
   if (!made.ok) {
     const errors = made.errors.map((one) =>
@@ -103,10 +97,7 @@ function readOne(
 /** What is wrong with a handler's schedule, if it has one. */
 export function declaredScheduleErrors(handler: ScheduledHandler): readonly FieldError[] {
   // The node's settings only fill in values, so they make no schedule right or wrong.
-  const read = readDeclaredSchedules(handler, {
-    retention: RETENTION_DEFAULT,
-    inheritsRetry: false,
-  });
+  const read = readDeclaredSchedules(handler, RETENTION_DEFAULT);
   return read.ok ? [] : read.errors;
 }
 

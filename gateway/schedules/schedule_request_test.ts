@@ -6,7 +6,6 @@ import { check } from "../schemas/validate.ts";
 
 const DEFAULTS = {
   retention: { completedMs: 1, failedMs: 2 },
-  inheritsRetry: false,
   retryOf: () => undefined,
 };
 

@@ -53,8 +53,6 @@ interface Asked {
 export interface KnownHandlers {
   /** The retry rules of this handler, if a node or a connected worker has it. */
   declaredRetry(name: string): RetryRules | undefined;
-  /** The default of `retry.inherit` in new jobs. */
-  readonly inheritsRetry: boolean;
   /** Tells whether the handler of such a job declares `at-most-once`. */
   readonly isAtMostOnce?: ((name: string, queue: string | undefined) => boolean) | undefined;
 }
@@ -70,7 +68,6 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
   if (!headers.get("user-agent")?.startsWith("orrery-go/")) return caller;
   return {
     declaredRetry: (name) => caller.declaredRetry(name),
-    inheritsRetry: caller.inheritsRetry,
     isAtMostOnce: caller.isAtMostOnce,
     hasTypedDurations: true,
   };
@@ -83,7 +80,6 @@ const STEP = /(^|\/)\.\.?(\/|$)/;
 export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly string[] {
   const {
     id,
-    name,
     retry,
     timeout,
     retention,
@@ -122,9 +118,6 @@ export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly str
     ...retryMaxWarnings(`${at}retry.max`, retry?.max),
     ...ofSpan(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
     ...ofSpan(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
-    ...(typeof name === "string" && !sender.inheritsRetry
-      ? retryWarnings(retry, { name }, sender)
-      : NONE).map((text) => at + text),
     ...deliveryWarnings(job as Asked, sender).map((text) => at + text),
     ...idleRetryWarnings(job as Asked, sender).map((text) => at + text),
   ];
@@ -139,8 +132,7 @@ function deliveryWarnings(
   if (queue !== undefined && typeof queue !== "string") return NONE;
   const given = sender.isAtMostOnce?.(name, queue) && jobShape.retry.safeParse(retry).data;
   if (!given) return NONE;
-  const rules = sender.inheritsRetry ? inheritingByDefault(given, metadata) : given;
-  if (!asksForRetries(jobPolicy(rules))) return NONE;
+  if (!asksForRetries(jobPolicy(inheritingByDefault(given, metadata)))) return NONE;
   return [
     `retry: ${name} is at-most-once, but this job allows retries, so it may run more than once; ` +
     'remove retry, or add delivery: "at-least-once" if you mean that',
@@ -175,7 +167,7 @@ export function changeWarnings(
 /** `given` may not be validated yet. */
 function retryWarnings(
   given: unknown,
-  { name, retry }: Pick<JobSpec, "name"> & Partial<JobSpec>,
+  { name, retry }: JobSpec,
   sender: Sender,
 ): readonly string[] {
   const declared = given === undefined ? undefined : sender.declaredRetry(name);

@@ -136,7 +136,6 @@ export class NodeBrokers {
       const queue = settings.job.queue ?? maker.queueOf(handler, namespaces);
       const defaults = {
         retention: config.retention,
-        inheritsRetry: config.inherit.retry,
         retryOf: () => maker.retries.get(handler),
         optionsOf: maker.optionsOf,
         valueBytesMax: config.limits.valueKiB * 1024,

@@ -9,6 +9,7 @@ import { type Findings, note } from "../../runtime/finding.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { Queues } from "../../sdk/typescript/client/api_types.ts";
+import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import { configuredQueues } from "../queues.ts";
 import { everyActor } from "./every_actor.ts";
 import { runningNode } from "./running_node.ts";
@@ -16,13 +17,14 @@ import { runningNode } from "./running_node.ts";
 /** Compares the store with the configuration. Settings that can't be read are named by another check. */
 export async function* checkQueueOverrides(
   store: Pick<Store, "find" | "tallies">,
-  config: Pick<Config, "queues" | "inherit">,
+  config: Pick<Config, "queues">,
 ): Findings {
   const byName = new Map(configuredQueues(config).map((queue) => [queue.name, queue]));
   for await (const snapshot of everyActor(store, QUEUE_KIND)) {
     const stored = ifReadable(() => decodeQueue(snapshot));
-    const configured = stored && byName.get(stored.name);
-    const text = stored && configured && overrideWarning(stored, configured);
+    if (stored === undefined) continue;
+    const configured = byName.get(stored.name) ?? defaultQueueSettings(stored.name);
+    const text = overrideWarning(stored, configured);
     if (text !== undefined) yield note("queues", text);
   }
 }

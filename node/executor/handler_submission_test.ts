@@ -8,7 +8,6 @@ import { readSubmission } from "./handler_submission.ts";
 const own = { ...RETRY_DEFAULT, attempts: 7 };
 const read = readSubmission({
   retention: RETENTION_DEFAULT,
-  inheritsRetry: false,
   retryOf: (name) => name === "careful" ? own : undefined,
 });
 const ORIGIN = { jobId: "order-7/charge", submitter: { series: "1.0", queue: "mail" }, count: 1 };
@@ -147,7 +146,6 @@ Deno.test("a submission is held to what the submitting job's key is (submit.HS2)
   const asked: unknown[] = [];
   const full = readSubmission({
     retention: RETENTION_DEFAULT,
-    inheritsRetry: false,
     retryOf: () => undefined,
   }, {
     take: ([job]) => {

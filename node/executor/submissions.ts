@@ -28,7 +28,7 @@ const RELAYS_MAX = 16;
 export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 
 export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "events" | "log"> {
-  readonly config: Pick<Config, "retention" | "limits" | "inherit" | "jobs">;
+  readonly config: Pick<Config, "retention" | "limits" | "jobs">;
   readonly quotas: Quotas;
   readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
@@ -55,7 +55,6 @@ export function submissionsOf(
     retention,
     valueBytesMax,
     retryOf: (name: string) => retries.get(name),
-    inheritsRetry: config.inherit.retry,
     inheritsPriority: config.jobs.finishStartedFirst,
     queueOf,
     optionsOf,

@@ -32,8 +32,8 @@ import type { QueueSettings } from "./service.ts";
 type Listener = (settings: QueueSettings, version: number) => void;
 
 /** The settings of a queue of which nobody said anything. */
-export function defaultQueueSettings(name: string, inheritsKeys = false): QueueSettings {
-  const inherit = inheritsKeys && !isQueuePattern(name) && !name.startsWith(OWN_PREFIX);
+export function defaultQueueSettings(name: string): QueueSettings {
+  const inherit = !isQueuePattern(name) && !name.startsWith(OWN_PREFIX);
   return {
     name,
     paused: false,
@@ -79,8 +79,6 @@ export class QueueSettingsCache {
   constructor(
     configured: readonly QueueSettings[],
     private readonly namespaces: readonly NamespaceSlots[],
-    /** The `perKey.inherit` of queues that are neither configured nor stored. */
-    private readonly inheritsKeys: boolean,
   ) {
     this.#configured = new Map(configured.map((settings) => [settings.name, settings]));
     this.#settings = new Map(this.#configured);
@@ -88,7 +86,7 @@ export class QueueSettingsCache {
 
   /** The settings that the queue has without stored ones. */
   configured(name: string): QueueSettings {
-    return this.#configured.get(name) ?? defaultQueueSettings(name, this.inheritsKeys);
+    return this.#configured.get(name) ?? defaultQueueSettings(name);
   }
 
   /** The settings that apply on this node while the store has these. */
@@ -163,6 +161,11 @@ export class QueueSettingsCache {
   /** Whether jobs that handlers create in the queue get their parent's key. */
   inherits(name: string): boolean {
     return this.settings(name).perKey.inherit === true;
+  }
+
+  /** Whether somebody has set the queue's `perKey.inherit` to false. */
+  declinesKeys(name: string): boolean {
+    return (this.settings(name).perKey.inherit ?? this.configured(name).perKey.inherit) === false;
   }
 
   /** What holds back the jobs of this key in the queue; undefined: nothing. */

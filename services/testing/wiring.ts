@@ -40,10 +40,9 @@ export const PLAIN_SCHEDULES = {
 /** Secrets are stored as they are. */
 export const NO_SEALING: Sealing = { sealer: () => null, open: (text) => text };
 
-/** The queues of a node whose children don't inherit keys. */
 export function plainQueueCache(
   configured: readonly QueueSettings[] = [],
   namespaces: readonly NamespaceSlots[] = [],
 ): QueueSettingsCache {
-  return new QueueSettingsCache(configured, namespaces, false);
+  return new QueueSettingsCache(configured, namespaces);
 }

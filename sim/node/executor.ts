@@ -41,7 +41,6 @@ export interface SimExecutorOptions {
 
 const readCall = readSubmission({
   retention: RETENTION_DEFAULT,
-  inheritsRetry: false,
   retryOf: () => undefined,
 });
 

@@ -56,7 +56,6 @@ async function sourceOf(
   };
   const made = jobTemplate({ name: "index", collect: { wait: 3_600_000, size: 3 } }, {
     retention: RETENTION_DEFAULT,
-    inheritsRetry: false,
     retryOf: () => undefined,
     valueBytesMax: VALUE_BYTES_MAX,
     takesItems: true,

@@ -23,10 +23,8 @@ export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
 /** The settings of a node without a `cluster.json`. */
 export const PLAIN_SETTINGS: NodeSettings = {
   jobs: { finishStartedFirst: false, progressResetsPostponements: false },
-  inherit: { retry: true },
   workers: { probation: true, retryOnProbation: false },
   namespaces: {},
-  alerts: { keepRequireTls: true },
 };
 
 /** A node that has every handler, runs them all itself, and pauses none. */

@@ -25,7 +25,6 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
   ]);
   const submissions = new parser.SubmissionParser({ wallMs: Date.now }, {
     retention: spec.RETENTION_DEFAULT,
-    inheritsRetry: false,
     retryOf: () => undefined,
     valueBytesMax: limits.GATEWAY_LIMITS.valueBytesMax,
   });
@@ -38,7 +37,7 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
     });
     return {
       problems: submission instanceof problem.Problem ? problemsOf(submission) : [],
-      warnings: jobWarnings(sent.value, { declaredRetry: () => undefined, inheritsRetry: false }),
+      warnings: jobWarnings(sent.value, { declaredRetry: () => undefined }),
     };
   };
 }

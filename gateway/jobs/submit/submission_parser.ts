@@ -105,7 +105,6 @@ export class SubmissionParser {
       nowMs,
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
-      inheritsRetry: this.defaults.inheritsRetry,
       valueBytesMax: this.defaults.valueBytesMax,
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
