@@ -30,7 +30,6 @@ function isSet(flag: string): boolean {
 const node = await runDevNode([
   fileURLToPath(new URL(".", import.meta.url)),
   ...Deno.args,
-  ...isSet("defaults") ? [] : ["--defaults", "0.10"],
   ...isSet("http") || isUsualPortFree() ? [] : ["--http", `${USUAL.hostname}:0`],
 ]);
 await node.ready;

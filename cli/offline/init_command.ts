@@ -11,16 +11,11 @@ import { IS_FROM_PIP, RECOMMENDED_INIT } from "../../runtime/installation_driver
 import { EXIT, type ProgramCommand, type Values } from "../command.ts";
 import { FOR_PYTHON, PYTHON_RULES } from "./init_python.ts";
 import { JAVASCRIPT_RULES, rulesFor } from "./init_rules.ts";
-import {
-  DEFAULTS,
-  FOR_NODE,
-  FOR_TYPESCRIPT_WORKER,
-  FOR_WORKER,
-  type Template,
-} from "./init_templates.ts";
+import { FOR_NODE, FOR_TYPESCRIPT_WORKER, FOR_WORKER, type Template } from "./init_templates.ts";
 
-/** A project with one of these may have jobs or handlers that other defaults would change (cli.IN1). */
+/** A project with one of these may have jobs or handlers that a timeout would end (cli.IN1). */
 const SIGNS_OF_USE = ["cluster.json", "handlers", ".orrery", "data/orrery.db"];
+const SETTINGS = { handlers: { timeout: "10m", stepsRestartTimeout: true } };
 const RULES_FILE = "AGENTS.md";
 const INSTALL_NOTE =
   'They need Orrery in this project, installed from git or a tarball: "orrery" on npm is another project.';
@@ -46,7 +41,7 @@ export const INIT_COMMAND: ProgramCommand = {
     const template = values.python ? FOR_PYTHON : forNodeJs;
     if (values.python) checkForPython(dir, values);
     const { files, needs, scripts, usage } = template;
-    world.print(writeDefaults(dir));
+    world.print(writeSettings(dir));
     for (const [name, text] of Object.entries(files)) {
       const [path, need] = [`${dir}/${name}`, needs?.[name]];
       const kept = `${name} already exists: left unchanged`;
@@ -75,14 +70,14 @@ function checkForPython(dir: string, { typescript }: Values): void {
   }
 }
 
-/** Gives a new project the recommended defaults; says what was done. */
-function writeDefaults(dir: string): string {
+/** Gives the handlers of a new project a timeout; says what was done. */
+function writeSettings(dir: string): string {
   const sign = SIGNS_OF_USE.find((name) => existsSync(`${dir}/${name}`));
   if (sign !== undefined) {
     return `${sign} already exists, so the node's settings are left unchanged: ` +
-      `we recommend "defaults": "${DEFAULTS}" in cluster.json; see docs/new-project.md`;
+      "give your handlers a timeout, or a job that hangs keeps its slot; see docs/context.md#timeouts";
   }
-  writeNew(`${dir}/cluster.json`, `${JSON.stringify({ defaults: DEFAULTS }, null, 2)}\n`);
+  writeNew(`${dir}/cluster.json`, `${JSON.stringify(SETTINGS, null, 2)}\n`);
   return "created cluster.json";
 }
 

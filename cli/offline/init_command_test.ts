@@ -10,6 +10,8 @@ async function init(dir: string, ...flags: string[]): Promise<string> {
   return printed.join("\n");
 }
 
+const SETTINGS = { handlers: { timeout: "10m", stepsRestartTimeout: true } };
+
 Deno.test("init writes a handler, its test and scripts, and changes nothing that is there (cli.IN1)", async () => {
   const dir = await Deno.makeTempDir();
   try {
@@ -31,14 +33,17 @@ Deno.test("init writes a handler, its test and scripts, and changes nothing that
   }
 });
 
-Deno.test("init sets the defaults only for a new project, and can write a worker (cli.IN1)", async () => {
+Deno.test("init sets a timeout only for a new project, and can write a worker (cli.IN1)", async () => {
   const dir = await Deno.makeTempDir();
   const read = (name: string) => Deno.readTextFile(`${dir}/${name}`);
   try {
     await init(`${dir}/new`, "--with-worker");
-    assert.deepEqual(JSON.parse(await read("new/cluster.json")), { defaults: "0.10" });
-    assert.match(await read("new/worker.mjs"), /jobs.hello.mjs[^]*defaults: "0.10"/);
-    assert.match(await read("new/test/hello.test.mjs"), /jobs.hello.mjs[^]*defaults: "0.10"/);
+    assert.deepEqual(JSON.parse(await read("new/cluster.json")), SETTINGS);
+    assert.match(
+      await read("new/worker.mjs"),
+      /jobs.hello.mjs[^]*timeout: "10m",\s+stepsRestartTimeout: true/,
+    );
+    assert.match(await read("new/test/hello.test.mjs"), /jobs.hello.mjs/);
     await assert.rejects(Deno.stat(`${dir}/new/handlers`), Deno.errors.NotFound);
     await Deno.mkdir(`${dir}/old/handlers`, { recursive: true });
     assert.match(await init(`${dir}/old`), /settings are left unchanged/);
@@ -164,9 +169,8 @@ Deno.test("init --python writes nothing for Node.js, and changes nothing that is
     const said = await init(dir, "--python");
     assert.deepEqual(readdirSync(dir, { recursive: true }).sort(), [...files, "jobs"].sort());
     assert.doesNotMatch(said + read("AGENTS.md"), /npx|package\.json|ctx\.[a-z]+[A-Z]/);
-    assert.deepEqual(JSON.parse(read("cluster.json")), { defaults: "0.10" });
-    assert.match(read("jobs/test_hello.py"), /defaults="0\.10"/);
-    assert.match(read("AGENTS.md"), /`orrery-worker jobs --defaults 0\.10`/);
+    assert.deepEqual(JSON.parse(read("cluster.json")), SETTINGS);
+    assert.match(read("AGENTS.md"), /`orrery-worker jobs --timeout 10m --steps-restart-timeout`/);
     for (const name of files) await Deno.writeTextFile(`${dir}/${name}`, "mine");
     assert.doesNotMatch(await init(dir, "--python", "--with-worker"), /created/);
     for (const name of files) assert.equal(read(name), "mine");

@@ -5,7 +5,7 @@
  * `pytest.ini` could hide those that the project has elsewhere.
  * @module
  */
-import { DEFAULTS, type Template } from "./init_templates.ts";
+import type { Template } from "./init_templates.ts";
 
 const HANDLER = `from dataclasses import dataclass
 
@@ -17,7 +17,7 @@ class Hello:
     to: str
 
 
-@orrery.handler(strict=True, retry={"attempts": 3, "base": "10s"})
+@orrery.handler(retry={"attempts": 3, "base": "10s"})
 def hello(ctx: orrery.Context, payload: Hello) -> str:
     # Once a step has finished, a retry gets its stored result.
     greeting = ctx.step("greet", lambda: f"Hello, {payload.to}!")
@@ -31,7 +31,7 @@ from jobs.hello import Hello, hello
 
 
 def test_hello_greets() -> None:
-    with TestNode(defaults="${DEFAULTS}") as node:
+    with TestNode() as node:
         job = node.client.submit(hello, Hello(to="world"))
         assert job.result() == "Hello, world!"
 `;
@@ -39,7 +39,7 @@ def test_hello_greets() -> None:
 export const FOR_PYTHON: Template = {
   files: { "jobs/__init__.py": "", "jobs/hello.py": HANDLER, "jobs/test_hello.py": TEST },
   usage: `\`pytest\` runs the test.
-\`orrery dev\` starts a node, and \`orrery-worker jobs --defaults ${DEFAULTS}\` the worker.
+\`orrery dev\` starts a node, and \`orrery-worker jobs --timeout 10m --steps-restart-timeout\` the worker.
 \`orrery submit hello '{"to": "world"}' --follow\` submits a job.`,
   layout:
     `Handlers and tasks are functions in the package \`jobs/\`. The worker finds them in all its modules,
@@ -54,8 +54,8 @@ export const PYTHON_RULES = `## Rules for handlers and tasks
   Give other services \`ctx.idempotency_key\`, or in a step \`ctx.current_step().idempotency_key\`.
   A task gets its \`ctx\` from \`orrery.current_context()\`.
 - **A retry or a wait runs the handler again from its first line.** Only \`ctx.step(name, fn, *args)\`
-  keeps a result. Give a handler with steps or waits \`strict=True\`, and do all its I/O in steps. Read
-  the clock and random numbers there too. Take data out of a step only as its return value.
+  keeps a result. In a handler with steps or waits, do all I/O in steps. Read the clock and random
+  numbers there too. Take data out of a step only as its return value.
 - **Use each step's name once**, or give each use another \`key\`, as in a loop:
   \`ctx.step("send", send, user, key=user.id)\`. Unfinished jobs have stored these names, so don't
   rename, remove, reorder or insert steps of a deployed handler without \`ctx.patched\`.
@@ -70,8 +70,8 @@ export const PYTHON_RULES = `## Rules for handlers and tasks
 - **Raise to fail.** The job is retried as its \`retry\` says, with three attempts by default.
   \`orrery.JobError("…", retryable=False)\`, or an exception that \`not_on\` lists, fails the job at once.
   After a 429, call \`ctx.postpone\`, which uses no attempt.
-- **Test each handler with \`TestNode(defaults="${DEFAULTS}")\`** from \`orrery.testing\`, and let it fail once
-  too. The clock is virtual: \`node.advance("3d")\` takes no real time.
+- **Test each handler with \`TestNode\`** from \`orrery.testing\`, and let it fail once too. The clock
+  is virtual: \`node.advance("3d")\` takes no real time.
 
 ## The manual
 

@@ -4,15 +4,15 @@
  * It is committed with the project, so it names no path outside of that.
  * @module
  */
-import { DEFAULTS, type Template } from "./init_templates.ts";
+import type { Template } from "./init_templates.ts";
 
 export const JAVASCRIPT_RULES = `## Rules for handlers
 
 - **A job runs at least once**, and even a step can run twice, so make every effect safe to repeat.
   Give other services \`ctx.idempotencyKey\`, or in a step \`ctx.currentStep().idempotencyKey\`.
 - **A retry or a wait runs the handler again from its first line.** Only \`ctx.step(name, fn)\` keeps
-  a result. Give a handler with steps or waits \`strict: true\`, and do all its I/O in steps. Read the
-  clock and random numbers there too. Take data out of a step only as its return value.
+  a result. In a handler with steps or waits, do all I/O in steps. Read the clock and random
+  numbers there too. Take data out of a step only as its return value.
 - **Use each step's name once**, or give each use another \`key\`, as in a loop:
   \`ctx.step("send", fn, { key: user.id })\`. Unfinished jobs have stored these names, so don't
   rename, remove, reorder or insert steps of a deployed handler without \`ctx.patched\`.
@@ -25,9 +25,9 @@ export const JAVASCRIPT_RULES = `## Rules for handlers
 - **Throw to fail.** The job is retried as its \`retry\` says, with three attempts by default. An
   error with \`retryable: false\`, or one that \`retry.notOn\` lists, fails the job at once. After a
   429, call \`ctx.postpone\`, which uses no attempt.
-- **Test each handler with \`createTestNode\`** from \`orrery/testing\`, with \`defaults: "${DEFAULTS}"\`, and let
-  it fail once too. The clock is virtual: \`await node.pass("3d")\` takes no real time. If the handler
-  waits for a real server, pass \`patienceMs: 10_000\`.
+- **Test each handler with \`createTestNode\`** from \`orrery/testing\`, and let it fail once too. The
+  clock is virtual: \`await node.pass("3d")\` takes no real time. If the handler waits for a real
+  server, pass \`patienceMs: 10_000\`.
 
 ## The manual
 

@@ -3,15 +3,11 @@
  * @module
  */
 
-/** New projects get the latest. */
-export const DEFAULTS = "0.10";
-
 const handlerOf = (payloadType = "") =>
   `import { defineJob } from "orrery";
 
 export default defineJob({
   name: "hello",
-  strict: true,
   retry: { attempts: 3, base: "10s" },
   async run(ctx, { to }${payloadType}) {
     // Once a step has finished, a retry gets its stored result.
@@ -29,7 +25,7 @@ import { createTestNode } from "orrery/testing";
 import hello from "../${folder}/hello.mjs";
 
 test("hello greets", async () => {
-  const node = createTestNode({ handlers: [hello], defaults: "${DEFAULTS}" });
+  const node = createTestNode({ handlers: [hello] });
   const job = await node.client.submit("hello", { to: "world" });
   assert.deepEqual(await job.result(), { greeting: "Hello, world!" });
 });
@@ -42,7 +38,9 @@ const worker = createWorker({
   url: process.env.ORRERY_URL ?? "http://127.0.0.1:8080",
   key: process.env.ORRERY_KEY,
   handlers: [hello],
-  defaults: "${DEFAULTS}",
+  // An attempt fails if it stores no step for this long.
+  timeout: "10m",
+  stepsRestartTimeout: true,
 });
 await worker.start();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => worker.stop());

@@ -9,7 +9,8 @@ import { embedGroup, indexPassages } from "./search.ts";
 
 const worker = createWorker({
   url: process.env["ORRERY_URL"] ?? "http://127.0.0.1:8080",
-  defaults: "0.10",
+  timeout: "10m",
+  stepsRestartTimeout: true,
   handlers: [chat, indexPassages, embedGroup],
 });
 await worker.start();

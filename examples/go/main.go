@@ -1,4 +1,4 @@
-// An application that runs its own jobs. Start a node with `--defaults 0.10`, and then, in this folder:
+// An application that runs its own jobs. Start a node, and then, in this folder:
 //
 //	go run .
 //
@@ -40,7 +40,6 @@ type Receipt struct {
 var (
 	chargeInvoice = orrery.JobType[Invoice, Receipt]{
 		Name:    "charge-invoice",
-		Strict:  true,
 		Queue:   "billing",
 		Timeout: 30 * time.Second,
 		Retry:   &orrery.Retry{Attempts: 5},
@@ -86,7 +85,7 @@ func run() (err error) {
 	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
 		Handlers:    []orrery.Handler{chargeInvoice.Handle(charge), mailReceipt.HandleNoResult(mail)},
 		Concurrency: 50,
-		Defaults:    "0.10",
+		Timeout:     10 * time.Minute,
 	})
 	if err != nil {
 		return err

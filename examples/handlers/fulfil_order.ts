@@ -16,7 +16,6 @@ interface Order {
 
 export default defineJob({
   name: "fulfil-order",
-  strict: true,
 
   async run(ctx, order: Order) {
     if (order.cents >= APPROVAL_FROM_CENTS) {

@@ -15,7 +15,6 @@ interface Invoice {
 
 export default defineJob({
   name: "send-invoice",
-  strict: true,
   timeout: "30s",
   retry: { attempts: 5, base: "2s" },
 

@@ -19,7 +19,7 @@ async def send_receipt(ctx: orrery.AsyncContext, charge: str) -> None:
     ctx.log("sent the receipt for", charge)
 
 
-@orrery.handler("send-invoice", queue="billing", timeout="30s", retry={"attempts": 5}, strict=True)
+@orrery.handler("send-invoice", queue="billing", timeout="30s", retry={"attempts": 5})
 def send_invoice(ctx: orrery.Context, invoice: Invoice) -> str:
     charge = ctx.step("charge", charge_card, invoice)
     if ctx.attempt == 1:

@@ -1,6 +1,6 @@
 """Runs the jobs until Ctrl-C. It needs a node at ORRERY_URL, or else at 127.0.0.1:8080.
 
-orrery node --defaults 0.10
+orrery node
 pip install ./sdk/python
 python examples/python/worker.py
 """
@@ -10,4 +10,4 @@ from tasks import send_invoice, send_receipt
 import orrery
 
 if __name__ == "__main__":
-    orrery.Worker([send_invoice, send_receipt], name="billing", defaults="0.10").run()
+    orrery.Worker([send_invoice, send_receipt], name="billing", timeout="10m").run()

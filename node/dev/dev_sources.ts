@@ -28,7 +28,7 @@ export function devSources({ args, env, readFile }: ConfigSources): {
   ];
   // The project's production configuration, with its alert channels, is not meant for development.
   const passesOver = !isNamed("config", [...readEnvironment(env), ...flags]);
-  const file = passesOver ? defaultsOfFile(readFile) : undefined;
+  const file = passesOver ? timeoutOfFile(readFile) : undefined;
   return {
     sources: {
       args: [...args, ...own],
@@ -40,15 +40,22 @@ export function devSources({ args, env, readFile }: ConfigSources): {
   };
 }
 
-/** Reduces `cluster.json` to its field `defaults`, so that jobs follow the same rules as in production. */
-function defaultsOfFile(readFile: ConfigSources["readFile"]): { text?: string; note?: string } {
+/** Reduces `cluster.json` to the fields that set the default timeout, so that attempts end as in production. */
+function timeoutOfFile(readFile: ConfigSources["readFile"]): { text?: string; note?: string } {
   try {
-    const { $schema: _, defaults, ...others } = JSON.parse(readFile(CONFIG_FILE_DEFAULT) ?? "{}");
-    const ignored = Object.keys(others).join(", ");
+    const { $schema: _, defaults, handlers, ...others } = JSON.parse(
+      readFile(CONFIG_FILE_DEFAULT) ?? "{}",
+    );
+    const { timeout, stepsRestartTimeout, ...ofHandlers } = handlers ?? {};
+    const ignored = [
+      ...Object.keys(others),
+      ...Object.keys(ofHandlers).map((name) => `handlers.${name}`),
+    ].join(", ");
     const note =
-      `orrery dev reads only "defaults" from ${CONFIG_FILE_DEFAULT}, and ignores ${ignored}. ` +
+      `orrery dev reads only the handlers' timeout from ${CONFIG_FILE_DEFAULT}, and ignores ${ignored}. ` +
       `To use the whole file, add --config ${CONFIG_FILE_DEFAULT}`;
-    return { text: JSON.stringify({ defaults }), ...(ignored !== "" && { note }) };
+    const text = JSON.stringify({ defaults, handlers: { timeout, stepsRestartTimeout } });
+    return { text, ...(ignored !== "" && { note }) };
   } catch {
     // The parser's message could quote a password.
     return {

@@ -17,19 +17,24 @@ Deno.test("devSources() reads cluster.json only when it is named", () => {
   assert.equal(idBy([], { ORRERY_CONFIG: "cluster.json" }), "from-file");
 });
 
-Deno.test("devSources() takes only the defaults of cluster.json, and names what it ignores", () => {
+Deno.test("devSources() takes only the timeout of cluster.json, and names what it ignores", () => {
   const read = (text: string | undefined, ...args: string[]) => {
     const { sources, note } = devSources({ args, env: {}, readFile: () => text });
     const outcome = loadConfig(sources);
     assert.ok(outcome.kind === "config");
-    return [outcome.config.defaults, note?.match(/ignores [^ ]+/)?.[0]];
+    const { timeoutMs, stepsRestartTimeout } = outcome.config.handlers;
+    return [stepsRestartTimeout && timeoutMs, note?.match(/ignores [^ ]+/)?.[0]];
   };
-  const full = '{"defaults": "0.8", "queues": {}}';
-  assert.deepEqual(read(undefined), [null, undefined]);
-  assert.deepEqual(read('{"$schema": "x", "defaults": "0.8"}'), ["0.8", undefined]);
-  assert.deepEqual(read(full), ["0.8", "ignores queues."]);
-  assert.deepEqual(read(full, "--config", "cluster.json"), ["0.8", undefined]);
-  assert.deepEqual(read("{", "--defaults", "0.8"), ["0.8", "ignores cluster.json,"]);
+  const full = '{"defaults": "0.10", "queues": {}}';
+  assert.deepEqual(read(undefined), [false, undefined]);
+  const handlers = { timeout: "1m", stepsRestartTimeout: true };
+  assert.deepEqual(read(JSON.stringify({ handlers })), [60_000, undefined]);
+  const withDir = JSON.stringify({ handlers: { ...handlers, dir: "jobs" } });
+  assert.deepEqual(read(withDir), [60_000, "ignores handlers.dir."]);
+  assert.deepEqual(read('{"$schema": "x", "defaults": "0.10"}'), [600_000, undefined]);
+  assert.deepEqual(read(full), [600_000, "ignores queues."]);
+  assert.deepEqual(read(full, "--config", "cluster.json"), [600_000, undefined]);
+  assert.deepEqual(read("{", "--defaults", "0.10"), [600_000, "ignores cluster.json,"]);
 });
 
 Deno.test("devSources() has a store and one worker of its own, unless flags say others", () => {

@@ -56,7 +56,7 @@ const HELP = `Usage: orrery dev [DIR] [flags]
 
 Starts a development node for the project in DIR (default: the current folder). It reloads
 ./handlers when you save a file, loads ./.env, and stores jobs in ./.orrery. From cluster.json
-it reads only "defaults". It accepts the same flags as a node:
+it reads only the handlers' timeout. It accepts the same flags as a node:
 `;
 
 /** Starts the node with the arguments of `orrery dev`. It runs until it is stopped, which ends the process. */

@@ -19,7 +19,6 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
       queueOf("team.free", { concurrency: 9, perKey }),
     ],
     [{ name: "team", slots: 50 }],
-    false,
   );
   const [clock, named, others] = [new VirtualClock(), [] as unknown[], [] as unknown[]];
   const log: WeightWarningsOptions["log"] = (_level, _text, fields) =>

@@ -33,7 +33,7 @@ export class Jobs implements OnApplicationBootstrap, OnModuleDestroy {
     queues: ["invoices"],
     handlers: [this.handler],
     concurrency: 50,
-    defaults: "0.10",
+    timeout: "10m",
     onWarning: (message) => this.logger.warn(message),
   });
 
