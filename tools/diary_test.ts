@@ -1,12 +1,11 @@
-/** The manual describes today's Orrery: only the pages on upgrades name its releases, or speak of earlier ones. */
+/** The manual describes today's Orrery: only the upgrade page names its releases, or speaks of earlier ones. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { VERSION } from "../runtime/version.ts";
 import { readPages } from "./manual_links.ts";
 
 /** The pages about releases, and those for the people who measure and make them. */
-const MAY_TELL =
-  /^(CHANGELOG|BENCHMARKS|bench\/README|CONTRIBUTING|docs\/(upgrades(\/.+)?|reference\/compatibility))\.md$/;
+const MAY_TELL = /^(CHANGELOG|BENCHMARKS|bench\/README|CONTRIBUTING|docs\/upgrades)\.md$/;
 const MINORS = Array.from({ length: Number(VERSION.split(".")[1]) }, (_, at) => at + 1).join("|");
 const DIARY = new RegExp(
   [
@@ -36,9 +35,9 @@ Deno.test("diaryOf() finds releases in prose, but no typed values or other numbe
   assert.deepEqual(diaryOf(plain), []);
 });
 
-Deno.test("only the pages on upgrades name releases", () => {
+Deno.test("only the upgrade page names releases", () => {
   const found = [...readPages(fileURLToPath(new URL("..", import.meta.url)))]
     .filter(([path]) => !MAY_TELL.test(path))
     .flatMap(([path, page]) => diaryOf(page).map((words) => `${path}: ${words}`));
-  assert.deepEqual(found, [], `move these facts to docs/upgrades/:\n${found.join("\n")}`);
+  assert.deepEqual(found, [], `move these facts to docs/upgrades.md:\n${found.join("\n")}`);
 });

@@ -24,15 +24,15 @@ See also [Go](go/README.md).
   "docs/go/README.md": "# For Go\n\n- [Workflows](workflows.md)\n- [Retries](../retries.md)\n",
   "docs/go/workflows.md": "# Go workflows\n\nStart one like this:\n\n```go\n```\n",
   "docs/upgrades.md":
-    "# Upgrades\n\nSee [retries](retries.md) and [what changed](reference/compatibility.md).\n",
-  "docs/reference/compatibility.md": "# Changes\n",
+    "# Upgrades\n\nSee [retries](retries.md) and [the platforms](reference/platforms.md).\n",
+  "docs/reference/platforms.md": "# Platforms\n",
   "CHANGELOG.md": "# Changelog\n",
 }));
 
 Deno.test("a page belongs to the manual that owns it, or else to the first that links to it", () => {
   const manuals = manualsOf(PAGES);
   assert.deepEqual(
-    ["docs/retries.md", "docs/go/workflows.md", "docs/reference/compatibility.md", "CHANGELOG.md"]
+    ["docs/retries.md", "docs/go/workflows.md", "docs/reference/platforms.md", "CHANGELOG.md"]
       .map((path) => manuals.get(path)?.name),
     [SERVER.name, "Go", "Upgrades", "Upgrades"],
   );

@@ -1,7 +1,7 @@
 /**
  * NamedAddresses: the pages and sections of the manual that messages name, in the working tree or in a release.
  *
- * The users of a release read today's manual, so what its messages name must stay where it is.
+ * The users of the previous release read today's manual, so what its messages name must stay where it is.
  * @module
  */
 import { spawnSync } from "node:child_process";

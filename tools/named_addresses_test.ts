@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { COMMITS, hasRelease, RELEASES } from "../tests/support/previous_release.ts";
+import { PREVIOUS_RELEASE } from "../runtime/version_order.ts";
+import { COMMITS, hasRelease } from "../tests/support/previous_release.ts";
 import { anchorsOf, readPages } from "./manual_links.ts";
 import { addressesIn, namedAddresses } from "./named_addresses.ts";
 
@@ -17,12 +18,12 @@ function leadsNowhere(address: string): boolean {
 
 Deno.test("an address is a page, with an anchor or a heading, outside of comments", () => {
   const lines = [
-    '"see docs/upgrades/0.9.md, or (docs/tls.md#https)."',
+    '"see docs/upgrades.md, or (docs/tls.md#https)."',
     '"See Trial replay in docs/reference/steps.md."',
     " * The rules are in docs/flows.md.",
   ];
   assert.deepEqual(lines.flatMap(addressesIn), [
-    "docs/upgrades/0.9.md",
+    "docs/upgrades.md",
     "docs/tls.md#https",
     "docs/reference/steps.md#trial-replay",
   ]);
@@ -38,10 +39,8 @@ Deno.test("the manual has every address that today's messages name", {
   assert.deepEqual(namedAddresses(ROOT).filter(leadsNowhere), []);
 });
 
-for (const release of RELEASES) {
-  Deno.test(`the manual has every address that the messages of ${release} name`, {
-    ignore: !await hasRelease(release),
-  }, () => {
-    assert.deepEqual(namedAddresses(ROOT, COMMITS[release]).filter(leadsNowhere), []);
-  });
-}
+Deno.test("the manual has every address that the messages of the previous release name", {
+  ignore: !await hasRelease(PREVIOUS_RELEASE),
+}, () => {
+  assert.deepEqual(namedAddresses(ROOT, COMMITS[PREVIOUS_RELEASE]).filter(leadsNowhere), []);
+});
