@@ -6,6 +6,7 @@
  * @module
  */
 import { certificateAdvice } from "../runtime/certificate_advice.ts";
+import { compatRefusal } from "../runtime/environment_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../sdk/typescript/client.ts";
 import { isTransient, problemOf, withoutPassword } from "../sdk/typescript/client/failures.ts";
 import { didYouMean } from "./arguments/suggestions.ts";
@@ -13,7 +14,7 @@ import { EXIT, type ExitCode, type ProgramPlan, type RequestPlan } from "./comma
 import { helpText, planCommand, shortHelpText } from "./commands.ts";
 import { exchange, readAnswer, URL_DEFAULT } from "./connection.ts";
 import { PROGRAM } from "./help.ts";
-import { hiddenValuesNotes, olderNodeHint } from "./hidden_values.ts";
+import { hiddenValuesNotes } from "./hidden_values.ts";
 import { proxyNote } from "./proxy_note.ts";
 import type { World } from "./world.ts";
 
@@ -29,6 +30,11 @@ export async function execute(
   { version }: ProgramInfo,
 ): Promise<ExitCode> {
   const plan = planCommand(args, world.env("ORRERY_URL") || URL_DEFAULT, world.readText);
+  const refusal = compatRefusal(world.env);
+  if (refusal !== undefined && (plan.kind === "plan" || plan.kind === "program")) {
+    world.complain(refusal);
+    return EXIT.usage;
+  }
   if ("notes" in plan) tell(plan.notes, plan, world);
   switch (plan.kind) {
     case "plan":
@@ -87,11 +93,7 @@ async function guarded(
       const isOfNode = error.problem.type?.startsWith("urn:orrery:");
       const note = isOfNode ? "" : proxyNote(url, world);
       if (json) world.print(JSON.stringify(error.problem));
-      else {
-        const hints = choiceHint(error.problem, plan) +
-          await olderNodeHint(error.problem, plan, world);
-        world.complain(refusalText(error.problem) + hints + note);
-      }
+      else world.complain(refusalText(error.problem) + choiceHint(error.problem, plan) + note);
       return isTransient(error.status) ? EXIT.unreachable : EXIT.refused;
     }
     if (error instanceof UnreachableError) {
@@ -125,7 +127,7 @@ function reasonOf(error: unknown): string {
 function choiceHint({ errors = [] }: ProblemDocument, plan: RequestPlan | ProgramPlan): string {
   const query = new URLSearchParams(plan.kind === "plan" ? plan.path.split("?")[1] : "");
   return errors.map(({ path, message, choices }) => {
-    // Older nodes have the choices only in the message, and so has a field that also takes other values.
+    // A field that also takes other values has its choices only in the message.
     choices ??= /^must be (?:one of )?(.*)/.exec(message)?.[1]?.split(/, | or /);
     return query.has(path) ? didYouMean(query.get(path)!, choices ?? []) : "";
   }).join("");

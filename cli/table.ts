@@ -2,7 +2,6 @@
  * Table: rows and single things for people: columns as wide as their widest cell, or fitted to the terminal.
  * @module
  */
-import { behavesAs } from "../runtime/compat_driver.ts";
 import { fittedTable, type Screen, wrapped } from "./terminal/layout.ts";
 
 /** A process has one stdout; null: it is no terminal. */
@@ -59,9 +58,4 @@ export function spanText(ms: number | undefined): string {
   const units = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "m"], [1_000, "s"]] as const;
   const [size, unit] = units.find(([size]) => ms >= size) ?? [1, "ms"];
   return `${Number((ms / size).toFixed(1))}${unit}`;
-}
-
-/** Cells of columns that 0.4.0 lacked. `ORRERY_COMPAT=0.4` leaves them out, for scripts that count columns. */
-export function addedColumns<Cell>(...cells: Cell[]): Cell[] {
-  return behavesAs("0.4") ? [] : cells;
 }

@@ -4,8 +4,6 @@
  * @module
  */
 import { IdMaker } from "../runtime/ids.ts";
-import { failedOn04 } from "../actors/job/failure/hold.ts";
-import { behavesAs } from "../runtime/compat_driver.ts";
 import { ActorHost } from "../actors/host_driver.ts";
 import { STORED_KINDS } from "../actors/features.ts";
 import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
@@ -151,7 +149,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     coolDown: (request) => timedPauses.coolDown(request),
     chance: Math.random,
     report: alerts.report,
-    failsOnMismatch: options.failsOnMismatch ?? (behavesAs("0.4") ? failedOn04 : () => false),
+    failsOnMismatch: options.failsOnMismatch ?? false,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),

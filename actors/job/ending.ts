@@ -118,7 +118,7 @@ export interface EndTerms {
   readonly collects: Collects;
   readonly isOrdered: IsOrdered;
   /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
-  readonly failsOnMismatch: (error: ErrorReport, job: JobState) => boolean;
+  readonly failsOnMismatch: boolean;
 }
 
 /** A job whose attempt has just ended. */
@@ -153,7 +153,7 @@ export function ended(
     return ended(cancelLate(job, context).state, message, context, terms);
   }
   const holds = outcome.kind === "error" && isMismatch(outcome.error) &&
-    !terms.failsOnMismatch(outcome.error, job);
+    !terms.failsOnMismatch;
   const cleared = job.suspicion && hasRunToItsEnd(outcome) ? unsuspected(job) : job;
   const isPastHold = hasHold(job) && !holds && outcome.kind !== "unknown-handler" &&
     hasRunToItsEnd(outcome);

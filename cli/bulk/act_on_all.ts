@@ -4,7 +4,6 @@
  * Invariant: cli.B1. A command that doesn't reach its end says how far it got, and doesn't exit with 0.
  * @module
  */
-import { behavesAs, COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import { RefusedError } from "../../sdk/typescript/client.ts";
 import { NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
 import type { JobActionAnswer } from "../../sdk/typescript/client/api_types.ts";
@@ -42,8 +41,7 @@ export async function actOnAll(
   const { body } = action;
   const run: RunWith = (more, total = null) =>
     new Run({ ...action, body: { ...body, ...more } }, { plan, world, total }).toEnd();
-  const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun) &&
-    !behavesAs("0.4", world.env(COMPAT_VARIABLE) ?? "");
+  const asks = world.confirm !== null && !(plan.json || action.yes || body.dryRun);
   const warn = warnerOf(world);
   let answer = asks ? await agreedDryRun(action, { run, world, warn }) : await run({});
   if (asks && answer !== null && answer.matched > 0) {

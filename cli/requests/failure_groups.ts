@@ -1,6 +1,5 @@
 /**
- * FailureGroups: how the command line shows them. Nodes before 0.5.0 name no workers, and group no retrying jobs;
- * those before 0.9.0 name no tenants.
+ * FailureGroups: how the command line shows them.
  * @module
  */
 import type { FailureGroup, FailureGroups } from "../../sdk/typescript/client/api_types.ts";
@@ -31,7 +30,7 @@ export function groupTable(answer: Answer): string {
 export function groupCard(answer: Answer): string {
   const {
     error,
-    workers = [],
+    workers,
     workerCount,
     tenants = [],
     tenantCount = 0,
@@ -58,8 +57,7 @@ export function mentionRetrying(queue: string | undefined): RunProgram {
   return async (plan, world) => {
     if (plan.json) return EXIT.done;
     const { failures: [largest], unlisted } = await connect(plan, world).failures
-      .list({ ...(queue && { queue }), retrying: true, limit: 1 })
-      .catch((): FailureGroups => ({ failures: [], unlisted: 0 }));
+      .list({ ...(queue && { queue }), retrying: true, limit: 1 });
     if (largest !== undefined) {
       const jobs = largest.count + unlisted;
       const wait = jobs === 1 ? "job waits" : "jobs wait";
@@ -81,7 +79,7 @@ function causesOf(group: FailureGroup): string[] {
   return areAll ? [text] : [text, workersText(group)];
 }
 
-function workersText({ workers: [first] = [], workerCount, count }: FailureGroup): string {
+function workersText({ workers: [first], workerCount, count }: FailureGroup): string {
   if (first === undefined) return "";
   if (workerCount > 1 && first.count <= count / 2) return `on ${workerCount} workers`;
   return `${first.count < count ? first.count : "all"} on worker ${first.id}`;

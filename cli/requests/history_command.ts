@@ -4,7 +4,7 @@
  */
 import type { HistoryGroup, JobHistory, JobStats } from "../../sdk/typescript/client/api_types.ts";
 import { queryText, type RequestCommand } from "../command.ts";
-import { addedColumns, paragraph, spanText, table } from "../table.ts";
+import { paragraph, spanText, table } from "../table.ts";
 
 const BARS = "·▁▂▃▄▅▆▇█";
 const COLUMNS = ["COMPLETED", "FAILED", "RETRIED", "RUN P50", "RUN P95", "LAG P95"];
@@ -38,7 +38,7 @@ function historyText(
     line("run p95", ({ runTime }) => runTime?.p95 ?? 0),
     line("lag p95", ({ lag }) => lag?.p95 ?? 0),
     "",
-    table(rows, [by.toUpperCase(), ...COLUMNS, ...addedColumns("P50 BEFORE", "P50 NOW")]),
+    table(rows, [by.toUpperCase(), ...COLUMNS, "P50 BEFORE", "P50 NOW"]),
     ...groups.flatMap(slowerLines),
   ].join("\n");
 }
@@ -54,7 +54,7 @@ function cells(
   { total, runTimeChange: change }: Pick<HistoryGroup, "total" | "runTimeChange">,
 ): string[] {
   const { completed, failed, retried, runTime, lag } = total;
-  const medians = addedColumns(change?.before.p50, change?.recent.p50);
+  const medians = [change?.before.p50, change?.recent.p50];
   const spans = [runTime?.p50, runTime?.p95, lag?.p95, ...medians].map(spanText);
   return [...[completed, failed, retried].map(String), ...spans];
 }

@@ -20,7 +20,7 @@ import { errorBlock, errorLine } from "../error_text.ts";
 import type { OptionName } from "../options.ts";
 import { followLogs, logText } from "../runs/follow_logs.ts";
 import { follow as followJob } from "../runs/watch.ts";
-import { addedColumns, card, pageText, table } from "../table.ts";
+import { card, pageText, table } from "../table.ts";
 import { RETRY_COMMAND } from "./job_retry.ts";
 import { job, jobLine, listText, UPDATE_COMMAND } from "./job_update.ts";
 import { signalFields } from "./job_signals.ts";
@@ -257,8 +257,7 @@ function jobCard(job: Answer): string {
 }
 
 function attemptTable(attempts: readonly Answer[]): string {
-  const ifWorkers = <Cell>(cell: Cell) =>
-    attempts.some(({ worker }) => worker) ? addedColumns(cell) : [];
+  const ifWorkers = <Cell>(cell: Cell) => attempts.some(({ worker }) => worker) ? [cell] : [];
   const rows = attempts.map(({ number, node, worker, outcome, startedAt, error }) =>
     [number, outcome, startedAt, node, ...ifWorkers(worker ?? "-"), errorLine(error)]
       .map(String)

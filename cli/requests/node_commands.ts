@@ -78,16 +78,13 @@ function handlerTable({ node, handlers, problems, loading, replayWarnings }: Ans
   const doubtful = (handlers as Answer[]).flatMap(({ file, warnings }) =>
     (warnings as string[] | undefined ?? []).map((warning) => `${file} on ${node}: ${warning}`)
   );
-  // Nodes of earlier versions tell the handlers alone.
-  const wrong = (problems as HandlerProblemRow[] | undefined ?? []).map(
+  const wrong = (problems as HandlerProblemRow[]).map(
     ({ file, problem, handler }) => {
       const still = handler === null ? "" : `\n  ${handler} keeps running its last working version`;
       return `${file} on ${node} cannot be used: ${problem}${still}`;
     },
   );
-  const coming = (loading as string[] | undefined ?? []).map((file) =>
-    `${file} on ${node} is still being loaded`
-  );
+  const coming = (loading as string[]).map((file) => `${file} on ${node} is still being loaded`);
   const guessed = (replayWarnings as Answer[] | undefined ?? []).map(
     ({ handler, queue, text, jobId, lastSeenAt }) =>
       `${handler} has a replay warning: ${text}\n  last seen ${lastSeenAt} in job ${jobId}, queue ${queue}`,
@@ -131,6 +128,5 @@ interface NodeRow {
   readonly load: { readonly running: number; readonly slots: number };
   readonly http: string | null;
   readonly peer: string | null;
-  /** Absent if a node of 0.1.0 answers. */
-  readonly version?: string;
+  readonly version: string | null;
 }

@@ -29,8 +29,6 @@ Deno.test("handlers shows what is loaded, and what is wrong with which file", ()
     "new.ts on a cannot be used: it has no default export",
     "slow.ts on a is still being loaded",
   ]);
-  const { handlers } = ANSWER;
-  assert.equal(show({ handlers }).split("\n").length, 4, "as earlier versions answer");
 });
 
 Deno.test("handlers shows replay warnings, also for the handlers of workers", () => {

@@ -198,8 +198,7 @@ function readRate(option: string, text: string): { limit: number; per: string } 
   return { limit: readNumber(option, limit), per };
 }
 
-/** Nodes before 0.3.0 send no `paused`. */
-function queuesText({ queues, paused = {} }: Answer): string {
+function queuesText({ queues, paused }: Answer): string {
   const rows = (queues as QueueAnswer[])
     .map((one) => [one.name, stateText(one), String(one.inUse.running), allLimitsText(one)]);
   return [
@@ -233,10 +232,13 @@ function queueText(answer: Answer): string {
   ].join("\n");
 }
 
-/** Nodes before 0.10.0 send no `changes`. */
 function changesText(answer: Answer, isDryRun: boolean): string {
   const { changes } = answer as unknown as QueueAnswer;
-  if (changes === undefined) return "The queue is reset.";
+  if (changes === undefined) {
+    throw new Error(
+      "the queue is reset, but this node is too old for a dry run or a list of changes: upgrade it",
+    );
+  }
   const heading = isDryRun ? "A reset would change" : "The reset has changed";
   if (changes.length === 0) return `${heading} no settings.`;
   const rows = changes.map(({ setting, from, to }) => [setting, from, to]);

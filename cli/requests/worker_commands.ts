@@ -4,7 +4,7 @@
  */
 import type { Worker, WorkerList } from "../../sdk/typescript/client/api_types.ts";
 import type { Commands } from "../command.ts";
-import { addedColumns, table } from "../table.ts";
+import { table } from "../table.ts";
 import { failedAttempts, failingWorkers, workersOnProbation } from "./worker_failures.ts";
 
 export const WORKER_COMMANDS: Commands = {
@@ -21,16 +21,7 @@ function workerTables({ workers, unserved, unservedLimit, unreachable }: WorkerL
       ? "No worker is connected. A key with namespaces sees only the workers of its team."
       : table(
         workers.map(workerRow),
-        [
-          "WORKER",
-          "STATE",
-          "HOST",
-          "SDK",
-          "RUNNING",
-          "HANDLERS",
-          "QUEUES",
-          ...addedColumns("FAILED"),
-        ],
+        ["WORKER", "STATE", "HOST", "SDK", "RUNNING", "HANDLERS", "QUEUES", "FAILED"],
       ),
   ];
   const running = workers.flatMap((worker) =>
@@ -64,15 +55,14 @@ function workerRow(worker: Worker): string[] {
     concurrency === null ? String(running) : `${running}/${concurrency}`,
     [...handlers.map(({ name }) => name), ...worker.fallback ? ["*"] : []].join(","),
     queues?.join(",") ?? "all",
-    ...addedColumns(failedAttempts(worker)),
+    failedAttempts(worker),
   ];
 }
 
-/** Nodes before 0.5.0 send only the state. */
-function stateText({ state, paused, recent }: Pick<Worker, "state"> & Partial<Worker>): string {
+function stateText({ state, paused, recent }: Worker): string {
   if (state !== "working") return state;
   if (paused) return "paused";
-  return recent?.failing ? "working, failing" : state;
+  return recent.failing ? "working, failing" : state;
 }
 
 /** Many workers have one name, so the start of the id tells them apart. */

@@ -1,18 +1,18 @@
 /**
- * WorkerFailures: the failed attempts of workers, for `orrery workers`. Nodes before 0.5.0 don't count them.
+ * WorkerFailures: the failed attempts of workers, for `orrery workers`.
  * @module
  */
 import type { Worker } from "../../sdk/typescript/client/api_types.ts";
 import { table } from "../table.ts";
 
-export function failedAttempts({ recent }: Partial<Worker>): string {
-  return recent === undefined ? "-" : `${recent.failed}/${recent.attempts}`;
+export function failedAttempts({ recent }: Worker): string {
+  return `${recent.failed}/${recent.attempts}`;
 }
 
 /** The failing workers, the worst first, and how to go on; nothing if there are none. */
 export function failingWorkers(workers: readonly Worker[]): string[] {
   const shareOf = ({ recent }: Worker) => recent.failed / recent.attempts;
-  const failing = workers.filter(({ recent }: Partial<Worker>) => recent?.failing)
+  const failing = workers.filter(({ recent }) => recent.failing)
     .sort((one, other) => shareOf(other) - shareOf(one));
   if (failing[0] === undefined) return [];
   const rows = failing.map((

@@ -34,10 +34,7 @@ interface Sending {
 /** Only the node knows which handlers collect, and it says so by refusing the id. */
 export function isItemWithId(outcome: BulkOutcome): boolean {
   const [error, ...others] = outcome.kind === "refused" ? outcome.problem.errors ?? [] : [];
-  return others.length === 0 && error?.path === "id" &&
-    (error.code
-      ? error.code === "not-for-items"
-      : error.message.startsWith("can't be used with collect"));
+  return others.length === 0 && error?.path === "id" && error.code === "not-for-items";
 }
 
 /** Items with ids are sent after the other jobs of their request, so no later item of their handler may be among those. */

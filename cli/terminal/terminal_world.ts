@@ -9,7 +9,7 @@ import { coloured, printable } from "./styles.ts";
 
 /** Of a terminal that doesn't say. */
 const COLUMNS_DEFAULT = 80;
-const NOT_ASKED = "To skip this question in a script, add --yes or set ORRERY_COMPAT=0.4.";
+const NOT_ASKED = "To skip this question in a script, add --yes.";
 
 /** `world`, for the streams of this process. */
 export async function terminalWorld(world: World): Promise<World> {

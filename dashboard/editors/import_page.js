@@ -10,7 +10,7 @@ import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey, section, writingPage } from "./editor.js";
-import { dryRunReport, inPageWords, sheetsIn, submitJobs } from "./import_run.js";
+import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -170,8 +170,8 @@ class Import {
       this.#offer(read);
     } catch (error) {
       if (!isLatest()) return;
-      const [{ path = "", message = "", choices } = {}] = error.fields ?? [];
-      this.#offerSheets(choices ?? sheetsIn(message));
+      const [{ path = "", message = "", choices = [] } = {}] = error.fields ?? [];
+      this.#offerSheets(choices);
       show(
         this.#report,
         el(

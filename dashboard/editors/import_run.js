@@ -35,16 +35,6 @@ export function inPageWords(message) {
 }
 
 /**
- * The sheets that a refusal of a workbook names, for older nodes, which give no `choices`.
- * @param {string} message
- * @returns {string[]}
- */
-export function sheetsIn(message) {
-  const [, names = ""] = /the sheets ((?:"(?:[^"\\]|\\.)*"(?:, )?)+)/.exec(message) ?? [];
-  return JSON.parse(`[${names}]`);
-}
-
-/**
  * @param {api.JobFileRead} read the answer of `POST /files/jobs`
  * @param {string[]} handlers those of this node
  */
@@ -139,9 +129,7 @@ export async function submitJobs({ jobs, errors }, all, report) {
  * @param {api.Problem["errors"]} errors
  */
 function isItemWithId(errors) {
-  if (errors?.length !== 1 || errors[0].path !== "id") return false;
-  const [{ code, message }] = errors;
-  return code ? code === "not-for-items" : message.startsWith("can't be used with collect");
+  return errors?.length === 1 && errors[0].path === "id" && errors[0].code === "not-for-items";
 }
 
 /** @param {api.JobRequest[]} requests */

@@ -57,7 +57,7 @@ export function copyOf(job) {
   const expires = job.expires ?? spanUntil(job.expiresAt, job);
   if (expires !== undefined) copy.expires = expires;
   for (const what of /** @type {const} */ (["start", "finish", "succeed"])) {
-    const within = job.sla[`${what}Within`] ?? spanUntil(job.sla[`${what}By`], job);
+    const within = job.sla[`${what}Within`];
     if (within !== undefined) copy.sla = { ...copy.sla, [`${what}Within`]: within };
   }
   const { cancelAfter } = job.sla;
@@ -66,14 +66,11 @@ export function copyOf(job) {
 }
 
 /**
- * Tells whether the copy lacks the job's expiry, or its deadlines, of which an older node shows only the moments.
+ * Tells whether the copy lacks the job's expiry, which was given as a moment.
  * @param {api.Job} job
  */
-export function losesDeadlines(job) {
-  const { expires, sla } = copyOf(job);
-  const { startBy, finishBy, succeedBy } = job.sla;
-  return job.expiresAt !== null && expires === undefined ||
-    (startBy ?? finishBy ?? succeedBy) !== null && sla === undefined;
+export function losesExpiry(job) {
+  return job.expiresAt !== null && copyOf(job).expires === undefined;
 }
 
 /**

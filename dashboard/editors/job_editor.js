@@ -9,7 +9,7 @@ import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, mustFind, show } from "../parts/dom.js";
 import { hasList } from "../parts/list_payload.js";
 import { editorPage, randomKey, section } from "./editor.js";
-import { copyOf, losesDeadlines } from "./job_copy.js";
+import { copyOf, losesExpiry } from "./job_copy.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -61,11 +61,11 @@ export function newJobPage(page) {
 
 /** @param {api.Job} job */
 function notCopied(job) {
-  return losesDeadlines(job) &&
+  return losesExpiry(job) &&
     el(
       "p",
       { class: "note" },
-      "A deadline or the expiry is not copied: set it under More job options.",
+      "The expiry is not copied: set it under More job options.",
     );
 }
 

@@ -68,10 +68,6 @@ const USUAL_EVENTS = [
   "node.lost",
   "store.down",
 ];
-/** The usual events that older nodes don't know, by release, the latest first. */
-const NEWER_EVENTS = [["sla.cancel"], ["schedule.blocked", "schedule.undeclared"], [
-  "schedule.failing",
-]];
 /** @type {api.AlertRule["on"]} */
 const EVENTS = [
   ...USUAL_EVENTS,
@@ -130,7 +126,10 @@ export async function editChannel({ channels, rules }, channel, tested) {
       const { warnings = [] } = await call("PUT", `/alerts/channels/${part(name)}`, {
         body: { ...body, ...(withoutSecret && { secret: null }) },
       });
-      if (withRule) await addUsualRule(name);
+      if (withRule) {
+        const rule = { on: USUAL_EVENTS, channels: [name] };
+        await call("PUT", `/alerts/rules/${part(name)}`, { body: rule });
+      }
       return { name, withTest, warnings };
     },
   });
@@ -139,27 +138,6 @@ export async function editChannel({ channels, rules }, channel, tested) {
   for (const warning of saved.warnings) toast(warning, "bad");
   if (saved.withTest) testChannel(saved.name).then(tested);
   return true;
-}
-
-/**
- * Adds a rule for the usual events, without those for which a node of the cluster is too old.
- *
- * @param {string} name of the channel, and of the rule
- * @param {number} [releases] how many of `NEWER_EVENTS` to leave out
- */
-async function addUsualRule(name, releases = 0) {
-  const later = NEWER_EVENTS.slice(0, releases).flat();
-  const on = USUAL_EVENTS.filter((event) => !later.includes(event));
-  try {
-    await call("PUT", `/alerts/rules/${part(name)}`, { body: { on, channels: [name] } });
-    if (releases > 0) {
-      toast(`Add ${later.join(", ")} to the rule ${name} once all nodes are upgraded`);
-    }
-  } catch (error) {
-    const isTooNew = error instanceof ApiError && error.status === 409;
-    if (!isTooNew || releases === NEWER_EVENTS.length) throw error;
-    await addUsualRule(name, releases + 1);
-  }
 }
 
 /**

@@ -152,11 +152,9 @@ export function editLimits(queue, taken = []) {
     value: queue ?? { perKey: { inherit: true } },
     confirm: "Set",
     /** @param {api.QueueUpdate & {name?: string}} values */
-    submit({ name = "", concurrency = null, rate = null, weight, perKey }) {
+    submit({ name = "", concurrency = null, rate = null, weight = null, perKey }) {
       if (taken.includes(name)) throw new Error(`The queue ${name} already exists.`);
-      // Nodes before 0.10.0 refuse the field.
-      const changed = weight !== queue?.weight && { weight: weight ?? null };
-      return put(name, { concurrency, rate, ...changed, perKey: { ...NONE, ...perKey } });
+      return put(name, { concurrency, rate, weight, perKey: { ...NONE, ...perKey } });
     },
   });
 }

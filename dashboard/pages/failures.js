@@ -20,7 +20,6 @@ import {
   show,
 } from "../parts/dom.js";
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
-import { attemptOf } from "../parts/job_times.js";
 import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { errorText, errorTitle } from "../parts/job_error.js";
 import { searchInput } from "../parts/job_filter.js";
@@ -95,7 +94,7 @@ export function failuresPage(page) {
       const [dismissed, { queue }] = [view === "dismissed", page.query];
       const [{ failures, unlisted, pastDeadline }, retrying] = await Promise.all([
         get("/failures", { dismissed, queue }, page.signal),
-        dismissed ? NO_GROUPS : retryingGroups(page),
+        dismissed ? NO_GROUPS : get("/failures", { retrying: true, queue }, page.signal),
       ]);
       groups = [...failures, ...retrying.failures].filter((one) => viewOf(one) === view)
         .sort((one, other) => other.lastAt.localeCompare(one.lastAt));
@@ -155,13 +154,6 @@ function pastDeadlineLink(jobs, queue) {
   if (areValuesHidden()) return text;
   const filter = { state: "cancelled", search: "JobDeadlineExceeded", ...(queue && { queue }) };
   return link(`/jobs?${new URLSearchParams(filter)}`, text);
-}
-
-/** @param {Page} page */
-function retryingGroups({ query: { queue }, signal }) {
-  // During an upgrade, the request may reach a node that doesn't know the parameter.
-  return get("/failures", { retrying: true, queue }, signal)
-    .catch((error) => error.status === 400 ? NO_GROUPS : Promise.reject(error));
 }
 
 /**
@@ -318,7 +310,7 @@ export function failurePage(page) {
         !job.valuesHidden && excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
         excerpt(errorText(job.error), { search }),
       ],
-      attemptOf(job),
+      job.latestAttempt,
       moment(job.finishedAt ?? job.heldSince ?? job.attempts.at(-1)?.finishedAt ?? null),
       job.state === "failed" &&
       button("Edit and retry…", () => list.after(editAndRunAgain(job.id)), {

@@ -100,10 +100,7 @@ export function queuesPage(page) {
     try {
       const [{ queues }, { pauses }, counts, waiting] = await Promise.all([
         get("/queues", {}, page.signal),
-        // Nodes of 0.4.0 lack this route.
-        get("/pauses", {}, page.signal).catch((error) =>
-          error.status === 404 ? { pauses: [] } : Promise.reject(error)
-        ),
+        get("/pauses", {}, page.signal),
         get("/jobs/counts", {}, page.signal),
         get("/jobs/counts", { waitingFor: "any" }, page.signal),
       ]);

@@ -30,19 +30,13 @@ export function took({ state, hasWaited, firstStartedAt, startedAt, finishedAt }
 }
 
 /**
- * During an upgrade, an older node may have answered.
- * @param {api.Job} job
- */
-export function attemptOf({ attempt, latestAttempt = attempt }) {
-  return latestAttempt;
-}
-
-/**
  * The attempt with its limit, such as "2 of 5", if that is known.
  * @param {api.Job} job
  */
 export function attemptText(job) {
-  return knowsRetryRules(job) ? `${attemptOf(job)} of ${job.maxAttempts}` : `${attemptOf(job)}`;
+  return knowsRetryRules(job)
+    ? `${job.latestAttempt} of ${job.maxAttempts}`
+    : `${job.latestAttempt}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * TenantFailures: whose jobs a failure group has. During an upgrade, an answer may come from a node that doesn't say.
+ * TenantFailures: whose jobs a failure group has.
  * @module
  */
 import { part } from "../api.js";

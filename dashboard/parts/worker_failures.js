@@ -1,6 +1,5 @@
 /**
- * WorkerFailures: links to the jobs of a worker, and how many of its attempts have failed. During an upgrade,
- * an answer may come from a node that knows neither.
+ * WorkerFailures: links to the jobs of a worker, and how many of its attempts have failed.
  * @module
  */
 import { part } from "../api.js";
@@ -27,7 +26,6 @@ export function workerLink(id, text = shortWorkerId(id)) {
 
 /** @param {api.Worker} worker */
 export function failedAttempts({ id, recent }) {
-  if (recent === undefined) return "–";
   const { attempts, failed, failing, lastFailedJobId } = recent;
   return el(
     "span",
@@ -41,7 +39,7 @@ export function failedAttempts({ id, recent }) {
 /** @param {readonly api.Worker[]} workers */
 export function failingFirst(workers) {
   /** @param {api.Worker} worker */
-  const rank = ({ recent }) => recent?.failing ? recent.failed / recent.attempts : 0;
+  const rank = ({ recent }) => recent.failing ? recent.failed / recent.attempts : 0;
   return workers.toSorted((one, other) => rank(other) - rank(one));
 }
 
@@ -49,7 +47,7 @@ export function failingFirst(workers) {
  * Where the jobs of a group have failed, in a few words.
  * @param {api.FailureGroup} group
  */
-export function workersText({ workers: [first] = [], workerCount, count: jobs }) {
+export function workersText({ workers: [first], workerCount, count: jobs }) {
   if (first === undefined) return null;
   if (workerCount > 1 && first.count <= jobs / 2) return `on ${count(workerCount)} workers`;
   return `${first.count < jobs ? count(first.count) : "all"} on worker ${shortWorkerId(first.id)}`;
@@ -59,7 +57,7 @@ export function workersText({ workers: [first] = [], workerCount, count: jobs })
  * The same with a link and a number of jobs for each worker.
  * @param {Pick<api.FailureGroup, "workers" | "workerCount">} group
  */
-export function workerLinks({ workers = [], workerCount }) {
+export function workerLinks({ workers, workerCount }) {
   if (workers.length === 0) return null;
   return el(
     "span",

@@ -5,7 +5,6 @@
  * carries the call over the process's standard input and output.
  * @module
  */
-import { COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import { V8_FLAGS } from "../../runtime/memory/v8_flags.ts";
 import { fileURLToPath } from "node:url";
 import type { Clock } from "../../runtime/clock.ts";
@@ -59,10 +58,10 @@ export async function readInProcess(
   throw new Error(`the process that reads files failed: ${signal ?? stderr}`);
 }
 
-/** It can't write files, run programs or use the network, and gets only `ORRERY_COMPAT` of the node's own variables. */
+/** It can't write files, run programs or use the network, and gets none of the node's own variables. */
 function spawn(heapMiB: number): Deno.ChildProcess {
   const inherited = Object.entries(Deno.env.toObject())
-    .filter(([name]) => name === COMPAT_VARIABLE || !/^(ORRERY|OTEL)_/.test(name));
+    .filter(([name]) => !/^(ORRERY|OTEL)_/.test(name));
   return new Deno.Command(Deno.execPath(), {
     args: [
       "run",

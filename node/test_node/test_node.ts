@@ -114,7 +114,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     shards: SHARDS,
     boot: parts.boot ?? BOOT,
     hasOwnStore: true,
-    ...(!parts.holdsJobs && { failsOnMismatch: () => true }),
+    failsOnMismatch: !parts.holdsJobs,
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
   const strict = parts.strict ?? config.handlers.strict;

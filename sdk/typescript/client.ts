@@ -17,6 +17,7 @@
 import { withDeclaredRule } from "../../handler/attempt/item_options.ts";
 import { handlerName } from "../../handler/attempt/names.ts";
 import { sentSignalOf } from "../../handler/attempt/sent_signal.ts";
+import { compatRefusal } from "../../runtime/environment_driver.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { withQuery } from "./client/address.ts";
 import { type Backup, openBackup } from "./client/backup.ts";
@@ -25,7 +26,7 @@ import { isIdTaken, RefusedError, unknownOutcome } from "./client/failures.ts";
 import { Alerts, FailureInbox } from "./client/inbox.ts";
 import { MatchingJobs } from "./client/matching.ts";
 import type { WorkerList } from "./client/api_types.ts";
-import { followChanges } from "./client/event_source.ts";
+import { follow } from "./client/event_source.ts";
 import type {
   AnyDefinition,
   AnyHandlers,
@@ -225,6 +226,8 @@ export class Client<Handlers extends object = Unchecked> {
   // For `ConstructorParameters`, whose `url` programs read as text.
   constructor(options: RequesterOptions);
   constructor(options: ClientOptions) {
+    const refusal = compatRefusal();
+    if (refusal !== undefined) throw new TypeError(refusal);
     this.#requester = new Requester(options);
     this.#submitter = new Submitter(this.#requester);
     this.#serial = new SerialBatches(this.#requester);
@@ -602,7 +605,7 @@ export class Client<Handlers extends object = Unchecked> {
   ): AsyncGenerator<NodeEvent, void> {
     const path = withQuery("/events", filter);
     const options = { path, lastEventId: after, signal };
-    for await (const { event, id, data } of followChanges(this.#requester, options)) {
+    for await (const { event, id, data } of follow(this.#requester, options)) {
       if (event === "job") yield { kind: "job", id: id ?? "", job: data as unknown as JobEvent };
       if (event === "reset") yield { kind: "reset", detail: String(data.detail) };
     }

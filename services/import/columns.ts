@@ -6,7 +6,6 @@
  * Where one column is the whole payload, others have no place; one that is nearly a field is a mistake.
  * @module
  */
-import { asksFor08 } from "../../runtime/compat_driver.ts";
 import { nearestName } from "../../runtime/nearest_name.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { JOB_FIELDS } from "./job_fields.ts";
@@ -19,9 +18,6 @@ export type FieldForm = ColumnType | "list" | "time";
 const FORMS: Readonly<Record<string, FieldForm>> = JOB_FIELDS;
 const PAYLOAD = "payload";
 const FIELDS_BY_SPELLING = new Map(Object.keys(JOB_FIELDS).map((name) => [spelled(name), name]));
-/** Tables for 0.8.0 may have columns with these titles, or similar ones, that mean something else. */
-const FIELDS_SINCE_0_9 = ["collect.key", "collect.wait", "collect.size"];
-const OLDER_FIELDS = Object.keys(JOB_FIELDS).filter((name) => !FIELDS_SINCE_0_9.includes(name));
 /** As many as a spreadsheet can have. */
 const COLUMNS_MAX = 16_384;
 /** A longer title is no misspelled field, and would be slow to compare. */
@@ -66,7 +62,7 @@ export function columnsOf(
     title === "" || chosen.get(title) === "-" ? [] : [{
       title,
       at,
-      ...fieldOf(chosen.get(title) ?? title, { named, isChosen: chosen.has(title) }),
+      ...fieldOf(chosen.get(title) ?? title, named),
     }]
   );
   const places = new Map<string, string>();
@@ -89,10 +85,9 @@ export function columnsOf(
   if (!places.has(PAYLOAD)) return { taken: columns, leftOut: unwanted };
   const isOther = ({ path }: Column) => path[0] === PAYLOAD && path.length > 1;
   const leftOut = columns.filter(isOther).map(({ title }) => title);
-  const collects = FIELDS_SINCE_0_9.some((field) => places.has(field));
   for (const title of leftOut) {
     if (title.length > MISSPELLED_CHARS_MAX) continue;
-    const meant = nearestName(title, collects ? Object.keys(JOB_FIELDS) : OLDER_FIELDS);
+    const meant = nearestName(title, Object.keys(JOB_FIELDS));
     if (meant === undefined) continue;
     throw new FileError(`the column ${title} is not a job field: did you mean ${meant}?`);
   }
@@ -109,13 +104,13 @@ export function isName(title: string): boolean {
 
 function fieldOf(
   title: string,
-  { named, isChosen }: { readonly named: boolean; readonly isChosen: boolean },
+  named: boolean,
 ): Pick<Column, "path" | "form"> {
   const [root = "", ...inner] = title.split(".").map((part) => part.trim());
   if (spelled(root) === PAYLOAD) return { path: [PAYLOAD, ...inner], form: undefined };
   const find = (title: string) => FIELDS_BY_SPELLING.get(spelled(title));
   const field = named && isName(title) ? undefined : find(title);
-  if (field !== undefined && (isChosen || !FIELDS_SINCE_0_9.includes(field) || !asksFor08())) {
+  if (field !== undefined) {
     const [first = "", ...others] = field.split(".");
     return { path: [first, ...others], form: FORMS[field] };
   }

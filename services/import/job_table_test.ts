@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { fixCompat } from "../../runtime/compat_driver.ts";
 import { readJobTable, type TableOptions } from "./job_table.ts";
 
 const HEADER = "name,id,priority,runAt,tags,customer,amount,zip,paid";
@@ -183,25 +182,15 @@ Deno.test("a table's columns can be every field of a job, and are left out besid
   assert.equal(JSON.stringify(rows[0]?.job), '{"name":"a","retry":{"attempts":5},"payload":1}');
 });
 
-Deno.test("readJobTable() puts the columns of collect into the payload only with ORRERY_COMPAT=0.8", async () => {
-  const table = ["name,Collect.Key,collect.size", "mail,k,7"];
-  const item = [{ name: "mail", collect: { key: "k", size: 7 } }];
-  using _ = { [Symbol.dispose]: () => fixCompat(undefined) };
-  fixCompat("0.7");
-  assert.deepEqual(await jobs(table), item);
-  fixCompat("0.8");
-  assert.deepEqual(await jobs(table), [
-    { name: "mail", payload: { "Collect.Key": "k", "collect.size": 7 } },
+Deno.test("readJobTable() reads the columns of collect as that option", async () => {
+  assert.deepEqual(await jobs(["name,Collect.Key,collect.size", "mail,k,7"]), [
+    { name: "mail", collect: { key: "k", size: 7 } },
   ]);
-  const fields = { "Collect.Key": "collect.key", "collect.size": "collect.size" };
-  assert.deepEqual(await jobs(table, { fields }), item);
 });
 
-Deno.test("readJobTable() leaves out a column beside the payload that only resembles one of collect", async () => {
-  const { rows } = await readJobTable("name,payload,collect_key\nmail,1,k", {});
-  assert.deepEqual(JSON.parse(JSON.stringify(rows[0]?.job)), { name: "mail", payload: 1 });
+Deno.test("readJobTable() refuses a column beside the payload that resembles one of collect", async () => {
   await assert.rejects(
-    jobs("name,payload,collect_key,collect.wait\nmail,1,k,1m"),
+    jobs("name,payload,collect_key\nmail,1,k"),
     /did you mean collect.key/,
   );
 });

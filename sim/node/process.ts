@@ -188,7 +188,7 @@ export class SimProcess {
         },
       },
       beginTrace: undefined,
-      failsOnMismatch: () => false,
+      failsOnMismatch: false,
       report: () => [],
       pauses: new NamedPauses(),
       runsAtMostOnce: () => false,

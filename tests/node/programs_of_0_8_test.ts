@@ -7,11 +7,6 @@ import { eventually } from "../support/eventually.ts";
 import { Workspace } from "../support/workspace.ts";
 
 const INVOICE = { invoice: "i-7", cents: 4200 };
-const POSTPONES = `export default {
-  name: "postpones",
-  maxPostponements: 1,
-  run: (ctx) => ctx.postpone(new Date(Date.now() - 5), { fallback: "1h" }),
-};`;
 
 /** Its job waits for a signal, so that a trial replay can see it. */
 class Dunning {
@@ -84,23 +79,5 @@ Deno.test("programs of 0.8.0", async (test) => {
     const filter = { ...query, state: ["failed", "completed"] };
     assert.match(`${(await client.counts(filter)).warnings}`, /ignore state:/);
     assert.equal((await client.counts(Object.create(query))).total, 1);
-  });
-});
-
-Deno.test("a node with ORRERY_COMPAT=0.8", async (test) => {
-  await using workspace = await Workspace.create();
-  await workspace.writeHandler("postpones", POSTPONES);
-  const { node, client } = await workspace.serve({ env: { ORRERY_COMPAT: "0.8" } });
-
-  await test.step("runs a sandboxed job again at once, if the time that it asks for has passed", async () => {
-    await client.submit({ id: "a", name: "postpones" });
-    assert.equal((await client.reach("a", "failed")).error?.name, "TooManyPostponements");
-  });
-
-  await test.step("puts the column collect.key of an uploaded table into the payload", async () => {
-    const body = JSON.stringify({ content: btoa("name,collect.key\nmail,k-1\n") });
-    const headers = { "content-type": "application/json" };
-    const answer = await fetch(`${node.url}/files/jobs`, { method: "POST", headers, body });
-    assert.equal((await answer.json()).columns[1].field, "payload.collect.key");
   });
 });

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { defineJob } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
-import { fixCompat } from "../../runtime/compat_driver.ts";
 import { type Client, createClient } from "../../sdk/typescript/client.ts";
 
 const LARGE = 1970670598291982290n;
@@ -57,15 +56,5 @@ Deno.test("with bigint, or after a BigInt was submitted, events have all digits"
   for (const [options, payload] of [[{ bigint: true }, `${LARGE}`], [{}, LARGE]] as const) {
     const job = await clientWith(options).submit("number", payload);
     assert.deepEqual((await Array.fromAsync(job.events())).at(-1)?.status, { id: LARGE });
-  }
-});
-
-Deno.test("with ORRERY_COMPAT=0.8, events have rounded numbers, and results all digits", async () => {
-  fixCompat("0.8");
-  using _ = { [Symbol.dispose]: () => fixCompat(undefined) };
-  for (const [options, payload] of [[{ bigint: true }, `${LARGE}`], [{}, LARGE]] as const) {
-    const job = await clientWith(options).submit("number", payload);
-    assert.deepEqual((await Array.fromAsync(job.events())).at(-1)?.status, { id: Number(LARGE) });
-    assert.equal(await job.result(), LARGE);
   }
 });

@@ -4,7 +4,7 @@ import { TYPE_DEFS } from "../../gateway/graphql/type_defs.ts";
 import { Kind, parse } from "../../gateway/graphql/deps.ts";
 import { declared, type OpenApi } from "../../gateway/testing/api_fields.ts";
 import { setup } from "../../gateway/testing/setup.ts";
-import { createClient, type JobFilter, RefusedError } from "../../sdk/typescript/client.ts";
+import { createClient, type JobFilter } from "../../sdk/typescript/client.ts";
 import { withQuery } from "../../sdk/typescript/client/address.ts";
 import type { JobActionAnswer, JobMatches } from "../../sdk/typescript/client/api_types.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
@@ -253,31 +253,6 @@ Deno.test("a count that can't apply a step, its period or another filter says so
     "orrery: where is an empty list",
     "orrery: these counts ignore name",
   ]);
-});
-
-Deno.test("a node that can't count by a field is named as the cause", async () => {
-  const cases: [JobFilter, string, string][] = [
-    [{ ids: ["a"] }, "ids", "unknown field"],
-    [{ ids: ["a", "b"] }, "ids", "must be given once"],
-    [{ asOf: MIDDLE }, "asOf", "unknown field"],
-  ];
-  for (const [filter, path, message] of cases) {
-    const errors = [{ path, message }];
-    const problem = {
-      type: "urn:orrery:problem:invalid",
-      status: 400,
-      title: "Invalid",
-      detail: "",
-      errors,
-    };
-    const fetch = () => Promise.resolve(Response.json(problem, { status: 400 }));
-    await assert.rejects(
-      createClient({ url: "http://old", fetch }).matching(filter).count(),
-      (error) =>
-        error instanceof RefusedError && error.status === 400 &&
-        error.message.includes(`${path}: upgrade all nodes to 0.9.0`),
-    );
-  }
 });
 
 Deno.test("Python's list of jobs has every filter of its route", () => {

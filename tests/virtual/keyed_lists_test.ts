@@ -24,12 +24,6 @@ const RULES = {
 const listOf = (length: number, options: (key: string) => object): Job[] =>
   Array.from({ length }, (_, at) => ({ name: "note", payload: at, ...options(`k${at}`) }));
 const refusal = (status: number) => Promise.resolve(Response.json({ status }, { status }));
-const unknownSerial = () =>
-  Promise.resolve(
-    Response.json({ status: 400, errors: [{ path: "serial", message: "unknown" }] }, {
-      status: 400,
-    }),
-  );
 const kindsOf = (outcomes: readonly BulkOutcome[]) => outcomes.map(({ kind }) => kind);
 
 /** A node whose queues are paused until `run`, which returns the payloads of each in the order of their starts. */
@@ -108,7 +102,7 @@ Deno.test("a list has the outcomes and the order of its jobs submitted one by on
     direct: (_, pass) => pass(),
     "refused now and then": (_, pass) =>
       ++requests % 3 ? pass() : refusal(requests % 2 ? 429 : 503),
-    "an older node": (body, pass) => body.includes('"serial"') ? unknownSerial() : pass(),
+    "a proxy without the route": (body, pass) => body.includes('"serial"') ? refusal(404) : pass(),
   };
   for (let seed = 0; seed < 10; seed++) {
     const jobs = drawList(seed);

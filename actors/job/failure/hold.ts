@@ -29,14 +29,6 @@ export function isMismatch(error: ErrorReport | null): boolean {
     !error.message.includes(SKIPPED_SLEEP);
 }
 
-/**
- * For `ORRERY_COMPAT=0.4`: that release knew only the mismatch of a wait that was stored for other terms, and failed the
- * job. One that is held already stays so.
- */
-export function failedOn04({ message }: ErrorReport, job: JobState): boolean {
-  return message.includes(" was stored for another ") && !hasHold(job);
-}
-
 /** Tells whether `record` is of an attempt after which its job was held. */
 export function isHeldTry(record: AttemptRecord): boolean {
   return record.outcome === "interrupted" && isMismatch(record.error);

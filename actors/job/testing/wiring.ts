@@ -41,7 +41,7 @@ export const PLAIN_TERMS: JobTerms = {
   cancelAfterOf: () => undefined,
   requiresKey: () => false,
   lastPassed: () => undefined,
-  failsOnMismatch: () => false,
+  failsOnMismatch: false,
   beginTrace: undefined,
   isForWorkers: () => false,
   isOrdered: () => false,

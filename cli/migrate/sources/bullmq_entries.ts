@@ -15,7 +15,6 @@ import {
   scheduleIdOf,
   storedIdOf,
 } from "../../../sdk/typescript/bullmq/names.ts";
-import { OVERLAP } from "../../../sdk/typescript/bullmq/schedulers.ts";
 import type { Document } from "../../../sdk/typescript/client.ts";
 import { given, givenAny } from "../../command.ts";
 import { type Entry, entryOf, type JobFields, type StoreOptions, Unsupported } from "../entry.ts";
@@ -179,7 +178,7 @@ function timingOf(repeat: Repeat, context: QueueContext): Document {
     startAt: instantOf(dueMs(repeat)),
     endAt: endDate ? instantOf(endDate) : undefined,
     count: Number.isFinite(count) ? count : undefined,
-    overlap: context.keepIds ? OVERLAP : "allow",
+    overlap: context.keepIds ? "queue-one" : "allow",
   });
 }
 

@@ -2,11 +2,9 @@
  * Cooldown: `rateLimit`, which holds back all workers of a queue for a while.
  *
  * Intuition: setting a queue's cooldown takes the scope `admin`. Without it, the time is only noted in this process,
- * until a processor throws a `RateLimitError`: a postponed job may pause its own queue. Nodes before 0.7.0 can do
- * neither, so that worker also pauses itself.
+ * until a processor throws a `RateLimitError`: a postponed job may pause its own queue.
  * @module
  */
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { warnOnce } from "./differences.ts";
 import { globalIn, limitOf } from "./limiter.ts";
 import type { Link } from "./link.ts";
@@ -20,7 +18,6 @@ export async function rateLimit(link: Link, ms: number): Promise<void> {
   if (ms > COOLDOWN_MS_MAX) warnOnce("limiter");
   // A processor may throw without awaiting this call.
   const untilMs = link.limitedUntilMs = Date.now() + forMs;
-  if (asksFor06()) return;
   // An error here would cost its job an attempt.
   const isStored = await link.client.queues.cooldown(link.queue, { for: forMs }).catch(() => false);
   if (!isStored) warnOnce("limiter");

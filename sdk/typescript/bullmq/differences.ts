@@ -33,7 +33,7 @@ export const APPROXIMATED = {
   ],
   "missed-events": [
     "`QueueEvents` while a node dies or restarts, `lastEventId`",
-    "Events aren't stored. When `QueueEvents` may have missed some, it emits `error`, and you should read your jobs again. `waitUntilFinished` reads its job and needs no events; it may resolve even for a removed job. A `lastEventId` from Redis causes an error. Nodes before 0.7.0 may lose a removed job's result",
+    "Events aren't stored. When `QueueEvents` may have missed some, it emits `error`, and you should read your jobs again. `waitUntilFinished` reads its job and needs no events; it may resolve even for a removed job. A `lastEventId` from Redis causes an error",
   ],
   "keep-by-worker": [
     "`removeOnComplete` and `removeOnFail` with a `count`, or on a `Worker`",
@@ -49,7 +49,7 @@ export const APPROXIMATED = {
   ],
   "deduplication": [
     "`deduplication`",
-    "A job that is added a moment later may overtake a job with this option. With `keepLastIfActive`, an `add` during a running job creates and returns the next job, which waits until the running job ends. `removeDeduplicationKey` may report success although the `ttl` has passed. A job that should be removed when it ends is kept for one more `ttl`. When a worker deletes a finished job, as for a `count`, its deduplication id is freed. On nodes before 0.7.0, `replace` and `keepLastIfActive` both replace any job that hasn't started, and add the new job behind a job that has. Those nodes support neither `extend` nor `removeDeduplicationKey`",
+    "A job that is added a moment later may overtake a job with this option. With `keepLastIfActive`, an `add` during a running job creates and returns the next job, which waits until the running job ends. `removeDeduplicationKey` may report success although the `ttl` has passed. A job that should be removed when it ends is kept for one more `ttl`. When a worker deletes a finished job, as for a `count`, its deduplication id is freed",
   ],
   "retry": [
     "`retry` with `priority` or `deduplication`, `retryJobs`",
@@ -57,7 +57,7 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "Until a scheduler's run is due or promoted, it has no events, its `timestamp` isn't final, and you can't wait for its result. A run lacks `opts.delay` and `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. Runs never overlap on nodes before 0.7.0, nor do the runs of an imported scheduler until you upsert it",
+    "Until a scheduler's run is due or promoted, it has no events, its `timestamp` isn't final, and you can't wait for its result. A run lacks `opts.delay` and `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. The runs of an imported scheduler never overlap until you upsert it",
   ],
   "only-run": [
     "a scheduler whose only run is due at once",
@@ -69,7 +69,7 @@ export const APPROXIMATED = {
   ],
   "limiter": [
     "`limiter`, `setGlobalRateLimit`, `rateLimit`",
-    "Each limit applies to all workers of the queue. A `limiter` stays in the queue's settings after its worker closes. Its window slides, and is scaled to between a second and a day: 5 jobs in 100 ms become 50 in a second. `rateLimit` starts a cooldown of at most a day, if the API key has the scope `admin` or a processor then throws a `RateLimitError`. On nodes before 0.7.0, only that processor's worker waits. `getRateLimitTtl` returns the rest of a cooldown, or else the whole `duration` of a limit that is used up. `removeRateLimitKey` ends a cooldown, but doesn't reset a limit's window",
+    "Each limit applies to all workers of the queue. A `limiter` stays in the queue's settings after its worker closes. Its window slides, and is scaled to between a second and a day: 5 jobs in 100 ms become 50 in a second. `rateLimit` starts a cooldown of at most a day, if the API key has the scope `admin` or a processor then throws a `RateLimitError`. `getRateLimitTtl` returns the rest of a cooldown, or else the whole `duration` of a limit that is used up. `removeRateLimitKey` ends a cooldown, but doesn't reset a limit's window",
   ],
   "short-delay": [
     "`moveToDelayed` under a second, `moveToWait`, `RateLimitError`",

@@ -18,7 +18,7 @@ export async function withHold<Result>(
   { client, queue }: Link,
   work: (held: Promise<unknown>) => Promise<Result>,
 ): Promise<Result> {
-  // A key without the scope `admin`, and a node before 0.7.0, refuse this.
+  // A key without the scope `admin` is refused.
   const holdFor = (ms: number) =>
     client.queues.cooldown(queue, { for: ms, hold: NAME }).catch(() => void warnOnce("force"));
   const done = new AbortController();

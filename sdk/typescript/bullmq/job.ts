@@ -180,13 +180,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
       const [handle, payload] = [this.#handle(stored), asJson(data)];
       // What a processor has set would take precedence.
       const { data: changed, ...bullmq } = notesIn(stored.checkpoint) ?? {};
-      if (changed !== undefined) {
-        await handle.amend({ payload, checkpoint: { bullmq } });
-      } else {
-        // An update would log the previous data. Nodes before 0.7.0 can't amend a job.
-        const isAmended = await unless([404, 409], handle.amend({ payload }));
-        if (!isAmended) await handle.update({ payload });
-      }
+      await handle.amend({ payload, ...(changed !== undefined && { checkpoint: { bullmq } }) });
     }).catch(this.#explain("updateData"));
   }
 

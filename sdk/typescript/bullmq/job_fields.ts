@@ -5,7 +5,6 @@
  * written, goes into the job's metadata.
  * @module
  */
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { SubmitOptions } from "../client.ts";
 import { hashOf } from "../foreign.ts";
 import { NotSupportedError, warnOfOptions, warnOnce } from "./differences.ts";
@@ -140,7 +139,7 @@ export function fieldsOf(queue: string, origin: Origin): JobFields {
     templateOf(queue, origin),
     jobId && { id: storedIdOf(queue, jobId) },
     delay > 0 && (timestamp ? { runAt: new Date(Number(timestamp) + delay) } : { delay }),
-    deduplication && { unique: (asksFor06() ? uniqueOf06 : uniqueOf)(queue, deduplication) },
+    deduplication && { unique: uniqueOf(queue, deduplication) },
   );
 }
 
@@ -267,27 +266,4 @@ function uniqueOf(
     ...(keepLastIfActive && { ifRunning: "queue-one" }),
     ...(windowMs > 0 && { window: `${windowMs}ms`, ifFailed: "keep", extend: !!extend }),
   };
-}
-
-/** The rule of 0.6.0, which replaces any job that hasn't started, and frees the id of one that fails. */
-function uniqueOf06(
-  queue: string,
-  { id, ttl, extend, replace, keepLastIfActive }: DeduplicationOptions,
-): Unique {
-  const key = uniqueKeyOf(queue, id);
-  if (keepLastIfActive) return { key, onConflict: "queue-one" };
-  const windowMs = extend && replace ? 0 : durationOf(ttl);
-  return {
-    key,
-    onConflict: replace ? "replace" : "keep",
-    ...(windowMs > 0 && { window: `${windowMs}ms` }),
-  };
-}
-
-/** The nearest rule that nodes before 0.7.0 know, under which the latest data runs; undefined: they know this one. */
-export function olderUniqueOf(
-  { key, window, ifDelayed, ifRunning, ifFailed }: Unique,
-): Unique | undefined {
-  if (ifDelayed ?? ifRunning) return { key, onConflict: "queue-one" };
-  return ifFailed && { key, onConflict: "keep", window: window! };
 }

@@ -9,7 +9,7 @@ import { originOf } from "./job_fields.ts";
 import type { Link } from "./link.ts";
 
 const CLEARING = /^\[bullmq\] log cleared, lines kept: (\d+)$/;
-/** Nodes of 0.8.0 write this for an `updateData` of a started job, where BullMQ logs nothing. */
+/** Logs that 0.8.0 stored have this for an `updateData` of a started job, where BullMQ logs nothing. */
 const AMENDED = "payload amended; the previous payload was ";
 
 export function clearingLineOf(keep: number | undefined): string {

@@ -11,7 +11,7 @@ import type { Link } from "./link.ts";
 export type Settings = Awaited<ReturnType<Client<AnyHandlers>["queues"]["get"]>>;
 export type Rate = NonNullable<Settings["rate"]>;
 
-const LIBRARY = / orrery-bullmq(?: \(limiter: (\d+) in (\d+) ms, (\d+) at once\))?$/;
+const LIBRARY = / orrery-bullmq \(limiter: (\d+) in (\d+) ms, (\d+) at once\)$/;
 
 /** The limiters of this process's workers, by the link of each. */
 export const ownLimiters: Map<Link, Rate> = new Map();
@@ -22,13 +22,11 @@ export function libraryWith(rate: Rate | null): string {
   return `orrery-bullmq${limiter ?? ""}`;
 }
 
-/** Libraries before 0.8.0 don't name their limiter, so their workers count as having the `noted` one. */
-export async function limitersInUse(link: Link, noted: Rate): Promise<Rate[]> {
+export async function limitersInUse(link: Link): Promise<Rate[]> {
   const { workers } = await link.client.workers();
   const connected = workers.flatMap(({ state, fallback, queues, sdk }) => {
     if (state !== "working" || !fallback || !queues?.includes(link.queue)) return [];
-    const [isNamed, limit, per, burst] = LIBRARY.exec(sdk ?? "") ?? [];
-    if (!isNamed) return noted;
+    const [, limit, per, burst] = LIBRARY.exec(sdk ?? "") ?? [];
     return limit ? { limit: Number(limit), per: Number(per), burst: Number(burst) } : [];
   });
   const own = [...ownLimiters].flatMap(([{ queue, address }, rate]) =>

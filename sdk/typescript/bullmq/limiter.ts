@@ -9,7 +9,6 @@
  * @module
  */
 import process from "node:process";
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
 import { limitersInUse, type Rate, type Settings } from "./limited_workers.ts";
@@ -46,7 +45,6 @@ export async function setRate(
   whose: "global" | "worker",
   rate: Rate | null,
 ): Promise<boolean> {
-  if (asksFor06()) return await replaceRate(link, rate);
   if (rate === null) return await removeRate(link);
   const before = await link.client.queues.get(link.queue);
   const isNoted = isSame(noteIn(before, whose), rate);
@@ -118,7 +116,6 @@ function isLower(rate: Rate | null, other: Rate): boolean {
 
 /** Removes the queue's rate, but not a limiter that a worker still has. Tells whether there was a global limit. */
 export async function removeRate(link: Link): Promise<boolean> {
-  if (asksFor06()) return await replaceRate(link, null);
   const before = await link.client.queues.get(link.queue);
   const hasGlobal = globalIn(before) !== null;
   const settings = hasGlobal ? await putNote(link, "global", null) : before;
@@ -135,21 +132,20 @@ export async function removeRate(link: Link): Promise<boolean> {
 export async function dropNotes(link: Link): Promise<void> {
   const settings = await link.client.queues.get(link.queue);
   const isOurs = noteIn(settings, "global") !== null || !isOverridden(settings);
-  await (isOurs || asksFor06() ? removeRate(link) : withoutUnusedLimiter(link, settings));
+  await (isOurs ? removeRate(link) : withoutUnusedLimiter(link, settings));
 }
 
 /** Tells whether a worker's limiter was removed as unused, which another process can do while the worker isn't connected. */
 export async function isLimiterGone(link: Link, rate: Rate): Promise<boolean> {
-  if (asksFor06()) return false;
   const settings = await link.client.queues.get(link.queue);
   return noteIn(settings, "worker") === null && !isSame(settings.rate, rate);
 }
 
 /** Makes the note that of a limiter in use, or deletes it. After a change it looks again, for a worker that has just come. */
 async function withoutUnusedLimiter(link: Link, settings: Settings): Promise<Settings> {
-  const first = noteIn(settings, "worker");
-  for (let tries = 0; first !== null && tries < TRIES_MAX; tries++) {
-    const [noted, inUse] = [noteIn(settings, "worker"), await limitersInUse(link, first)];
+  if (noteIn(settings, "worker") === null) return settings;
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const [noted, inUse] = [noteIn(settings, "worker"), await limitersInUse(link)];
     const wanted = inUse.find((one) => isSame(one, noted)) ?? inUse.at(-1) ?? null;
     if (isSame(wanted, noted)) break;
     // A rate without its note would look like an operator's to a worker that starts right now.
@@ -163,14 +159,6 @@ async function withoutUnusedLimiter(link: Link, settings: Settings): Promise<Set
   return settings;
 }
 
-/** In 0.6.0 a queue had no notes, and the latest call decided. Tells whether it had a rate. */
-async function replaceRate({ client, queue }: Link, rate: Rate | null): Promise<boolean> {
-  const before = await client.queues.get(queue);
-  const keys = { [NOTES.global]: null, [NOTES.worker]: null };
-  if (!isSame(before.rate, rate)) await client.queues.put(queue, { rate, keys });
-  return before.rate !== null;
-}
-
 function putNote(
   { client, queue }: Link,
   whose: keyof typeof NOTES,
@@ -179,7 +167,7 @@ function putNote(
   return client.queues.put(queue, { keys: { [NOTES[whose]]: rate && { rate } } });
 }
 
-/** An operator or a library of 0.6.0 has set the rate. */
+/** An operator has set the rate. */
 function isOverridden(settings: Settings): boolean {
   return !isSame(settings.rate, wantedIn(settings));
 }
@@ -217,9 +205,9 @@ function wantedIn(settings: Settings): Rate | null {
   return noteIn(settings, "global") ?? noteIn(settings, "worker");
 }
 
-/** Without notes, it is the rate that an operator or an earlier version has set. */
+/** Without notes, it is the rate that an operator has set, or that a library before 0.7.0 has stored. */
 export function globalIn(settings: Settings): Rate | null {
-  return wantedIn(settings) === null || asksFor06() ? settings.rate : noteIn(settings, "global");
+  return wantedIn(settings) === null ? settings.rate : noteIn(settings, "global");
 }
 
 function isSame(one: Rate | null, other: Rate | null): boolean {

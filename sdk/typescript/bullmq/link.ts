@@ -186,14 +186,7 @@ export class Link {
     return order.run(reachOfAdding([{ jobId, deduplicationId: id }]), async () => {
       const job = await client.findUnique(uniqueKeyOf(queue, id), { queue });
       if (job === null || jobId && !candidatesOf(queue, jobId).includes(job.id)) return false;
-      // Nodes before 0.7.0 answer 404 too, for the route.
-      return await client.job(job.id).amend({ releaseUniqueKey: true }).then(
-        () => true,
-        (error) => {
-          if (error instanceof RefusedError && error.kind === "not-found") return false;
-          throw error;
-        },
-      );
+      return await unless(404, client.job(job.id).amend({ releaseUniqueKey: true })) !== undefined;
     });
   }
 

@@ -6,7 +6,6 @@
  * a crash may repeat the run, but can't lose it.
  * @module
  */
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import {
   type Job as StoredJob,
   RefusedError,
@@ -39,7 +38,6 @@ const SETTINGS = [
 
 /** With `isRough`, a waiting run isn't read, but taken for one that has never started. */
 export async function nextRuns(link: Link, isRough: boolean = false): Promise<StoredJob[]> {
-  if (asksFor06()) return [];
   const schedules = (await unless(403, link.schedules()) ?? [])
     .filter(({ last }) => !(isRough && last?.state === "pending"));
   return (await mapSome(schedules, (one) => nextRunOf(link, one))).flatMap((run) => run ?? []);
@@ -83,7 +81,7 @@ export async function promoteAll(link: Link): Promise<void> {
 
 async function scheduleBefore(link: Link, id: string | undefined): Promise<Schedule | undefined> {
   const run = runOf(link.queue, String(id));
-  const schedule = run && !asksFor06() ? await read(link, run.scheduleId) : undefined;
+  const schedule = run && await read(link, run.scheduleId);
   return schedule?.nextAt && Date.parse(schedule.nextAt) === run!.atMs ? schedule : undefined;
 }
 

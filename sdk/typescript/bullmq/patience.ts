@@ -8,7 +8,6 @@
  */
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { RedisOptions } from "./options.ts";
 
 /** About as long as BullMQ's connection keeps a command while Redis is away. */
@@ -61,6 +60,6 @@ export class Patience {
 export function outageMsOf(connection: RedisOptions | undefined): number {
   const { enableOfflineQueue, maxRetriesPerRequest: retries = 20 }: RedisOptions =
     connection?.["options"] ?? connection ?? {};
-  if (enableOfflineQueue === false || asksFor06()) return 0;
+  if (enableOfflineQueue === false) return 0;
   return retries === null ? Infinity : retries < 20 ? retries * 1_000 : OUTAGE_MS;
 }

@@ -7,7 +7,6 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { createClient, type Job as StoredJob, type JobEvent, RefusedError } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { type CustomEvent, eventQueueOf } from "./custom_events.ts";
@@ -92,7 +91,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
     // As from a stream, the event comes after its call has resolved.
     const emit = (event: string, fields: object) =>
       setTimeout(() => this.closing ?? this.emit(event, fields, ""));
-    if (!asksFor06()) this.link.onAnnounced(emit, this.#stop.signal);
+    this.link.onAnnounced(emit, this.#stop.signal);
     await this.#life.ended;
   }
 
@@ -199,7 +198,7 @@ export class QueueEvents extends QueueBase<QueueEventsListener, QueueEventsOptio
       this.emit(event, { jobId, ...fields }, id);
       this.emit(`${event}:${jobId}`, { jobId, ...fields }, id);
     }
-    if (isDrained && !asksFor06()) this.emit("drained", id);
+    if (isDrained) this.emit("drained", id);
   }
 
   /** Tells whether no job runs or waits after this change. Never rejects. */

@@ -2,18 +2,11 @@
  * Schedulers: BullMQ's job schedulers and repeatable jobs, as schedules.
  *
  * Intuition: applications upsert their schedulers at every start, so that must not move or repeat a run. A first run
- * that is due at once is a trigger, because a schedule only fires at later times. Without a schedule, and on nodes
- * before 0.7.0, it is a job of its own.
+ * that is due at once is a trigger, because a schedule only fires at later times. Without a schedule, it is a job of its own.
  * @module
  */
 import { createHash } from "node:crypto";
-import { asksFor06, asksFor07 } from "../../../runtime/compat_driver.ts";
-import {
-  type Job as StoredJob,
-  RefusedError,
-  type Schedule,
-  type ScheduleRequest,
-} from "../client.ts";
+import { type Job as StoredJob, type Schedule, type ScheduleRequest } from "../client.ts";
 import { libraryCron } from "../foreign.ts";
 import { withCode } from "./coded_errors.ts";
 import { ErrorCode } from "./constants.ts";
@@ -35,10 +28,6 @@ import type { JobSchedulerJson, RepeatableJob, RepeatOptions } from "./options.t
 import { payloadOf, submit } from "./submission.ts";
 
 const EVERY_MS_MIN = 1_000;
-/** BullMQ adds a run when the one before starts, so runs never pile up while no worker takes them. */
-const SKIP_UNSTARTED = "skip-unstarted";
-/** The closest to that on nodes of any version. */
-export const OVERLAP = "queue-one";
 
 export interface Scheduler extends Origin {
   readonly key: string;
@@ -74,25 +63,25 @@ export async function upsert(
   const endMs = msOf(repeat.endDate);
   const isOver = left <= 0 || endMs !== undefined && await nextMsOf(link, timing) > endMs;
   if (isOver && before !== undefined) await unless(404, client.schedules.delete(id));
-  const schedule = isOver ? undefined : await put(link, id, {
+  const schedule = isOver ? undefined : await client.schedules.put(id, {
     ...timing,
+    // BullMQ adds a run when the one before starts, so runs never pile up while no worker takes them.
+    overlap: "skip-unstarted",
     endAt: endMs === undefined ? undefined : new Date(endMs),
     count: left === Infinity ? undefined : left + (before?.fired ?? 0),
     job: { ...templateOf(queue, { name, opts }), payload },
   });
   const waiting = await unstartedRun(link, before);
-  if (runsNow && schedule?.overlap === SKIP_UNSTARTED) {
+  if (runsNow && schedule !== undefined) {
     const firstId = await trigger(link, id, before);
     if (waiting !== undefined && waiting.id !== firstId) await link.remove(waiting);
     return firstId ? { id: shownIdOf(queue, firstId), atMs: nowMs } : undefined;
   }
   if (runsNow && left >= 0) {
-    if (isOver && repeat.every) warnOnce("only-run");
-    // Processes that create the scheduler together agree on this id.
-    const atMs = before === undefined && schedule ? Date.parse(schedule.createdAt) : nowMs;
-    const jobId = shownIdOf(queue, fireIdOf(id, atMs));
+    if (repeat.every) warnOnce("only-run");
+    const jobId = shownIdOf(queue, fireIdOf(id, nowMs));
     // It replaces the first run of an earlier upsert, if that still waits.
-    const unique = { key: id, onConflict: OVERLAP } as const;
+    const unique = { key: id, onConflict: "queue-one" } as const;
     const first = { name, data, opts: { ...opts, jobId } };
     return { id: await submit(link, first, { unique }), atMs: nowMs };
   }
@@ -184,19 +173,6 @@ function withId<Shown>(shown: Shown, id: string | null | undefined): Shown {
   return Object.defineProperty(shown, "id", { value: id, writable: true });
 }
 
-async function put({ client }: Link, id: string, request: ScheduleRequest): Promise<Schedule> {
-  if (asksFor06()) return await client.schedules.put(id, { ...request, overlap: OVERLAP });
-  try {
-    return await client.schedules.put(id, { ...request, overlap: SKIP_UNSTARTED });
-  } catch (error) {
-    // An older node doesn't know the value, and a cluster that has one answers with a conflict.
-    const mayBeOlder = error instanceof RefusedError &&
-      (error.status === 409 || error.problem.errors?.some(({ path }) => path === "overlap"));
-    if (!mayBeOlder) throw error;
-    return await client.schedules.put(id, { ...request, overlap: OVERLAP });
-  }
-}
-
 /** Resolves with the id of the run. Processes that have read the same `before` get one together. */
 async function trigger(link: Link, id: string, before: Schedule | undefined) {
   const unlessRunSince = new Date(before?.last ? Date.parse(before.last.nominalAt) + 1 : 0);
@@ -263,10 +239,8 @@ function timingOf(
   }
   const every = Number(repeat.every);
   const from = (atMs: number, runsNow = false) => ({ runsNow, every, startAt: new Date(atMs) });
-  const isOf07 = asksFor07();
-  if (isOf07 && startMs > nowMs) return from(msOf(keptStart(before, repeat)) ?? startMs);
   // As in BullMQ, an unchanged interval keeps its times, because programs compute `startDate` anew at every start.
-  if (before?.every === every && !((isAligned || isOf07) && before.state === "ended")) {
+  if (before?.every === every && !(isAligned && before.state === "ended")) {
     return from(Date.parse(before.startAt ?? before.createdAt));
   }
   if (startMs > nowMs) return from(startMs);

@@ -5,16 +5,13 @@
  * stalled too often fails in a worker, whose listeners hear of it.
  * @module
  */
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { Job as StoredJob } from "../client.ts";
 import type { WorkerOptions } from "./options.ts";
 
 type Attempt = NonNullable<StoredJob["attempts"]>[number];
 
-/** 0.6.0 counted no stalls. */
 export function isStall({ outcome, error }: Attempt): boolean {
-  const isCut = outcome === "lost" || outcome === "interrupted" && error?.name === "Interrupted";
-  return isCut && !asksFor06();
+  return outcome === "lost" || outcome === "interrupted" && error?.name === "Interrupted";
 }
 
 /** Why the processor must not be called, in BullMQ's words. `attempts` are the job's earlier ones. */
@@ -26,7 +23,6 @@ export function whyNoStart(
   },
   { attempts, opts }: { readonly attempts: readonly Attempt[]; readonly opts: WorkerOptions },
 ): string | undefined {
-  if (asksFor06()) return undefined;
   // A job that has failed since its last stall was retried by hand.
   const last = attempts.filter((one) => isStall(one) || one.outcome !== "interrupted").at(-1);
   const isJudged = last !== undefined && isStall(last) && job.repeatJobKey === undefined;

@@ -13,7 +13,6 @@ import {
   fieldsOf,
   type JobFields,
   keepOf,
-  olderUniqueOf,
   optionsIn,
   type Origin,
   originOf,
@@ -94,20 +93,11 @@ async function recover(
   request: JobRequest,
   { error, tries }: { readonly error: unknown; readonly tries: number },
 ): Promise<string> {
-  if (error instanceof RefusedError) {
-    const holder = holderOf(error.problem, request);
-    if (holder !== undefined) {
-      if (holder === request.id && !hasOwnId(request)) return await confirmed(link, request);
-      const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
-      return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
-    }
-    // An older node doesn't know the rule, and a cluster that has one answers with a conflict.
-    const mayBeOlder = error.status === 409 ||
-      error.problem.errors?.some(({ path }) => path.startsWith("unique"));
-    const unique = mayBeOlder && request.unique && olderUniqueOf(request.unique);
-    if (unique) {
-      return await send(link, { ...request, unique }, tries);
-    }
+  const holder = error instanceof RefusedError ? holderOf(error.problem, request) : undefined;
+  if (holder !== undefined) {
+    if (holder === request.id && !hasOwnId(request)) return await confirmed(link, request);
+    const isFreed = tries < TRIES_MAX && await removeLeftover(link, request, holder);
+    return isFreed ? await send(link, request, tries + 1) : announced(link, request, holder);
   }
   if (tries === TRIES_MAX || !mayResend(request, error)) throw error;
   warnOnce("lost-answer");

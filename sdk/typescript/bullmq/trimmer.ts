@@ -6,7 +6,6 @@
  * workers, the jobs are listed.
  * @module
  */
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import { keepOf } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
 import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
@@ -98,7 +97,7 @@ export class Trimmer {
       const finishedTo = new Date(untilMs + 1).toISOString();
       await applySilently(client, "purge", { queue, state, finishedTo });
     }
-    if (!count || asksFor06()) return;
+    if (!count) return;
     // A worker's key may lack the scope `read`.
     const kept = (await unless(403, client.counts({ queue })))?.states[state] ?? 0;
     if (kept <= count * (1 + SLACK)) return;

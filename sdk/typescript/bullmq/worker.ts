@@ -5,7 +5,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
-import { asksFor06 } from "../../../runtime/compat_driver.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { createWorker, type HandlerContext, type Worker as OrreryWorker } from "../worker.ts";
 import { failureByChildren, KEY } from "./children.ts";
@@ -107,7 +106,6 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   /** It was closed by force, so what becomes of its jobs is no error. */
   #isAbandoned = false;
   #wasReady = false;
-  #limitTimer: ReturnType<typeof setTimeout> | undefined;
   #drainTimer: ReturnType<typeof setTimeout> | undefined;
 
   static RateLimitError(): Error {
@@ -197,7 +195,6 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   }
 
   isRunning(): boolean {
-    if (this.#isPaused && this.#running.size === 0 && asksFor06()) return false;
     return this.#life !== undefined;
   }
 
@@ -222,7 +219,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     if (!this.#isPaused && this.#life !== undefined || this.closing !== undefined) return;
     this.#isPaused = this.#endsWhenIdle = false;
     if (this.#isFetching) return void this.emit("resumed");
-    if (this.#limitTimer === undefined) this.#worker.resume();
+    this.#worker.resume();
     const started =
       this.#life?.ready.then(() => this.#isWanted ? this.#worker.start() : undefined) ??
         (this.#processor && this.run());
@@ -325,7 +322,6 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     if (force && this.#running.size > 0) warnOnce("force");
     else await stopped;
     await this.#sandboxes?.close();
-    clearTimeout(this.#limitTimer);
     clearTimeout(this.#drainTimer);
     const trimming = Object.values(this.#trimmers).map((trimmer) => trimmer.flush());
     await this.link.patience.close(Promise.all(trimming));
@@ -335,7 +331,6 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   /** As in BullMQ, an idle worker notices its pause only after a moment. */
   #endLifeWhenIdle(): void {
-    if (asksFor06()) return;
     this.#endsWhenIdle = true;
     if (this.#running.size > 0) return;
     clearTimeout(this.#drainTimer);
@@ -474,15 +469,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
   #holdBack(run: Run): never {
     const untilMs = this.link.limitedUntilMs;
     if (untilMs <= Date.now()) return run.ctx.postpone(new Date(run.movedToMs ?? Date.now()));
-    if (this.closing === undefined) {
-      this.#worker.pause();
-      clearTimeout(this.#limitTimer);
-      this.#limitTimer = setTimeout(() => {
-        this.#limitTimer = undefined;
-        if (!this.#isPaused) this.#worker.resume();
-      }, untilMs - Date.now());
-    }
-    return run.ctx.postpone(new Date(untilMs), asksFor06() ? {} : { pause: "queue" });
+    return run.ctx.postpone(new Date(untilMs), { pause: "queue" });
   }
 
   #left(ctx: Context): void {

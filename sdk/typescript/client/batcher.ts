@@ -36,7 +36,7 @@ export const CALL_CHARS_MAX = 160 * 1024;
 export const CALL_OVERHEAD_CHARS = 100;
 /** Calls wait no longer than this for an earlier request, ms: its node may be dead while others work. */
 const STALL_MS = 2_000;
-/** How long a route that the node doesn't have is left alone, ms: the node may be upgraded. */
+/** How long calls go alone after a proxy has refused the route of batches, ms: its rules may change. */
 export const UNSUPPORTED_MS = 60_000;
 
 /** A `POST /job`. */

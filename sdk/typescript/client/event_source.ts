@@ -7,7 +7,6 @@
  * Source: WHATWG HTML, server-sent events.
  * @module
  */
-import { asksFor08 } from "../../../runtime/compat_driver.ts";
 import { onAbort } from "./aborts.ts";
 import { createParser } from "./deps.ts";
 import {
@@ -71,14 +70,6 @@ export async function* follow(
     }
     await requester.wait(requester.backoffMs(breaks + 1), signal);
   }
-}
-
-/** Follows the changes of jobs. Programs of 0.8.0 expect no BigInt in them. */
-export function followChanges(
-  requester: Requester,
-  options: FollowOptions,
-): AsyncGenerator<ServerEvent, never> {
-  return follow(requester, asksFor08() ? { ...options, bigint: false } : options);
 }
 
 /** One connection's events, until it ends or breaks. */

@@ -16,7 +16,7 @@ export interface ProblemDocument {
     readonly path: string;
     /** For people; its words may change. */
     readonly message: string;
-    /** For programs. Nodes before 0.10.0 give none. */
+    /** For programs. */
     readonly code?: NonNullable<NonNullable<Problem["errors"]>[number]["code"]>;
     /** The allowed values, if the field must be one of a few. */
     readonly choices?: readonly string[];
@@ -142,11 +142,6 @@ export function errorText({ name, message, cause }: ErrorReport): string {
 /** `text` with its addresses as they may be shown. */
 export function withoutPassword(text: string): string {
   return text.replace(/\/\/[^/?#@\s]*@/g, "//");
-}
-
-/** Tells whether a node lacks a route because of its roles, and not because of its version. */
-export function hasNoApi({ detail }: ProblemDocument): boolean {
-  return /has no API/.test(detail ?? "");
 }
 
 /** The problem that a refusing answer tells; made up from its status when a proxy answered in its own words. */

@@ -11,7 +11,7 @@ import { segment, withQuery } from "./address.ts";
 import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
 import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
-import { followChanges, type FollowOptions, openEvents } from "./event_source.ts";
+import { follow, type FollowOptions, openEvents } from "./event_source.ts";
 import {
   assertValues,
   JobNotCompletedError,
@@ -138,7 +138,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /** The job's changes from now on, its current state first; ends behind a final state. */
   async *events({ signal }: CallOptions = {}): AsyncGenerator<JobEvent, void> {
     const options = { path: this.#events, signal, bigint: this.#bigint };
-    for await (const { event, data } of followChanges(this.#requester, options)) {
+    for await (const { event, data } of follow(this.#requester, options)) {
       if (event !== "job") continue;
       const told = data as unknown as JobEvent;
       yield told;
@@ -383,7 +383,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   async *#streamEvents<Value>(asked: FollowOptions): AsyncGenerator<StreamEvent<Value>, void> {
     const options = { ...asked, bigint: this.#bigint };
-    for await (const { event, id, data } of followStream(this.#requester, this.id, options)) {
+    for await (const { event, id, data } of followStream(this.#requester, options)) {
       yield { type: event, ...(id !== null && { eventId: id }), ...data } as StreamEvent<Value>;
     }
   }

@@ -36,10 +36,9 @@ export type StreamChunk<Value = unknown> = Extract<StreamEvent<Value>, { type: "
 
 const TYPES = ["chunk", "discard", "job", "end"];
 
-/** The events of the stream of job `id`, up to `end`. There are none if `lastEventId` is that of `end`. */
+/** The events of a job's stream, up to `end`. There are none if `lastEventId` is that of `end`. */
 export async function* followStream(
   requester: Requester,
-  id: string,
   options: FollowOptions,
 ): AsyncGenerator<ServerEvent, void> {
   try {
@@ -48,17 +47,7 @@ export async function* followStream(
       if (event.event === "end") return;
     }
   } catch (error) {
-    if (!(error instanceof RefusedError)) throw error;
-    if (error.status === 204) return;
-    // An older node names the whole path, or takes its end for a part of the id.
-    if (error.kind !== "not-found" || !error.problem.detail.replace(id, "").includes("/stream")) {
-      throw error;
-    }
-    throw new RefusedError({
-      ...error.problem,
-      type: "about:blank",
-      detail: `this node can't send the stream of job ${id}: upgrade all nodes to 0.9.0 or later`,
-    });
+    if (!(error instanceof RefusedError && error.status === 204)) throw error;
   }
 }
 

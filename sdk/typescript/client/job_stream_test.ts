@@ -98,13 +98,9 @@ Deno.test("stream() outlasts a long outage with one warning, and emitted() doesn
   });
 });
 
-Deno.test("stream() tells a missing job from a node that is too old", async () => {
-  for (const id of ["j1", "stream", "a/stream"]) {
-    const next = (detail: string) =>
-      scripted([problem(404, "not-found", detail)], {}, id).job.stream().next();
-    await assert.rejects(next(`there is no job ${id}`), { kind: "not-found" });
-    await assert.rejects(next(`there is no job ${id}/stream`), /upgrade all nodes to 0\.9\.0/);
-  }
+Deno.test("stream() rejects for a missing job", async () => {
+  const events = scripted([problem(404, "not-found")]).job.stream();
+  await assert.rejects(events.next(), { kind: "not-found" });
 });
 
 Deno.test("an aborted stream() closes its connection", async () => {
@@ -140,7 +136,6 @@ Deno.test("streamResponse() stops a browser only for good reasons, and keeps the
     [problem(404, "not-found"), 404],
     [problem(400, "invalid"), 400],
     [problem(401, "unauthorized"), 502, /401 No: secret/],
-    [problem(404, "not-found", "there is no job j1/stream"), 502, /upgrade/],
     [new Response("secret", { status: 404 }), 502, /404/],
     [problem(500, "internal"), 200, /500 No: secret/],
   ];

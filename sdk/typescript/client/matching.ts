@@ -6,7 +6,6 @@ import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts"
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
 import { RefusedError } from "./failures.ts";
-import { callWithUpgradeAdvice } from "./field_versions.ts";
 import type { Requester } from "./requester.ts";
 import type { JobFilter, QueryOf } from "./requests.ts";
 
@@ -160,8 +159,6 @@ export class MatchingJobs {
       for (;;) {
         const { body } = await this.requester.send<JobMatches>({
           path: withQuery("/jobs/matches", { ...query, by }),
-        }).catch((error) => {
-          throw error instanceof RefusedError ? callWithUpgradeAdvice(error) : error;
         });
         yield body;
         if (body.cursor === null) break;

@@ -3,7 +3,6 @@
  *
  * Intuition: the node treats a `serial` batch like calls of `POST /job` one after another, and stops where one may be
  * repeated. Each job then goes on as its own call of `submit` would, so one set of rules decides what is safe to repeat.
- * Nodes before 0.7.0 refuse such a batch, and get the jobs one by one.
  * @module
  */
 import {
@@ -99,11 +98,10 @@ export class SerialBatches {
       const outcomes = attempt.body?.outcomes;
       if (outcomes?.length) return outcomes.map((one) => attemptOf(one, this.#requester.random));
     } else {
-      const { status, errors } = attempt.problem;
+      const { status } = attempt.problem;
       if (status === 429 || status === 503) return [attempt];
       if (isAboutEveryCall(status)) return jobs.map(() => attempt);
-      const isOlderNode = errors?.some(({ path }) => path === "serial");
-      if (status === 400 && !isOlderNode) return undefined; // One of its jobs can't be read.
+      if (status === 400) return undefined; // One of its jobs can't be read.
     }
     this.#aloneUntilMs = Date.now() + UNSUPPORTED_MS;
     return undefined;

@@ -42,7 +42,7 @@ export async function streamResponse(
     console.warn(`orrery: the stream of job ${id} can't be passed on: ${(error as Error).message}`);
   // Servers cancel the body when the browser goes. Deno logs a warning if the request's own signal is used.
   const gone = new AbortController();
-  const events = followStream(requester, id, {
+  const events = followStream(requester, {
     path,
     lastEventId: seen || undefined,
     signal: gone.signal,

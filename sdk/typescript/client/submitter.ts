@@ -21,7 +21,6 @@ import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./fai
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { readJson, writeJob, writeJson } from "./json_text.ts";
-import { callWithUpgradeAdvice } from "./field_versions.ts";
 import { keyForSignal } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
 import type { FirstAttempt } from "./serial_batches.ts";
@@ -114,7 +113,7 @@ export class Submitter {
       if (isItem && how.collect === undefined) this.#collecting.add(name);
       return { id, bigint, deduplicated: merged, warnings, isSignal };
     } catch (error) {
-      if (isSignal) throw error instanceof RefusedError ? callWithUpgradeAdvice(error) : error;
+      if (isSignal) throw error;
       const isNew = generated !== undefined && idempotencyKey == null;
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
         return { id: generated, bigint, deduplicated: null };

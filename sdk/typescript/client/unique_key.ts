@@ -3,7 +3,7 @@
  * @module
  */
 import { withQuery } from "./address.ts";
-import { hasNoApi, RefusedError } from "./failures.ts";
+import { RefusedError } from "./failures.ts";
 import type { CallOptions } from "./job_handle.ts";
 import type { Requester } from "./requester.ts";
 import type { Job } from "./shapes.ts";
@@ -24,10 +24,9 @@ export async function askByUniqueKey(
     // A second cancellation could meet another job of the key.
     return (await requester.send<Job>({ method, path, signal, repeatable: method === "GET" })).body;
   } catch (error) {
-    if (!(error instanceof RefusedError) || ![404, 405].includes(error.status)) throw error;
-    if ("uniqueKey" in error.problem) return null;
-    if (hasNoApi(error.problem)) throw error;
-    const detail = "this node can't find jobs by their unique key: upgrade it to 0.6.0 or later";
-    throw new RefusedError({ ...error.problem, detail });
+    if (error instanceof RefusedError && error.status === 404 && "uniqueKey" in error.problem) {
+      return null;
+    }
+    throw error;
   }
 }

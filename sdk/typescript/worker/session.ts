@@ -21,7 +21,6 @@ import { STEPS_RESTART_MARK } from "../../../runtime/defaults.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { RefusedError } from "../client/failures.ts";
-import { withUpgradeAdvice } from "../client/field_versions.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
 import { stackText } from "../../../handler/attempt/error_report.ts";
@@ -190,7 +189,7 @@ export class Session {
       } catch (error) {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
-        if (isFinal) throw withUpgradeAdvice(error);
+        if (isFinal) throw error;
         if (left === 1 || behavesAs("0.4")) this.#warn((error as Error).message);
       }
     }
@@ -370,7 +369,7 @@ export class Session {
       this.#isUnchecked && error instanceof RefusedError && ABOUT_THE_WORKER.includes(error.status)
     ) {
       this.#isUnchecked = false;
-      this.#call("onRefused", () => this.#settings.onRefused(withUpgradeAdvice(error)));
+      this.#call("onRefused", () => this.#settings.onRefused(error));
     }
     this.#failed(error.message, { isCutOff: !(error instanceof RateLimitedError) });
     return Math.min(BACKOFF_MS.max, BACKOFF_MS.first * 2 ** (this.#failures - 1));

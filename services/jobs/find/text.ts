@@ -5,7 +5,6 @@
  * that never is, and what it returns is compared exactly here.
  * @module
  */
-import { behavesAs } from "../../../runtime/compat_driver.ts";
 import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 
@@ -29,10 +28,9 @@ export function textTest(search: string): (id: string, job: JobState) => boolean
   // Only whole words of an id: generated ones contain any short text by chance.
   const inId = new RegExp(`(?<![a-z0-9])${wanted}(?![a-z0-9])`);
   const meansWholeId = /[@~]/.test(search);
-  const findsIds = !behavesAs("0.4");
   const has = (text: string) => inText.test(text.toLowerCase());
   return (id, { spec, error }) =>
-    findsIds && inId.test((meansWholeId ? id : id.replace(ADDED_TO_ID, "")).toLowerCase()) ||
+    inId.test((meansWholeId ? id : id.replace(ADDED_TO_ID, "")).toLowerCase()) ||
     [spec.payload, spec.name, ...spec.tags, ...textsOf(error)].some(has) ||
     has(unescaped(spec.payload));
 }

@@ -246,7 +246,7 @@ async function doesNoMore({ page, url, client }: Visit): Promise<void> {
   assert.match(await page.getByText(/^Cancelled \d/).textContent() ?? "", /^Cancelled [1-9]/);
   assert.equal((await client.request<{ state: string }>("/job/spared")).body.state, "scheduled");
   await page.goto(`${url}/#/new/job?from=fails-later`);
-  await page.getByText("A deadline or the expiry is not copied").waitFor();
+  await page.getByText("The expiry is not copied").waitFor();
   await send(client, "PUT /alerts/rules/one", {
     on: ["node.lost"],
     channels: ["ops"],

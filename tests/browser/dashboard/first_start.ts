@@ -30,14 +30,4 @@ export async function showsFirstStart({ page, url, client }: Visit): Promise<voi
   );
   await page.goto(`${url}/#/jobs/slow`);
   assert.equal(await timeOf("Started"), entries[0].startedAt);
-
-  // A node of 0.6.0 answers, and the job's only run began before its first step.
-  const { firstStartedAt: _first, hasWaited: _waited, latestAttempt: _latest, ...older } = job;
-  const earlier = new Date(Date.parse(entries[0].startedAt) - 1_000).toISOString();
-  const json = { ...older, attempt: 2, startedAt: earlier };
-  await page.route("**/job/slow", (route) => route.fulfill({ json }));
-  await page.reload();
-  await page.getByRole("button", { name: /^Signal payment/ }).waitFor();
-  assert.equal(await timeOf("Started"), earlier);
-  assert.equal(await fact("Attempt").textContent(), "2 of 3");
 }

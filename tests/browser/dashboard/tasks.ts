@@ -324,21 +324,9 @@ async function tellsSlack(user: User): Promise<void> {
 
 async function seesBrokenChannel(user: User): Promise<void> {
   user.receiver.answer(404);
-  // As a cluster with a node of 0.2.0 answers.
-  await user.page.route(
-    /alerts\/rules\/gone$/,
-    (route) =>
-      route.request().postData()?.includes("schedule.failing")
-        ? route.fulfill({ status: 409, json: { detail: "needs version 0.3.0 on every node" } })
-        : route.continue(),
-  );
   await user.press("New channel…");
   await user.fill({ Name: "gone", "Webhook URL": `${user.receiver.url}/gone` });
   await user.press("Save");
-  await user.sees(
-    /^Add sla.cancel, schedule.blocked, schedule.undeclared, schedule.failing to the rule gone/,
-  );
-  await user.page.unrouteAll();
   await user.sees(/Last delivery failed.*404/);
   await user.client.submit({ name: "bill", queue: "late", payload: {}, retry: { attempts: 1 } });
   await user.sees(/^gone: (failed|retrying)/);

@@ -286,13 +286,8 @@ Deno.test("the manual has the table of differences", () => {
     .filter(([, , kind]) => kind === "warns" || kind === "throws").map((cells) =>
       cells.slice(1, -1)
     );
-  // The warnings also speak of older nodes, which the manual leaves to its pages on upgrades.
-  const forPresentNodes = (effect: string) =>
-    effect
-      .replace(/\. (On nodes|Nodes) before [\d.]+,? .*?(?=\. `getRateLimitTtl`|$)/, "")
-      .replace(/Runs never overlap on nodes .*? the (.*) until/, "The $1 never overlap until");
   assert.deepEqual(rows, [
-    ...Object.values(APPROXIMATED).map(([use, effect]) => [use, "warns", forPresentNodes(effect)]),
+    ...Object.values(APPROXIMATED).map(([use, effect]) => [use, "warns", effect]),
     ...Object.values(REFUSED).map(([use, remedy]) => [use, "throws", remedy]),
   ]);
 });

@@ -6,5 +6,5 @@ import { compareWorkers } from "./worker_comparison.ts";
 Deno.test({
   name: "the jobs of orrery/bullmq do what BullMQ's do",
   ignore: !isInstalled("redis-server"),
-  fn: (test) => compareWorkers(test, { scenarios: JOB_SCENARIOS }),
+  fn: (test) => compareWorkers(test, JOB_SCENARIOS),
 });

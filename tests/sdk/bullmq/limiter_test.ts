@@ -78,13 +78,13 @@ Deno.test("the end of a limiter", async (test) => {
     });
   }
 
-  await step("it stays while a worker runs that doesn't name its limiter", async (scene) => {
+  await step("it goes although a worker of another library serves the queue", async (scene) => {
     await (await start(scene, 1)).close();
     const queues = [scene.queue.link.queue];
-    const older = createWorker({ url, key: TEAM, queues, handlers: [], fallback() {} });
-    await older.start();
-    await scene.queue.removeGlobalRateLimit().finally(() => older.stop());
-    assert.equal(await limitOf(scene), 1);
+    const other = createWorker({ url, key: TEAM, queues, handlers: [], fallback() {} });
+    await other.start();
+    await scene.queue.removeGlobalRateLimit().finally(() => other.stop());
+    assert.equal(await limitOf(scene), null);
   });
   await step("a worker needs no admin for the rate that an operator has set", async (scene) => {
     await (await start(scene, 1)).close();

@@ -82,7 +82,7 @@ const SCENARIOS: Scenarios = {
 Deno.test({
   name: "a scheduler's next run is a delayed job, as in BullMQ",
   ignore: !isInstalled("redis-server"),
-  fn: (test) => compareWorkers(test, { scenarios: SCENARIOS }),
+  fn: (test) => compareWorkers(test, SCENARIOS),
 });
 
 Deno.test("a promotion and changes of its scheduler", async (test) => {

@@ -102,5 +102,5 @@ const SCENARIOS: Scenarios = {
 Deno.test({
   name: "upserts and removals of schedulers leave the runs that BullMQ leaves",
   ignore: !isInstalled("redis-server"),
-  fn: (test) => compareWorkers(test, { scenarios: SCENARIOS }),
+  fn: (test) => compareWorkers(test, SCENARIOS),
 });

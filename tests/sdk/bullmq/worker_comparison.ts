@@ -10,15 +10,14 @@ import { bullmq5 } from "./deps.ts";
 import { Scene, type Side } from "./scene.ts";
 import type { Scenarios } from "./worker_scenarios.ts";
 
-/** `source` is the folder of the release whose node it uses. */
 export async function compareWorkers(
   test: Deno.TestContext,
-  { scenarios, source }: { readonly scenarios: Scenarios; readonly source?: string },
+  scenarios: Scenarios,
 ): Promise<void> {
   await using redis = await RedisProcess.start();
   await using workspace = await Workspace.create();
   const sides: Side[] = [
-    { library: layer, connection: { url: (await workspace.start({ source })).url } },
+    { library: layer, connection: { url: (await workspace.start()).url } },
     { library: bullmq5 as never, connection: { host: "127.0.0.1", port: redis.port } },
   ];
   for (const [name, scenario] of Object.entries(scenarios)) {

@@ -53,8 +53,7 @@ async function afterDeaths(scene: Scene, deaths: number, given: WorkerOptions) {
   return { ends, job: (await scene.queue.getJob(id!))! };
 }
 
-/** These hold on a node of 0.6.0 too. */
-export const ON_ANY_NODE: Scenarios = {
+export const WORKER_SCENARIOS: Scenarios = {
   async "an upsert gives its data to the run that waits"(scene) {
     for (const n of [1, 2]) {
       await scene.queue.upsertJobScheduler("s", { every: n * HOUR_MS }, { data: { n } });
@@ -226,9 +225,7 @@ export const ON_ANY_NODE: Scenarios = {
     await sleep(QUIET_MS);
     return [calls, Math.round(await scene.queue.getRateLimitTtl() / HOUR_MS)];
   },
-};
 
-export const ON_THIS_VERSION: Scenarios = {
   "`every` has one run for an outage of the workers": (scene) =>
     runsAfterOutage(scene, { every: 1_000 }),
   "a pattern has one run for an outage of the workers": (scene) =>

@@ -6,12 +6,12 @@ import { isInstalled } from "../../../tools/programs.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { HOUR_MS, Scene, until } from "./scene.ts";
 import { compareWorkers } from "./worker_comparison.ts";
-import { ON_ANY_NODE, ON_THIS_VERSION } from "./worker_scenarios.ts";
+import { WORKER_SCENARIOS } from "./worker_scenarios.ts";
 
 Deno.test({
   name: "the workers of orrery/bullmq do what BullMQ's do",
   ignore: !isInstalled("redis-server"),
-  fn: (test) => compareWorkers(test, { scenarios: { ...ON_ANY_NODE, ...ON_THIS_VERSION } }),
+  fn: (test) => compareWorkers(test, WORKER_SCENARIOS),
 });
 
 Deno.test("the workers of orrery/bullmq, with a key that lacks the scope admin", async (test) => {

@@ -4,7 +4,6 @@
  */
 import process from "node:process";
 import { parseArgs } from "node:util";
-import type { Release } from "../../../support/previous_release.ts";
 import { judgeSeeds } from "./seeds.ts";
 
 const { values } = parseArgs({
@@ -13,8 +12,6 @@ const { values } = parseArgs({
     "seeds": { type: "string", default: "1" },
     "at-once": { type: "string", default: "25" },
     "patience": { type: "string", default: "60" },
-    "release": { type: "string" },
-    "node": { type: "string" },
     "steps": { type: "boolean" },
   },
 });
@@ -24,8 +21,6 @@ const findings = await judgeSeeds({
   seeds,
   atOnce: Number(values["at-once"]),
   patienceMs: Number(values.patience) * 1_000,
-  node: (values.node ?? values.release) as Release | undefined,
-  package: values.release as Release | undefined,
   onJudged(seed, findings) {
     if (seed % 100 === 0) console.log(`at seed ${seed} after ${Math.round(process.uptime())} s`);
     for (const { part, message, steps } of findings) {

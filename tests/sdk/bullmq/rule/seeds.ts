@@ -3,10 +3,8 @@
  * its restarts and one episode, and many run side by side on one node.
  * @module
  */
-import { pathToFileURL } from "node:url";
 import { Random } from "../../../../sim/world/random.ts";
 import { HANGS_AFTER_MS } from "../../../support/eventually.ts";
-import { folderOfRelease, type Release } from "../../../support/previous_release.ts";
 import { RedisProcess } from "../../../support/redis_process.ts";
 import { Workspace } from "../../../support/workspace.ts";
 import { bullmq5 } from "../deps.ts";
@@ -20,9 +18,6 @@ export interface SeedsOptions {
   readonly atOnce: number;
   readonly patienceMs?: number;
   readonly onJudged?: (seed: number, findings: readonly Finding[]) => void;
-  /** Absent: this source's. */
-  readonly node?: Release | undefined;
-  readonly package?: Release | undefined;
 }
 
 export interface Finding {
@@ -37,12 +32,8 @@ export interface Finding {
 export async function judgeSeeds(options: SeedsOptions): Promise<Finding[]> {
   await using redis = await RedisProcess.start();
   await using workspace = await Workspace.create();
-  const source = options.node && await folderOfRelease(options.node);
-  const { url } = await workspace.start({ source });
-  const root = options.package
-    ? pathToFileURL(await folderOfRelease(options.package))
-    : new URL("../../../../", import.meta.url);
-  const specifier = new URL("sdk/typescript/bullmq.ts", root).href;
+  const { url } = await workspace.start();
+  const specifier = import.meta.resolve("../../../../sdk/typescript/bullmq.ts");
   const connection = { host: "127.0.0.1", port: redis.port };
   const sides: Sides = {
     patienceMs: options.patienceMs ?? HANGS_AFTER_MS,
