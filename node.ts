@@ -27,6 +27,7 @@ import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_broker
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import { checkClusterName, claimClusterName } from "./node/joining/cluster_name.ts";
+import { refuseOldMembers } from "./node/joining/old_members.ts";
 import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
@@ -98,6 +99,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const store = await orUndo(untilReachable(options, () => openConfiguredStore(options, metrics)));
   undo.push(() => store.close());
   await orUndo(untilReachable(options, () => checkClusterName({ store, config })));
+  await orUndo(untilReachable(options, () => refuseOldMembers({ store, clock: systemClock })));
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
   const { cluster, whyAlone } = await orUndo(openCluster(store, {

@@ -17,13 +17,7 @@ export function isOlder(version: string, than: string): boolean {
   return version !== than && rankOf(version) < rankOf(than);
 }
 
-const ranks = new Map<string, number>();
-
 function rankOf(version: string): number {
-  let rank = ranks.get(version);
-  if (rank === undefined) {
-    const parts = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1) ?? [];
-    ranks.set(version, rank = parts.reduce((sum, part) => sum * 100_000 + Number(part), 0));
-  }
-  return rank;
+  const parts = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1) ?? [];
+  return parts.reduce((sum, part) => sum * 100_000 + Number(part), 0);
 }

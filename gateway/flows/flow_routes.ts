@@ -6,7 +6,7 @@
  */
 import { z } from "../../deps.ts";
 import { compensationWarnings, failedSinceWarnings } from "../../services/jobs/in_flow/warnings.ts";
-import { invalid, Problem } from "../http/problem.ts";
+import { Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY, TRACEPARENT } from "../http/request_headers.ts";
@@ -22,7 +22,6 @@ import {
 import { pageResult } from "../routes/page.ts";
 import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
 import { simpleName } from "../schemas/fields.ts";
-import { garbledInFlow } from "../schemas/old_libraries.ts";
 import { flowWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
 import type { FlowParser } from "./flow_parser.ts";
@@ -90,8 +89,6 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       const ageS = headers["Retry-Age"](0);
       const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });
       if (asked instanceof Problem) return asked;
-      const garbled = garbledInFlow(body, raw.headers.get("user-agent"));
-      if (garbled !== undefined) return invalid([garbled]);
       const outcome = await flows.create(asked.plan, asked.naming);
       return creationResult(outcome, flowWarnings(body, senderOf(caller, raw)));
     },

@@ -12,6 +12,7 @@
  */
 import type { Clock } from "../../runtime/clock.ts";
 import { latenessProblem } from "./arrive_by.ts";
+import { oldSenderProblem } from "./old_libraries.ts";
 import { Problem } from "./problem.ts";
 import { crossSiteProblem } from "./request_headers.ts";
 
@@ -97,7 +98,7 @@ export function createRequestPolicy(
         `too many requests are in progress: a node takes ${requestsMax}. Send fewer at once, or add nodes`,
       );
     }
-    const wrong = wrongHost(request.url);
+    const wrong = wrongHost(request.url) ?? oldSenderProblem(request.headers);
     if (wrong !== null) return wrong;
     if (READS.has(request.method)) return null;
     if (lifecycle.stopping.aborted && !WHILE_STOPPING.has(new URL(request.url).pathname)) {

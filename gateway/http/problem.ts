@@ -16,6 +16,7 @@ export const PROBLEM_KINDS = {
   "invalid": [400, "The request is not valid"],
   "body-broken": [400, "The request body is incomplete"],
   "unknown-declaration": [400, "The worker must send its whole declaration"],
+  "old-library": [400, "The library is too old"],
   "unauthorized": [401, "A valid API key is required"],
   "forbidden": [403, "The key does not allow this"],
   "cross-site": [403, "Cross-site requests are not allowed"],

@@ -12,7 +12,6 @@ import { Problem } from "../http/problem.ts";
 import { responseOf } from "../http/reply.ts";
 import type { Route, RouteRequest } from "../http/route.ts";
 import { HASHED_TAG, JOB_VIEWS } from "./job_views.ts";
-import { refusalOfOlderLibrary } from "./older_libraries.ts";
 import { OPERATION_VIEWS } from "./operation_views.ts";
 import { PLAN_VIEWS } from "./plan_views.ts";
 import { type RouteView, type RouteViews, shownBy } from "./view.ts";
@@ -50,7 +49,7 @@ function refusalOf({ raw }: RouteRequest, refused: readonly string[]): Problem |
   if (name !== undefined) return needsRead(name);
   return searchParams.getAll("tag").some((tag) => HASHED_TAG.test(tag))
     ? needsRead("a tag that is a hash of values")
-    : refusalOfOlderLibrary(raw.headers);
+    : undefined;
 }
 
 async function observe(

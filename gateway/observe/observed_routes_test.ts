@@ -76,23 +76,3 @@ Deno.test("only a key with the scope read can grant observe", async () => {
   assert.equal((await askWith(["admin", "read"])("POST /key", support)).status, 201);
   assert.match((await askWith(["admin"])("POST /key", support)).text, /yours lacks read/);
 });
-
-Deno.test("a library that would take hidden values for empty ones is refused as an observer", async () => {
-  const [observe, read] = [askWith(["observe"]), askWith(["read"])];
-  for (const agent of ["orrery-python/0.9.0", "orrery-go/0.3.1", "node"]) {
-    const headers = { "user-agent": agent };
-    const { status, text } = await observe("GET /jobs", undefined, headers);
-    assert.equal(status, 403);
-    assert.match(text, /upgrade the library/);
-    assert.equal((await read("GET /jobs", undefined, headers)).status, 200);
-  }
-  const others = ["orrery-python/0.10.0", "orrery-go/1.0.0", "curl/8.5.0"];
-  for (
-    const headers of [...others.map((one) => ({ "user-agent": one })), {
-      "user-agent": "node",
-      accept: "*/*",
-    }]
-  ) {
-    assert.equal((await observe("GET /jobs", undefined, headers)).status, 200);
-  }
-});

@@ -131,7 +131,7 @@ Deno.test("round milliseconds from Go's typed durations get no warning", async (
       ["POST /schedule/preview", { every: 3_600, job }],
     ] as const
   ) {
-    for (const agent of ["curl/8", "orrery-go/0.6.0"]) {
+    for (const agent of ["curl/8", "orrery-go/0.10.0"]) {
       const { text } = await ask(request, { body, headers: { "user-agent": agent } });
       assert.equal(text.includes("milliseconds"), agent === "curl/8", text);
     }

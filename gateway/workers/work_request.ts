@@ -65,7 +65,7 @@ import { declaredOptionsShape } from "../jobs/job_options.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { declaredScheduleErrors } from "../schedules/declared_schedule.ts";
 import { duration, userDefinedName, whole } from "../schemas/fields.ts";
-import { garbledInReport, garbledInWorker } from "../schemas/old_libraries.ts";
+import { oldLibraryProblem } from "../http/old_libraries.ts";
 import { check, given } from "../schemas/validate.ts";
 import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { scheduleFields } from "./declared_payloads.ts";
@@ -456,7 +456,8 @@ export class DeclarationReader {
 
   read(sent: unknown, principal: Principal): WorkerInfo | Problem {
     const hasDigest = typeof sent === "object" && sent !== null && "declaration" in sent;
-    return hasDigest ? this.#resolve(sent, principal) : this.#readWhole(sent, principal);
+    const worker = hasDigest ? this.#resolve(sent, principal) : this.#readWhole(sent, principal);
+    return worker instanceof Problem ? worker : oldLibraryProblem(worker.sdk) ?? worker;
   }
 
   /** A declaration was checked against the rights of its key, so it holds only for that key with those rights. */
@@ -483,8 +484,6 @@ export class DeclarationReader {
     }
     const checked = check(declarationSchema, { worker: sent });
     if (!checked.ok) return invalid(checked.errors);
-    const garbled = garbledInWorker(sent);
-    if (garbled !== undefined) return invalid([garbled]);
     const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
     const denied = denialOf(worker);
     if (denied !== null) return denied;
@@ -571,13 +570,7 @@ function schemaOfReport(sent: unknown): z.ZodType<SentReport> {
 /** The report, or what is wrong with it. Its JSON is put in one line: a line break would end a record of a stream. */
 export function readReport(
   sent: unknown,
-  { nowMs, valueBytesMax, areNodesSince, library = null }: {
-    readonly nowMs: number;
-    readonly valueBytesMax: number;
-    readonly areNodesSince?: (version: string) => boolean;
-    /** The worker's `sdk`. */
-    readonly library?: string | null;
-  },
+  { nowMs, valueBytesMax }: { readonly nowMs: number; readonly valueBytesMax: number },
 ): Report | string {
   if (isDeeper(sent, JSON_DEPTH_MAX)) return `the report: ${DEPTH_RULE}`;
   const tooLarge = whyValueTooLarge(sent, valueBytesMax);
@@ -589,7 +582,7 @@ export function readReport(
     );
   }
   const report = checked.value;
-  const unfit = garbledInReport(report, library) ?? whyStandIn(report);
+  const unfit = whyStandIn(report);
   if (unfit !== undefined) return unfit;
   const { token, seq } = report;
   switch (report.kind) {
@@ -600,15 +593,8 @@ export function readReport(
     case "checkpoint":
       return { ...report, value: inOneLine(report.value) };
     case "check":
-      // An older supervisor would take it for proof that the worker has the attempt (worker.L3).
-      if (areNodesSince?.("0.7.0") === false) {
-        return "check is refused while a node is older than 0.7.0";
-      }
       return { kind: "log", token, lines: [] };
     case "cooldown": {
-      if (areNodesSince?.("0.8.0") === false) {
-        return "cooldown is refused while a node is older than 0.8.0";
-      }
       const { kind, pause, delayMs = 0, untilMs = nowMs + delayMs } = report;
       return { kind, token, seq, pause, untilMs };
     }
@@ -651,9 +637,6 @@ export function readReport(
       };
     }
     case "emit": {
-      if (areNodesSince?.("0.9.0") === false) {
-        return "emit is refused while a node is older than 0.9.0";
-      }
       const entries = report.entries.map(({ name, turn, value }) =>
         value === undefined
           ? { name, turn, discard: true } as const

@@ -27,3 +27,18 @@ Deno.test("a digest holds only for its worker, and for its key with the same rig
   for (const refusal of refusals) assert.equal((refusal as Problem).kind, "unknown-declaration");
   assert.equal((reader.read({ ...sent, queues: ["shop"] }, key) as Problem).kind, "invalid");
 });
+
+Deno.test("a worker of a library from before the previous release is refused, also by its digest", () => {
+  const registry = new WorkerRegistry(new VirtualClock(), new Nodes("a" as InstanceId));
+  const reader = new DeclarationReader(registry);
+  const read = (sent: unknown) => reader.read(sent, ANONYMOUS_FULL_ACCESS);
+  const declared = (sdk: string) => read({ id: "one", sdk, handlers: [{ name: "greet" }] });
+  assert.equal((declared("orrery-js/0.9.0 orrery-bullmq") as Problem).kind, "old-library");
+  assert.equal((declared("my-worker/0.1.0") as WorkerInfo).id, "one");
+
+  // A node of the previous release has admitted it.
+  const old = { ...declared("orrery-js/0.10.0") as WorkerInfo, sdk: "orrery-js/0.9.0" };
+  registry.requestBegan(old);
+  const refusal = read({ id: "one", declaration: registry.digestOf(old) });
+  assert.equal((refusal as Problem).kind, "old-library");
+});

@@ -126,9 +126,7 @@ function workRoute(parts: WorkerRouteParts): Route {
     },
     responses: {
       200: { description: "Attempts, verdicts and stop orders", schema: workAnswerSchema },
-      409: {
-        description: "The cluster has older nodes, or the worker's id or poll number is used",
-      },
+      409: { description: "The worker's id or poll number is used" },
     },
     handle: (request, { principal, overRate }) => {
       const beganMs = clock.monotonicMs();
@@ -160,7 +158,6 @@ function workRoute(parts: WorkerRouteParts): Route {
 /** Makes the function that answers the admitted requests of one gateway. */
 function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
   const waiting = new WaitingPolls(lifecycle, clock);
-  const areNodesSince = (version: string) => workers.areNodesSince(version);
   // Not async, and no closure has the body: a poll that waits must not keep it in memory.
   return (
     { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory }:
@@ -171,12 +168,7 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
     const isStopping = lifecycle.stopping.aborted;
     const isPollOnly = sent.length === 0 && heartbeat === undefined;
     if (isStopping && isPollOnly) return STOPPING;
-    const { reports, refusals } = readReports(sent, {
-      nowMs: clock.wallMs(),
-      valueBytesMax,
-      areNodesSince,
-      library: worker.sdk,
-    });
+    const { reports, refusals } = readReports(sent, { nowMs: clock.wallMs(), valueBytesMax });
     const mayWait = isPollOnly || readsEarly && refusals === undefined;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
     const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };

@@ -3,21 +3,17 @@
  * @module
  */
 import { error, type Findings, ok, warning } from "../../runtime/finding.ts";
-import type { InstanceId, NodeName } from "../../runtime/ids.ts";
 import { explain, skewText, titleOf } from "../../runtime/roster/explanation.ts";
 import { listingOf } from "../../runtime/roster/listing.ts";
 import { rosterOf } from "../../runtime/roster/roster.ts";
-import { standbyOf } from "../../runtime/roster/session_notes.ts";
+import { NOBODY } from "../../runtime/roster/session_notes.ts";
 import type { Store } from "../../runtime/store/port.ts";
-
-const NOBODY = standbyOf({ node: "doctor" as NodeName, boot: "doctor" as InstanceId });
 
 /** A node on the machine `host` that can't join is an error. */
 export async function* checkNodes(
   store: Pick<Store, "renew" | "sessions">,
   host: string,
 ): Findings {
-  // There is no such session, so this only tells the store's time.
   const { storeNowMs } = await store.renew(NOBODY, { ttlMs: 1, opening: false });
   const listing = listingOf({ sessions: await store.sessions(), storeNowMs });
   const { excluded } = rosterOf(listing);

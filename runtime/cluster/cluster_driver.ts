@@ -10,7 +10,7 @@
  * to check it again.
  * @module
  */
-import { fallBackTo } from "../caught_bug.ts";
+import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { MessageOutcome } from "../actor/envelope.ts";
 import type { Clock } from "../clock.ts";
 import { type InstanceId, type NodeName, type ShardId, versionOfInstance } from "../ids.ts";
@@ -28,6 +28,7 @@ import type {
 } from "../system/remote_nodes.ts";
 import type { NodeSystem } from "../system/node_system.ts";
 import type { Transport } from "../transport/port.ts";
+import { isTooOld } from "../roster/old_nodes.ts";
 import { type Contact, isStandby, keysFit, type ListedNode } from "../roster/session_notes.ts";
 import { SESSION_TTL_MS } from "../limits.ts";
 import { RemoteDelivery } from "./remote_delivery_driver.ts";
@@ -98,7 +99,11 @@ export class Cluster implements RemoteNodes {
       wire: {
         send: (to, message) => void transport.tell(to, GOSSIP, message),
         receive: (handler) =>
-          transport.serve(GOSSIP, (message, from) => handler(message, from.address)),
+          transport.serve(GOSSIP, (message, { boot, address }) => {
+            if (!isTooOld(boot)) return handler(message, address);
+            // A lone node seldom reads the sessions, and would be late to log this one (roster.V2).
+            void this.#system?.participation.refresh().catch(reportIfBug);
+          }),
       },
       changed: ({ member, from, to }) => this.#memberChanged(member, { from, to }),
       isDistrusted: (boot) => this.#system?.participation.view.exclusionOf(boot) !== undefined,
@@ -215,7 +220,7 @@ export class Cluster implements RemoteNodes {
     if (address !== undefined) this.#membership.ping(to.boot, address);
   }
 
-  /** It is gossip without news, which all versions answer when they are asked. */
+  /** It is gossip without news, which a node answers when it is asked. */
   async probe(to: ListedNode, bytes: number): Promise<boolean> {
     const { transport, identity: { boot: from } } = this.#options;
     const address = this.#addressOf(to);

@@ -5,6 +5,8 @@
 import type { NodeName } from "../ids.ts";
 import { REFUSAL_KEPT_MS, SESSION_RENEW_MS } from "../limits.ts";
 import { isLoopback, parseAddress } from "../transport/address.ts";
+import { PREVIOUS_RELEASE } from "../version_order.ts";
+import { isTooOld, oldMembersText, oldNodeText } from "./old_nodes.ts";
 import type { Exclusion } from "./roster.ts";
 import {
   type Contact,
@@ -36,6 +38,10 @@ export function summaryOf(node: NodeName, { reason, by }: Exclusion): string {
   if (reason === "replaced" && names.includes(node)) {
     return `another process was started as node ${node}; ${twinAdvice(by)}`;
   }
+  const old = by.find(({ boot }) => isTooOld(boot));
+  if (old !== undefined) {
+    return `cluster: this node takes no part, because ${old.node} is older than ${PREVIOUS_RELEASE}`;
+  }
   const why = {
     "joining": "it is joining",
     "unreachable": `it can't reach ${names.join(", ")}`,
@@ -57,8 +63,11 @@ export function explain(
 ): string {
   if (reason === "store" && isReadOnly) return CHECK_WRITES;
   const names = by.map(titleOf).sort().join(", ");
+  if (isTooOld(one.boot)) return oldNodeText(one.boot);
+  const old = by.filter(({ boot }) => isTooOld(boot));
+  if (old.length > 0) return oldMembersText(old);
   if (one.notes === undefined) {
-    return `it can't reach ${names}, and a version before 0.6.0 keeps its shards even so: stop it`;
+    return `it can't reach ${names}, and keeps its shards even so: stop it`;
   }
   switch (reason) {
     case "joining":
@@ -199,7 +208,7 @@ function mismatchOf(one: ListedNode, others: readonly ListedNode[], names: strin
   }
   if (others.some(({ peer }) => peer === "")) {
     return `${used}, without an address for other nodes: restart that side with node.peer and ` +
-      "security.curve, or, if it is older than 0.5.0, give this one --seeds";
+      "security.curve";
   }
   const { key } = others.find((other) => !keysFit(one, other)) ?? {};
   if (key !== undefined) {

@@ -229,3 +229,32 @@ Deno.test("a lone node without a key gets its store back after a restart", async
   await add(cluster, "a2");
   assert.deepEqual(await ownersOf(cluster), ["a2"]);
 });
+
+Deno.test("members keep out a node from before the previous release, and say what to do (roster.V2)", async () => {
+  for (const names of [["a1v0.11.0"], ["a1v0.11.0", "b1v0.10.0"]]) {
+    const cluster = new TestCluster();
+    const members = await Array.fromAsync(names, (name) => add(cluster, name));
+    const old = await add(cluster, "o1v0.9.0");
+    assert.deepEqual(await ownersOf(cluster), names);
+    assert.equal(old.system.participation.isMember, false);
+    assert.deepEqual(members.map(why), names.map(() => ""));
+    assert.match(
+      members[0]!.messages.join(),
+      /node o .* version, 0\.9\.0, .* stop it.*upgrades\.md/,
+    );
+    await add(cluster, "c1v0.11.0");
+    assert.deepEqual(await ownersOf(cluster), [...names, "c1v0.11.0"]);
+  }
+});
+
+Deno.test("a node waits while the members are from before the previous release (roster.V2)", async () => {
+  const cluster = new TestCluster();
+  const old = await add(cluster, "o1v0.9.0");
+  const node = await add(cluster, "a1v0.11.0");
+  assert.deepEqual(await ownersOf(cluster), ["o1v0.9.0"]);
+  assert.match(why(node), /o is older than 0\.10\.0/);
+  assert.match(node.messages.join(), /o \(0\.9\.0\).*upgrade all nodes to 0\.10\.0 first/);
+  await stop(cluster, old);
+  await cluster.clock.pass(REFUSAL_KEPT_MS);
+  assert.deepEqual(await ownersOf(cluster), ["a1v0.11.0"]);
+});

@@ -184,9 +184,9 @@ function conflict(one: ListedNode, linked: readonly ListedNode[]): Exclusion | u
 
 /** Of two nodes that can't work together, the earlier one stays. */
 export function lineUp(nodes: readonly ListedNode[]): ListedNode[] {
-  // Nodes before 0.7.0 must come to the same order.
+  // A node without notes can be compared with no other.
   const troubleOf = nodes.every(({ notes }) => notes?.delays) ? signsOfTrouble : () => 0;
-  const tiers = Map.groupBy(nodes, (one) => tierOf(one, nodes));
+  const tiers = Map.groupBy(nodes, tierOf);
   return [...tiers].sort(([one], [other]) => one - other).flatMap(([, tier]) => {
     // Silent links count too, so the order is final before the first of them has lasted long enough to exclude a node.
     const line = tier.map((one) => ({
@@ -221,15 +221,8 @@ function signsOfTrouble({ notes }: ListedNode, nodes: readonly ListedNode[]): nu
 
 const TIERS = { member: 0, formerMember: 1, lastResort: 2, newcomer: 3, refused: 4 } as const;
 
-function tierOf(one: ListedNode, nodes: readonly ListedNode[]): number {
-  const { notes, isStandby } = one;
-  if (notes === undefined) {
-    // Nothing has admitted a node before 0.6.0, so only its key speaks for it.
-    const fits = nodes.some((other) =>
-      other.notes?.admittedMs !== undefined && keysFit(one, other)
-    );
-    return fits ? TIERS.member : TIERS.lastResort;
-  }
+function tierOf({ notes, isStandby }: ListedNode): number {
+  if (notes === undefined) return TIERS.lastResort;
   if (!isStandby) return notes.isDraining ? TIERS.lastResort : TIERS.member;
   if (notes.isDraining || notes.refusal) return TIERS.refused;
   return notes.admittedMs === undefined ? TIERS.newcomer : TIERS.formerMember;

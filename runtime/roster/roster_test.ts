@@ -54,10 +54,9 @@ Deno.test("the only node of a role stays, unless it is the one that is cut off",
   assert.equal(membersOf(member("a", "b", gateway), member("b", "", worker)), "b");
 });
 
-Deno.test("older versions outvote a member only if they have its key", () => {
-  const older = (key: string) => [..."bc"].map((n) => member(n, "", {}, { key, notes: undefined }));
-  assert.equal(membersOf(member("a", "bc"), ...older("k")), "bc");
-  assert.equal(membersOf(member("a", "bc"), ...older("odd")), "a");
+Deno.test("processes without notes outvote no member", () => {
+  const others = [..."bc"].map((name) => member(name, "", {}, { notes: undefined }));
+  assert.equal(membersOf(member("a", "bc"), ...others), "a");
 });
 
 Deno.test("for any links: members reach each other, and neither order nor newcomers matter (roster.R1, roster.R2)", async () => {

@@ -2,17 +2,19 @@
  * RosterView: the roster as this node last read it, and the notes that it adds: it pings the other processes, and
  * remembers whether it was admitted or refused.
  *
- * Invariant: roster.V1. In a large cluster it pings a few nodes at a time, in turn, and all of them only while there is
- * a sign of a broken link.
+ * Invariants:
+ *   roster.V1. In a large cluster it pings a few nodes at a time, in turn, and all of them only while there is
+ *     a sign of a broken link.
+ *   roster.V2. A node from before the previous release gets no answers, and is noted as unreachable at once. Its own
+ *     roster then keeps one of the two out.
  * @module
  */
 import { fallBackTo } from "../caught_bug.ts";
 import type { Timer } from "../clock.ts";
 import { OwnershipView, type SessionsReading } from "../cluster/ownership_view.ts";
-import { type InstanceId, versionOfInstance } from "../ids.ts";
+import type { InstanceId } from "../ids.ts";
 import { LARGE_PROBE_BYTES, REFUSAL_KEPT_MS, SESSION_RENEW_MS, SESSION_TTL_MS } from "../limits.ts";
 import type { Claimant } from "../store/port.ts";
-import { isOlder } from "../version_order.ts";
 import type { CheckedClock } from "./checked_clock.ts";
 import { DelayMeter, type DelayMeterOptions } from "./delay_meter_driver.ts";
 import { sharedAddressFault } from "./explanation.ts";
@@ -21,6 +23,7 @@ import { Links } from "./links.ts";
 import { listingOf } from "./listing.ts";
 import { LossProbes } from "./loss_probes_driver.ts";
 import { excusedBy, mayBeLossy } from "./lossy_links.ts";
+import { isTooOld } from "./old_nodes.ts";
 import type { PacketLoss } from "./packet_loss.ts";
 import {
   type Exclusion,
@@ -126,7 +129,8 @@ export class RosterView {
     const { isStandby, isDraining } = this;
     const nowMs = clock.monotonicMs();
     const silent = this.#links.silent(nowMs, { needsAnswer: isStandby });
-    const unreachable = this.#links.unreachable(nowMs);
+    const tooOld = this.#others.map(({ boot }) => boot).filter(isTooOld); // (roster.V2)
+    const unreachable = [...new Set([...this.#links.unreachable(nowMs), ...tooOld])];
     const smallOnly = this.#links.smallOnly(nowMs);
     const notes: Notes = {
       ...description,
@@ -143,7 +147,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.staysWhenSlow ? {} : this.#links.delays,
+        links: this.#options.staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
         losses: this.#lossesAt(nowMs),
       },
@@ -187,7 +191,7 @@ export class RosterView {
     return this.#options.clock.monotonicMs() - this.#links.answeredMs(boot);
   }
 
-  /** The same for the member that has been silent for longest. An older version never steps out, so it may not count. */
+  /** The same for the member that has been silent for longest. One without notes never steps out, so it may not count. */
   get longestSilenceMs(): number {
     if (!this.#pingsAll) return 0;
     const counted = this.#others.filter(({ isStandby, notes, boot }) =>
@@ -260,7 +264,7 @@ export class RosterView {
 
   #lossesAt(nowMs: number): Losses {
     const store = this.meter.storeLoss.lossAt(nowMs);
-    const links = this.staysWhenSlow ? [] : this.#links.losses(nowMs);
+    const links = this.#options.staysWhenSlow ? [] : this.#links.losses(nowMs);
     return {
       store: store.lost > 0 ? store : undefined,
       links: links.length > 0 ? Object.fromEntries(links) : undefined,
@@ -337,10 +341,9 @@ export class RosterView {
     if (isFirst && hasPassed) this.#onFirstCheck();
   }
 
-  /** A node before 0.5.0 names no key, but gossip may know it. */
   #canCall(one: ListedNode): boolean {
     const { peers } = this.#options;
-    return peers !== undefined && (one.peer === "" || keysFit(peers.contact, one));
+    return peers !== undefined && !isTooOld(one.boot) && keysFit(peers.contact, one);
   }
 
   /** The notes of a lease that lies ahead compare a clock with the store's former one. */
@@ -360,22 +363,11 @@ export class RosterView {
     return { ...listing, living };
   }
 
-  /** Nodes before 0.8.0 expect every member to own shards, so they would not take those of a slow one. */
-  get staysWhenSlow(): boolean {
-    const { staysWhenSlow, claimant } = this.#options;
-    if (staysWhenSlow) return true;
-    // Only releases have a version in their ids: in tests and simulations, all nodes are alike.
-    return versionOfInstance(claimant.boot) !== null &&
-      this.#others.some(({ boot, isStandby }) =>
-        !isStandby && isOlder(versionOfInstance(boot) ?? "", "0.8.0")
-      );
-  }
-
   #judgeSpeed(stored: ListedNode | undefined): void {
     const { clock } = this.#options;
     if (this.#others.length > 0) this.meter.start();
     else this.meter.stop();
-    if (this.staysWhenSlow) return void (this.#slowness = new Slowness());
+    if (this.#options.staysWhenSlow) return void (this.#slowness = new Slowness());
     if (!stored?.notes?.delays) return;
     // Its round trips must be as old as the others'. But a break of all shows on them before a second one counts here.
     const { pauses, outages, busy } = this.meter.delays;

@@ -1,6 +1,5 @@
 /**
- * Session notes: what a node says of itself in its session's contact, `PEER KEY JSON`. Nodes of 0.5.0 write and read
- * only the first two words.
+ * Session notes: what a node says of itself in its session's contact, `PEER KEY JSON`.
  *
  * A node that takes no part has no session of its own, so to the store and to all versions it is like one that has
  * ended. It shows itself by a standby session: under another name and instance id, and without an address.
@@ -130,7 +129,7 @@ export interface Refusal {
 export interface ListedNode extends Claimant, Contact {
   readonly leaseUntilMs: number;
   readonly isStandby: boolean;
-  /** Undefined before 0.6.0. */
+  /** Undefined: it has written none that can be read. */
   readonly notes: Notes | undefined;
 }
 
@@ -143,6 +142,12 @@ export function isMeasured(one: ListedNode): one is Measured {
 
 /** No id of a node or instance has it. */
 const STANDBY_MARK = "~";
+
+/** It has no session, so a renewal that doesn't open one only tells the store's time. */
+export const NOBODY: Claimant = standbyOf({
+  node: "nobody" as NodeName,
+  boot: "nobody" as InstanceId,
+});
 
 export function standbyOf({ node, boot }: Claimant): Claimant {
   const marked = STANDBY_MARK + boot;

@@ -105,18 +105,6 @@ Deno.test("a very slow node doesn't take a peer's death for a broken link (roste
   }
 });
 
-Deno.test("a slow node owns shards while a member is older than 0.8.0", async () => {
-  const cluster = new TestCluster();
-  const [, b] = await cluster.settled("a1v0.8.0", "b1v0.8.0");
-  const ownsShards = async () => (await cluster.clock.pass(15_000), b!.system.owned().length > 0);
-  slow([b!], 400);
-  assert.equal(await ownsShards(), false);
-  const old = cluster.start("c1v0.7.0");
-  assert.equal(await ownsShards(), true);
-  old.kill();
-  assert.equal(await ownsShards(), false);
-});
-
 Deno.test("a cured node returns although another is far away", async () => {
   const { cluster, a, pass } = await three();
   cluster.hub.network = { fate: ({ from, to }) => [[from, to].includes("c1:1") ? 35 : 1] };

@@ -40,7 +40,6 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { Refused, VersionRefused } from "../refused.ts";
 import { requireFeature } from "../versions/gated_services.ts";
-import { announceKeptSignals } from "./kept_signals.ts";
 import { ReportRouter } from "./report_router.ts";
 import { TimedPoll } from "./timed_poll.ts";
 
@@ -140,12 +139,6 @@ export class WorkerService {
   constructor(deps: WorkerServiceDeps) {
     this.#deps = deps;
     this.#router = new ReportRouter(deps);
-  }
-
-  /** Any node may supervise a worker's attempt, so all must know the kind of its report. */
-  areNodesSince(version: string): boolean {
-    const { nodes } = this.#deps.workers;
-    return nodes.since(version).others().length === nodes.others().length;
   }
 
   /** Leads from declarations to their digests, and back. */
@@ -265,10 +258,7 @@ export class WorkerService {
 
   #apply({ worker, reports, heartbeat }: WorkRequest): Promise<Applied> {
     const sender = senderOf(worker);
-    // First, because a job may be deleted as soon as it has completed.
-    const announced = announceKeptSignals(this.#deps, worker, reports);
-    const reported = announced?.then(() => this.#router.report(sender, reports)) ??
-      this.#router.report(sender, reports);
+    const reported = this.#router.report(sender, reports);
     if (heartbeat === undefined) return reported.then((verdicts) => ({ verdicts }));
     return Promise.all([reported, this.#router.heartbeat(sender, heartbeat)])
       .then(([verdicts, stop]) => ({ verdicts, stop }));

@@ -146,50 +146,6 @@ Deno.test("the command line doesn't follow the job of a signal", async () => {
   assert.equal(await count(), 0);
 });
 
-const OLD_PYTHON = "orrery-python/0.9.0";
-
-Deno.test("a released library's signal is refused, and so are seconds that it sends as ms", async () => {
-  const { ask, count } = shop();
-  const timed = (cancelAfter: unknown) => ({ name: "cart", sla: { cancelAfter } });
-  const answers = async (job: Json, library: string) => {
-    const post = (path: string, body: object) =>
-      ask(`POST ${path}`, body, { "user-agent": library });
-    return [
-      await post("/job", job),
-      await post("/jobs", [job]),
-      await post("/jobs/batch", { submissions: [{ job }] }),
-      ...job["signal"] ? [] : [
-        await post("/job", { ...job, schedule: { every: "1h" } }),
-        await post("/flow", { jobs: [{ job }] }),
-      ],
-    ].map(({ text }) => text.includes("Upgrade the library to 0.10.0"));
-  };
-  assert.deepEqual(await answers(request(1), OLD_PYTHON), [true, true, true]);
-  assert.deepEqual(await answers(request(1), "orrery-go/0.9.0"), [true, true, true]);
-  assert.deepEqual(await answers(timed(30), OLD_PYTHON), Array(5).fill(true));
-  assert.equal(await count(), 0);
-  assert.ok(!(await answers(request(1), "orrery-python/0.10.0")).includes(true));
-  assert.ok(!(await answers(timed("30s"), OLD_PYTHON)).includes(true));
-  assert.ok(!(await answers(timed(30_000), "orrery-go/0.9.0")).includes(true));
-});
-
-Deno.test("so they are in the declaration and the reports of its worker", async () => {
-  const { ask } = shop();
-  const sla = { cancelAfter: 30 };
-  const work = async (handler: Json, reports: Json[] = []) => {
-    const worker = { id: "w", sdk: OLD_PYTHON, handlers: [{ name: "old", ...handler }] };
-    return (await ask("POST /work", { worker, reports })).text;
-  };
-  assert.match(await work({ sla }), /handlers\[0\]\.sla\.cancelAfter.*as milliseconds/);
-  assert.match(await work({ schedule: { every: "1h", sla } }), /as milliseconds/);
-  const child = (job: Json) => ({ request: JSON.stringify(job), payload: "null" });
-  const submit = { token: "t", seq: 1, kind: "submit", call: { ...child(request(1)), number: 1 } };
-  assert.match(await work({}, [submit]), /renames the keys in its body/);
-  const begin = [{ kind: "call", name: "cart", turn: 1, ...child({ name: "cart", sla }) }];
-  const wait = { token: "t", seq: 2, kind: "wait", known: 0, begin, awaited: [] };
-  assert.match(await work({}, [wait]), /as milliseconds/);
-});
-
 Deno.test("a signal is warned if its job has another queue or concurrency key", async () => {
   const { add } = shop();
   const own = { name: "cart", queue: "a", concurrencyKey: "ann" };

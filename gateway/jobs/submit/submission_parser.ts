@@ -15,7 +15,6 @@ import { keySignalOf, payloadErrorsBesideSignal } from "../signal_request.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
 import { mayBeDeleted, UNDER_WAY_MS_MAX, untraceable } from "../../http/retry_age.ts";
-import { garbledOption } from "../../schemas/old_libraries.ts";
 import { whyReserved } from "../../../services/jobs/submit/job_ids.ts";
 import {
   checkJobRequest,
@@ -54,8 +53,6 @@ export interface SubmissionContext {
   /** The same for all tries of a batch's submission. */
   readonly token?: string | undefined;
   readonly isInBatch?: boolean;
-  /** Its `User-Agent`. */
-  readonly library?: string | null;
 }
 
 /** Turns requests into submissions. */
@@ -83,10 +80,8 @@ export class SubmissionParser {
   #submission(
     request: JobRequest,
     sent: unknown,
-    { idempotencyKey, traceId, caller, ageS, token, isInBatch = false, library }: SubmissionContext,
+    { idempotencyKey, traceId, caller, ageS, token, isInBatch = false }: SubmissionContext,
   ): Submission | Problem {
-    const garbled = garbledOption(sent, library);
-    if (garbled !== undefined) return invalid([garbled]);
     const { id } = request;
     const gate = dedupRuleOf(request);
     if (id !== undefined && idempotencyKey !== null) {

@@ -182,7 +182,6 @@ class Batch {
   readonly #leading: Entry[] = [];
   readonly #latestOfKey = new Map<string, Entry>();
   readonly #sender: Sender;
-  readonly #library: string | null;
   #unanswered = 0;
 
   constructor(
@@ -196,7 +195,6 @@ class Batch {
     },
   ) {
     this.#sender = senderOf(asked.caller, asked.request.raw);
-    this.#library = asked.request.raw.headers.get("user-agent");
   }
 
   /** Takes the next item; `refusal`: why it may not be submitted. */
@@ -284,7 +282,6 @@ class Batch {
         idempotencyKey,
         token: this.asked.token && `${this.asked.token}.${this.#outcomes.length}`,
         isInBatch: true,
-        library: this.#library,
         ageS: this.asked.ageOf(this.#outcomes.length),
         traceId: traceId ?? this.asked.traceId,
         caller: this.asked.caller.principal,

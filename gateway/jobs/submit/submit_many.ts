@@ -193,7 +193,6 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
   const submitter = new BulkSubmitter({ caller, trace: asked.traceOf?.(), unexpected });
   const sentIn = traceId(raw.headers);
   const audited = auditedReport(asked, answer);
-  const library = raw.headers.get("user-agent");
   const run = new BulkRun<Submission>({
     read: (value, index) => {
       misplaced?.compare(value);
@@ -201,7 +200,6 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
         idempotencyKey: null,
         ageS: asked.ageOf(index),
         traceId: sentIn,
-        library,
         caller: caller.principal,
       });
     },

@@ -26,7 +26,6 @@ import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
 import { submitResponseSchema } from "../job_responses.ts";
 import { checkJobRequest, type JobRequest, jobRequestSchema } from "../job_request.ts";
-import { garbledOption } from "../../schemas/old_libraries.ts";
 import { jobWarnings, senderOf } from "../../schemas/request_warnings.ts";
 import { scheduleResponseSchema } from "../../schedules/schedule_responses.ts";
 import type { SubmitOutcome } from "../../../services/jobs/service.ts";
@@ -114,11 +113,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
       const warnings = jobWarnings(sent, senderOf(caller, raw));
-      const library = raw.headers.get("user-agent");
       const ageS = headers["Retry-Age"](0);
       if (asked.value.schedule !== undefined) {
-        const garbled = garbledOption(sent, library);
-        if (garbled !== undefined) return invalid([garbled]);
         return caller.overRate?.refusal ?? idempotencyKeyProblem(raw.headers) ??
           await createSchedule(asked.value, {
             caller,
@@ -128,7 +124,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       }
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const token = headers["Batch-Token"] ?? undefined;
-      const context = { token, idempotencyKey, traceId, ageS, library, caller: caller.principal };
+      const context = { token, idempotencyKey, traceId, ageS, caller: caller.principal };
       const submission = submissions.submission(asked.value, sent, context);
       if (submission instanceof Problem) return submission;
       const isControl = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
