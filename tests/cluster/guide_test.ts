@@ -13,7 +13,7 @@ Deno.test("the application of cluster.md runs a job on two nodes", {
 }, async () => {
   await using redis = await RedisProcess.start();
   await using workspace = await Workspace.create();
-  const options = { store: redis.url, args: ["--defaults", "0.10"] };
+  const options = { store: redis.url };
   const first = await workspace.start(options);
   const second = await workspace.start(options);
   const code = new ManualExamples("cluster.md", first.url).block("createWorker")
@@ -40,10 +40,10 @@ Deno.test("the README's three nodes form a cluster, and run the job of its curl 
 }, async () => {
   const readme = await Deno.readTextFile(`${ROOT}README.md`);
   const starts = readme.matchAll(
-    /^npx --no-install orrery node --defaults 0\.10 --store redis:\S+ --http \S+$/gm,
+    /^npx --no-install orrery node --store redis:\S+ --http \S+$/gm,
   );
   await using redis = await RedisProcess.start();
-  await using workspace = await Workspace.create({ config: { defaults: "0.10" } });
+  await using workspace = await Workspace.create();
   const nodes = await Array.fromAsync(starts, () => workspace.start({ store: redis.url }));
   const [, path, header, value, body] = /^curl \S+:\d+(\S+) -H '(\S+): (\S+)' -d '(.*)'$/m.exec(
     readme,

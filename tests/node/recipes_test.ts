@@ -6,7 +6,7 @@ import { createWorker, type Worker } from "../../sdk/typescript/worker.ts";
 import type { Client as Api } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
-import { flagsOf, warningsOn, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { warningsOn } from "../support/warnings.ts";
 import { Workspace } from "../support/workspace.ts";
 
 type Handler = JobDefinition<never>;
@@ -16,8 +16,6 @@ interface Scene {
   readonly url: string;
   readonly client: Client<Record<string, JobDefinition>>;
   readonly api: Api;
-  /** The node's, which replace those of the recipes' workers. */
-  readonly defaults: typeof WITH_AND_WITHOUT[number];
 }
 
 const ONCE = { retry: { attempts: 1 } };
@@ -28,12 +26,8 @@ async function started(worker: Worker): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: () => worker.stop() };
 }
 
-function workersOf({ defaults }: Scene): typeof createWorker {
-  return (options) => createWorker({ ...options, defaults });
-}
-
-function serve({ url, defaults }: Scene, ...handlers: Handler[]): Promise<AsyncDisposable> {
-  return started(createWorker({ url, handlers, logger, defaults }));
+function serve({ url }: Scene, ...handlers: Handler[]): Promise<AsyncDisposable> {
+  return started(createWorker({ url, handlers, logger }));
 }
 
 async function handlerOf({ page }: Scene, name: string, scope = {}): Promise<Handler> {
@@ -48,7 +42,7 @@ async function invoke(
   const { page, url } = scene;
   const setTimeout = (resume: () => void) => enough.then(resume, resume);
   const scope = {
-    createWorker: workersOf(scene),
+    createWorker,
     url,
     key: undefined,
     handlers: [handler],
@@ -173,7 +167,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
       ];
       const process = { env: { RELEASE } };
       const scope = {
-        createWorker: workersOf(scene),
+        createWorker,
         client,
         url,
         key: undefined,
@@ -266,9 +260,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const code = `
       import * as library from "${import.meta.resolve("../../sdk/typescript/worker.ts")}";
       const createWorker = (options) =>
-        library.createWorker({ ...options, lease: "2s", defaults: ${
-      JSON.stringify(scene.defaults)
-    } });
+        library.createWorker({ ...options, lease: "2s" });
       const url = "${scene.url}", key = undefined;
       const handlers = [{ name: "killed", async run(ctx) {
         await ctx.step("a", () => "first call");
@@ -288,18 +280,16 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 };
 
-for (const defaults of WITH_AND_WITHOUT) {
-  Deno.test(`the manual's recipes work on a real node, with the defaults ${defaults}`, async (test) => {
-    await using workspace = await Workspace.create();
-    const { node, client: api } = await workspace.serve({ args: flagsOf(defaults) });
-    const { url } = node;
-    const page = new ManualExamples("recipes.md");
-    const scene: Scene = { page, url, api, defaults, client: createClient({ url }) };
-    for (const [title, step] of Object.entries(STEPS)) await test.step(title, () => step(scene));
-    for (const ofPostgres of ["create table", 'name: "credit"']) page.block(ofPostgres);
-    page.assertAllUsed();
-    // One step fills a mailbox, and one cancels a job with an undo.
-    const expected = /more than half full|the step "book" (is being|was) undone/;
-    assert.deepEqual(await warningsOn(node, expected), []);
-  });
-}
+Deno.test("the manual's recipes work on a real node", async (test) => {
+  await using workspace = await Workspace.create();
+  const { node, client: api } = await workspace.serve();
+  const { url } = node;
+  const page = new ManualExamples("recipes.md");
+  const scene: Scene = { page, url, api, client: createClient({ url }) };
+  for (const [title, step] of Object.entries(STEPS)) await test.step(title, () => step(scene));
+  for (const ofPostgres of ["create table", 'name: "credit"']) page.block(ofPostgres);
+  page.assertAllUsed();
+  // One step fills a mailbox, and one cancels a job with an undo.
+  const expected = /more than half full|the step "book" (is being|was) undone/;
+  assert.deepEqual(await warningsOn(node, expected), []);
+});

@@ -11,7 +11,7 @@ import { findRuntime, RUNTIMES } from "../../tools/runtimes.ts";
 import { newCertificate } from "../support/certificate.ts";
 import { HANGS_AFTER_MS } from "../support/eventually.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
-import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { linesOfJobs } from "../support/warnings.ts";
 import { run } from "./conformance/languages.ts";
 import { RequestFilteringHttpsAgent, Webhook } from "./deps.ts";
 
@@ -36,7 +36,7 @@ interface Delivery {
 type Answer = (delivery: Delivery, request: Request) => Response | Promise<Response>;
 
 /** The recipe with two customers. Only its agent differs, which trusts their server and allows its address. */
-async function start(answer: Answer, defaults?: "0.10") {
+async function start(answer: Answer) {
   const deliveries: Delivery[] = [];
   const options = { hostname: "127.0.0.1", port: 0, onListen() {}, ...certificate };
   const server = Deno.serve(options, async (request): Promise<Response> => {
@@ -69,7 +69,6 @@ async function start(answer: Answer, defaults?: "0.10") {
   const node = createTestNode({
     handlers: [sendWebhook],
     patienceMs: HANGS_AFTER_MS,
-    ...(defaults && { defaults }),
   });
   const startMs: number = +node.now;
   const { publish } = await page.import<
@@ -83,26 +82,24 @@ async function start(answer: Answer, defaults?: "0.10") {
   };
 }
 
-for (const defaults of WITH_AND_WITHOUT) {
-  Deno.test(`a webhook is retried for three days under one id, with the defaults ${defaults}`, async () => {
-    let isDown = true;
-    await using scene = await start(() => status(isDown ? 503 : 204), defaults);
-    const { node, table, deliveries, send } = scene;
-    const job = await send("acme", "evt_1");
-    await node.pass("1h");
-    table["acme"]!.secret = newSecret();
-    const failed = await job.ended();
-    assert.equal(failed.error?.message, "the endpoint answered 503");
-    assert.doesNotMatch(JSON.stringify(failed), /whsec_/);
-    const hours = deliveries.at(-1)!.atMs / HOUR_MS;
-    assert.ok(hours > 64 && hours < 84, `${hours} hours`);
-    assert.deepEqual(await linesOfJobs(node.client, /answered 503/), []);
-    isDown = false;
-    await job.retry();
-    assert.equal(await job.result(), 204);
-    assert.deepEqual(deliveries.map(({ id }) => id), Array(19).fill("evt_1"));
-  });
-}
+Deno.test("a webhook is retried for three days under one id", async () => {
+  let isDown = true;
+  await using scene = await start(() => status(isDown ? 503 : 204));
+  const { node, table, deliveries, send } = scene;
+  const job = await send("acme", "evt_1");
+  await node.pass("1h");
+  table["acme"]!.secret = newSecret();
+  const failed = await job.ended();
+  assert.equal(failed.error?.message, "the endpoint answered 503");
+  assert.doesNotMatch(JSON.stringify(failed), /whsec_/);
+  const hours = deliveries.at(-1)!.atMs / HOUR_MS;
+  assert.ok(hours > 64 && hours < 84, `${hours} hours`);
+  assert.deepEqual(await linesOfJobs(node.client, /answered 503/), []);
+  isDown = false;
+  await job.retry();
+  assert.equal(await job.result(), 204);
+  assert.deepEqual(deliveries.map(({ id }) => id), Array(19).fill("evt_1"));
+});
 
 Deno.test("a 410 disables the endpoint, and its waiting deliveries aren't sent", async () => {
   await using scene = await start(({ id }) => status(id === "gone" ? 410 : 500));

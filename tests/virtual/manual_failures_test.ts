@@ -5,7 +5,6 @@ import { readPages } from "../../tools/manual_links.ts";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import type { HandlerContext } from "../../mod.ts";
-import type { TestNodeOptions } from "../../testing.ts";
 import { ManualExamples, moduleUrl } from "../support/manual_examples.ts";
 import { type Run, start } from "../support/workflow_node.ts";
 
@@ -73,8 +72,8 @@ const EXAMPLES: readonly Example[] = [
   { page: "streams.md", part: "of askModel(", payload: { question: "Why?" } },
   { page: "strict.md", part: "invite", payload: users },
   { page: "traces.md", part: '"invoice"' },
-  { page: "upgrades/0.5.md", part: "hasKeys" },
-  { page: "upgrades/0.6.md", part: '"notify"' },
+  { page: "upgrades.md", part: '"import"' },
+  { page: "upgrades.md", part: '"send"' },
   { page: "waits.md", part: '"ask"', payload: {}, signals: { approval: { ok: true } } },
   { page: "waits.md", part: '"sum"' },
   { page: "waits.md", part: '"book"', payload: { total: 0 }, signals: { payment: { cents: 1 } } },
@@ -100,16 +99,13 @@ async function runOf({ page, part }: Example): Promise<Run> {
 
 /** The steps whose functions were called, with their keys. The first call of `failing` throws. */
 async function callsOf(run: Run, example: Example, failing?: string) {
-  return (await play(run, example, { failing, options: { strict: true } })).calls;
+  return (await play(run, example, failing)).calls;
 }
 
 async function play(
   run: Run,
   { payload, signals = {} }: Example,
-  { failing, options }: {
-    readonly failing?: string | undefined;
-    readonly options: TestNodeOptions;
-  },
+  failing?: string,
 ) {
   const calls: string[] = [];
   const main = (ctx: HandlerContext) => {
@@ -136,7 +132,7 @@ async function play(
     "cancel-booking"() {},
     visit: () => ["/a"],
   };
-  const { job, node, log } = await start({ main, ...children }, options);
+  const { job, node, log } = await start({ main, ...children });
   for (const [name, body] of Object.entries(signals)) await job.signal(name, body);
   await node.pass("15d");
   const { state, waitingFor } = await job.get();
@@ -155,12 +151,10 @@ for (const example of EXAMPLES) {
   });
 }
 
-Deno.test("the manual's workflows give no warning, with and without defaults", async () => {
+Deno.test("the manual's workflows give no warning", async () => {
   for (const example of EXAMPLES) {
-    for (const options of [{}, { defaults: "0.10" }] as const) {
-      const { warnings } = await play(await runOf(example), example, { options });
-      assert.deepEqual(warnings, [], `${example.page}, ${example.part}`);
-    }
+    const { warnings } = await play(await runOf(example), example);
+    assert.deepEqual(warnings, [], `${example.page}, ${example.part}`);
   }
 });
 

@@ -14,7 +14,7 @@ import { createClient } from "../../sdk/typescript/client.ts";
 import { MANUAL_URL, ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { Receiver } from "../support/receiver.ts";
-import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { linesOfJobs } from "../support/warnings.ts";
 
 type Handler = JobDefinition<never>;
 type HandlerFile = Readonly<Record<string, Handler>> & { readonly default: Handler };
@@ -54,18 +54,16 @@ function testPage(
   name: string,
   test: (page: ManualExamples, setup: typeof startNode) => Promise<void>,
 ): void {
-  for (const defaults of WITH_AND_WITHOUT) {
-    Deno.test(`the examples of docs/${name} work, with the defaults ${defaults}`, async () => {
-      const page = new ManualExamples(name);
-      const nodes: ReturnType<typeof startNode>[] = [];
-      await test(page, (handlers, config) => {
-        nodes.push(startNode(handlers, { defaults, ...config }));
-        return nodes.at(-1)!;
-      });
-      page.assertAllUsed();
-      for (const node of nodes) assert.deepEqual(await node.warnings(), []);
+  Deno.test(`the examples of docs/${name} work`, async () => {
+    const page = new ManualExamples(name);
+    const nodes: ReturnType<typeof startNode>[] = [];
+    await test(page, (handlers, config) => {
+      nodes.push(startNode(handlers, config));
+      return nodes.at(-1)!;
     });
-  }
+    page.assertAllUsed();
+    for (const node of nodes) assert.deepEqual(await node.warnings(), []);
+  });
 }
 
 /** A function that throws at its first `times` calls, and keeps the arguments of all. */

@@ -9,7 +9,7 @@ import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { MANUAL_URL, ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
-import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { linesOfJobs } from "../support/warnings.ts";
 
 const page = new ManualExamples("streams.md");
 const EXAMPLES = {
@@ -43,10 +43,10 @@ async function loadHandler() {
   return (await page.import<{ answer: JobDefinition }>(EXAMPLES.handler, { scope })).answer;
 }
 
-async function submitted(defaults?: string) {
+async function submitted() {
   const world = makeWorld({
     handlers: [await loadHandler()],
-    config: defaults === undefined ? {} : { defaults },
+    config: {},
     startMs: Date.parse("2030-01-01"),
   });
   const time = new TimeKeeper(world, { patienceMs: 20_000 });
@@ -100,19 +100,17 @@ Deno.test("the page gets the stream from node:http, and a 204 after its end", as
   assert.deepEqual([again.status, await again.text()], [204, ""]);
 });
 
-for (const defaults of WITH_AND_WITHOUT) {
-  Deno.test(`a program and the command line end with the reply, with the defaults ${defaults}`, async () => {
-    const { client, fetch } = await submitted(defaults);
-    const { replies } = await page.import<{ replies: unknown }>(EXAMPLES.loop, {
-      scope: { client, id: ID },
-      exports: ["replies"],
-    });
-    assert.deepEqual(replies, new Map([["reply", REPLY]]));
-    const printed = await runScript(page.block(EXAMPLES.command), { url: MANUAL_URL, fetch });
-    assert.deepEqual(printed, [REPLY]);
-    assert.deepEqual(await linesOfJobs(client, /the reply breaks off/), []);
+Deno.test("a program and the command line end with the reply", async () => {
+  const { client, fetch } = await submitted();
+  const { replies } = await page.import<{ replies: unknown }>(EXAMPLES.loop, {
+    scope: { client, id: ID },
+    exports: ["replies"],
   });
-}
+  assert.deepEqual(replies, new Map([["reply", REPLY]]));
+  const printed = await runScript(page.block(EXAMPLES.command), { url: MANUAL_URL, fetch });
+  assert.deepEqual(printed, [REPLY]);
+  assert.deepEqual(await linesOfJobs(client, /the reply breaks off/), []);
+});
 
 Deno.test("the guide's test passes", async () => {
   const { reply } = await page.import<{ reply: string }>(EXAMPLES.test, {

@@ -37,7 +37,7 @@ Deno.test("the approval of docs/waits.md ends with the answer, or after three da
   const asked: unknown[] = [];
   const notify = (manager: string, id: string) => void asked.push([manager, id]);
   const run = await new ManualExamples("waits.md").run('"ask"', { notify });
-  const node = createTestNode({ handlers: [{ name: "expense", run }], defaults: "0.10" });
+  const node = createTestNode({ handlers: [{ name: "expense", run }] });
   const ids = ["yes", "no", "silent"];
   for (const id of ids) await node.client.submit("expense", { manager: "ann" } as never, { id });
   await node.client.job("yes").signal("approval", { ok: true });
