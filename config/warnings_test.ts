@@ -19,7 +19,7 @@ Deno.test("a field that has no effect without another one gets a warning", () =>
     namespaces: { shop: { strictStorage: true, storageMiB: 1 } },
   };
   assert.deepEqual(warningsOf(effective), []);
-  assert.deepEqual(warningsOf({ defaults: "0.9", handlers: { timeout: "none" } }), []);
+  assert.deepEqual(warningsOf({ defaults: "0.10", handlers: { timeout: "none" } }), []);
 });
 
 Deno.test("observe can't be combined with read, and a group that loses it gets a warning", () => {

@@ -170,7 +170,7 @@ Deno.test("init --python writes nothing for Node.js, and changes nothing that is
     assert.deepEqual(readdirSync(dir, { recursive: true }).sort(), [...files, "jobs"].sort());
     assert.doesNotMatch(said + read("AGENTS.md"), /npx|package\.json|ctx\.[a-z]+[A-Z]/);
     assert.deepEqual(JSON.parse(read("cluster.json")), SETTINGS);
-    assert.match(read("AGENTS.md"), /`orrery-worker jobs --timeout 10m --steps-restart-timeout`/);
+    assert.match(read("jobs/hello.py"), /timeout="10m"/);
     for (const name of files) await Deno.writeTextFile(`${dir}/${name}`, "mine");
     assert.doesNotMatch(await init(dir, "--python", "--with-worker"), /created/);
     for (const name of files) assert.equal(read(name), "mine");

@@ -17,7 +17,7 @@ class Hello:
     to: str
 
 
-@orrery.handler(retry={"attempts": 3, "base": "10s"})
+@orrery.handler(timeout="10m", retry={"attempts": 3, "base": "10s"})
 def hello(ctx: orrery.Context, payload: Hello) -> str:
     # Once a step has finished, a retry gets its stored result.
     greeting = ctx.step("greet", lambda: f"Hello, {payload.to}!")
@@ -39,7 +39,7 @@ def test_hello_greets() -> None:
 export const FOR_PYTHON: Template = {
   files: { "jobs/__init__.py": "", "jobs/hello.py": HANDLER, "jobs/test_hello.py": TEST },
   usage: `\`pytest\` runs the test.
-\`orrery dev\` starts a node, and \`orrery-worker jobs --timeout 10m --steps-restart-timeout\` the worker.
+\`orrery dev\` starts a node, and \`orrery-worker jobs\` the worker.
 \`orrery submit hello '{"to": "world"}' --follow\` submits a job.`,
   layout:
     `Handlers and tasks are functions in the package \`jobs/\`. The worker finds them in all its modules,
@@ -65,6 +65,7 @@ export const PYTHON_RULES = `## Rules for handlers and tasks
 - **Payloads and results travel as JSON**, of at most 2 MiB by default, and arrive as their annotated
   types. A step returns parsed JSON, so a dataclass comes back as a \`dict\`. Put ids into payloads,
   and no secrets.
+- **Give each handler a \`timeout\`**, or a job that hangs keeps its slot.
 - **Give blocking calls a timeout, and call \`ctx.raise_if_stopped()\` in long loops.** Python can't end
   a thread, so a \`def\` function that overruns its \`timeout\` can go on beside the job's next attempt.
 - **Raise to fail.** The job is retried as its \`retry\` says, with three attempts by default.

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { setup } from "../testing/setup.ts";
-import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
 
 const HOOK = { type: "webhook", url: "https://hooks.example/hidden-path", secret: "hidden-key" };
 
@@ -106,7 +105,7 @@ Deno.test("a rule is stored with a warning for each part that can have no effect
 });
 
 Deno.test("a change of a mail channel keeps what it leaves out, and warns of a bare password", async () => {
-  const { ask } = setup({ settings: { ...PLAIN_SETTINGS, alerts: { keepRequireTls: true } } });
+  const { ask } = setup();
   const put = async (body: object) =>
     (await ask("PUT /alerts/channels/mail", { body: { type: "email", ...body } })).json;
   const [from, to] = ["orrery@example.com", ["ops@example.com"]];
@@ -115,22 +114,9 @@ Deno.test("a change of a mail channel keeps what it leaves out, and warns of a b
   const changed = await put({ from, to });
   assert.partialDeepStrictEqual(changed, { to, requireTls: true, hasSecret: true });
   assert.equal(changed["warnings"], undefined);
+  assert.equal((await put({ from, to, secret: "hidden" }))["requireTls"], true);
   const bare = await put({ requireTls: false });
   assert.partialDeepStrictEqual(bare, { from, to, requireTls: false });
   assert.match(String(bare["warnings"]), /password is sent unencrypted .* requireTls/);
   assert.equal((await put({ type: "slack", url: "https://chat.example" }))["to"], undefined);
-});
-
-Deno.test("without keepRequireTls, only a change with from, to and the password drops requireTls, and says so", async () => {
-  const { ask } = setup();
-  const put = async (body: object) =>
-    (await ask("PUT /alerts/channels/mail", { body: { type: "email", ...body } })).json;
-  const [from, to] = ["orrery@example.com", ["ops@example.com"]];
-  await put({ url: "smtp://orrery@mail.example", secret: "hidden", from, to, requireTls: true });
-  assert.partialDeepStrictEqual(await put({ to }), { from, requireTls: true });
-  assert.partialDeepStrictEqual(await put({ from, to }), { hasSecret: true, requireTls: true });
-  const dropped = await put({ from, to, secret: "hidden" });
-  assert.equal(dropped["requireTls"], false);
-  assert.match(String(dropped["warnings"]), /alerts\.keepRequireTls.*password is sent unencrypted/);
-  assert.doesNotMatch(String((await put({ from, to }))["warnings"]), /keepRequireTls/);
 });

@@ -10,7 +10,9 @@ const LIMIT = 3;
 Deno.test("a job outlasts maxPostponements while the jobs of another node get through", {
   ignore: !await hasRedis(),
 }, async () => {
-  await using rig = await ClusterRig.start(["a", "b"], { config: { defaults: "0.9" } });
+  await using rig = await ClusterRig.start(["a", "b"], {
+    config: { jobs: { progressResetsPostponements: true } },
+  });
   await rig.untilBalanced();
   const [last] = await rig.idsOf(rig.nodes[0]!, { prefix: "last", count: 1 });
   const others = await rig.idsOf(rig.nodes[1]!, { prefix: "other", count: 2 * LIMIT });
@@ -31,7 +33,7 @@ Deno.test("a job outlasts maxPostponements while the jobs of another node get th
       ctx.postpone("1s", { pause: "key" });
     },
   });
-  const worker = createWorker({ url, handlers: [mail], defaults: "0.9" });
+  const worker = createWorker({ url, handlers: [mail] });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => worker.stop());
   await worker.start();

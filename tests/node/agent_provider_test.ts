@@ -4,7 +4,7 @@ import { chat } from "../../examples/agent/chat.ts";
 import config from "../../examples/agent/cluster.json" with { type: "json" };
 import { startMockProvider } from "../../examples/agent/mock_provider.ts";
 import { createTestNode } from "../../testing.ts";
-import { linesOfJobs, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { linesOfJobs } from "../support/warnings.ts";
 
 const HALF = { choices: [{ delta: { content: "Half" } }] };
 const end = (reason: string) => ({ choices: [{ delta: {}, finish_reason: reason }] });
@@ -80,18 +80,15 @@ Deno.test("the example's node keeps a long backlog of chats alive under a rate l
   for (const job of jobs) assert.equal(await job.result(), "Half");
 });
 
-for (const defaults of WITH_AND_WITHOUT) {
-  Deno.test(`the example agent gives no warning, with the defaults ${defaults}`, async () => {
-    const { server, env } = startMockProvider({ intercept: stream(HALF, end("stop")) });
-    await using _ = server;
-    for (const [name, value] of Object.entries(env)) Deno.env.set(name, value);
-    const { client } = createTestNode({
-      handlers: [chat],
-      patienceMs: 120_000,
-      ...defaults && { defaults },
-    });
-    const job = await client.submit(chat, { question: "Why?" });
-    assert.equal(await job.result(), "Half");
-    assert.deepEqual([job.warnings, await linesOfJobs(client)], [undefined, []]);
+Deno.test("the example agent gives no warning", async () => {
+  const { server, env } = startMockProvider({ intercept: stream(HALF, end("stop")) });
+  await using _ = server;
+  for (const [name, value] of Object.entries(env)) Deno.env.set(name, value);
+  const { client } = createTestNode({
+    handlers: [chat],
+    patienceMs: 120_000,
   });
-}
+  const job = await client.submit(chat, { question: "Why?" });
+  assert.equal(await job.result(), "Half");
+  assert.deepEqual([job.warnings, await linesOfJobs(client)], [undefined, []]);
+});

@@ -11,7 +11,7 @@ import { Workspace } from "../support/workspace.ts";
 const storeOf = (workspace: Workspace) => ["--store", `sqlite:${workspace.path("orrery.db")}`];
 
 Deno.test("beside its SQLite node, doctor warns only of secrets that exist, and of strangers", async () => {
-  await using workspace = await Workspace.create({ config: { defaults: "0.10" } });
+  await using workspace = await Workspace.create();
   const { node, client } = await workspace.serve();
   const own = [...storeOf(workspace), "--http", new URL(node.url).host];
   assert.equal(await strictFindings(workspace, own), "");
@@ -46,15 +46,14 @@ Deno.test("doctor recognises its node behind TLS and keys, without a key of its 
   assert.equal(await strictFindings(workspace, storeOf(workspace)), "");
 });
 
-Deno.test("a key that doctor lacks fails nothing, and a wrong one does", async () => {
+Deno.test("a key that doctor lacks fails nothing", async () => {
   const keys = [{ name: "ops", sha256: sha256("secret"), scopes: ["read", "admin"] }];
   await using workspace = await Workspace.create({
-    config: { defaults: "0.10", security: { keys } },
+    config: { security: { keys } },
   });
   const own = [...storeOf(workspace), "--http", new URL((await workspace.start()).url).host];
   assert.equal(await strictFindings(workspace, own), "");
   assert.equal(await strictFindings(workspace, own, { ORRERY_KEY: "secret" }), "");
-  assert.match(await strictFindings(workspace, own, { ORRERY_KEY: "wrong" }), /not checked.*401/);
 });
 
 Deno.test("beside its node on Redis, doctor warns only of strangers", {

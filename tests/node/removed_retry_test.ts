@@ -1,4 +1,4 @@
-/** With `jobs.dropRemovedRetry`, a deploy that removes the `retry` of a handler in the folder gives its waiting jobs the default rules. */
+/** A deploy that removes the `retry` of a handler in the folder gives its waiting jobs the default rules. */
 import assert from "node:assert/strict";
 import { Workspace } from "../support/workspace.ts";
 
@@ -7,7 +7,7 @@ function handlerWith(options: string): string {
 }
 
 Deno.test("a job loses the retry rules that the folder's handler no longer has", async () => {
-  await using workspace = await Workspace.create({ config: { defaults: "0.9" } });
+  await using workspace = await Workspace.create();
   await workspace.writeHandler("broken", handlerWith('retry: { attempts: 9, base: "1d" },'));
   const before = await workspace.serve();
   const { id } = await before.client.submit({ name: "broken" });

@@ -8,14 +8,17 @@ import { virtualNode } from "../support/virtual_node.ts";
 const MINUTE_MS = 60_000;
 
 interface Terms {
-  readonly defaults?: string;
+  readonly config?: Record<string, unknown>;
   readonly handler?: Partial<JobDefinition>;
   readonly job?: object;
   readonly step?: { readonly timeout: string };
 }
 
 /** Runs a job whose steps take these minutes. */
-async function run(minutes: readonly number[], { defaults = "0.9", handler, job, step }: Terms) {
+async function run(
+  minutes: readonly number[],
+  { config = { defaults: "0.10" }, handler, job, step }: Terms,
+) {
   let done = 0;
   const long: JobDefinition = {
     name: "long",
@@ -29,7 +32,7 @@ async function run(minutes: readonly number[], { defaults = "0.9", handler, job,
       }
     },
   };
-  const { ask, world } = virtualNode("2030-01-01T00:00:00Z", { defaults }, { handlers: [long] });
+  const { ask, world } = virtualNode("2030-01-01T00:00:00Z", config, { handlers: [long] });
   await ask("POST /job", { id: "a", name: "long", ...job });
   while (world.clock.monotonicMs() < 30 * MINUTE_MS) await world.clock.tick();
   const { state, error } = await ask<Job>("GET /job/a");
@@ -50,8 +53,16 @@ Deno.test("a stored step restarts the default timeout, but not that of a handler
   assert.deepEqual(await ends({}, [6, 6, 11]), ["failed", 2]);
   assert.deepEqual(await ends({ handler: { timeout: "10m" } }), ["failed", 1]);
   assert.deepEqual(await ends({ job: { timeout: "10m" } }), ["failed", 1]);
-  const before = await run([6, 6, 6], { defaults: "0.8" });
-  assert.match(before.message!, /the default `timeout`.*With `stepsRestartTimeout`/);
+  const whole = await run([6, 6, 6], { config: { handlers: { timeout: "10m" } } });
+  assert.match(whole.message!, /the default `timeout`.*With `stepsRestartTimeout`/);
+});
+
+Deno.test("an attempt that outlasts the default timeout is told that only steps restart it", async () => {
+  const { message } = await run([11], {});
+  assert.match(
+    message!,
+    /a longer one.*each part of the work a step.*a checkpoint or a cursor doesn't/,
+  );
 });
 
 Deno.test("the job's log says once that a step's timeout exceeds its attempt's", async () => {
@@ -61,11 +72,25 @@ Deno.test("the job's log says once that a step's timeout exceeds its attempt's",
   assert.equal(await warnings({ step: { timeout: "30m" }, handler: { timeout: "none" } }), null);
 });
 
+Deno.test("a checkpoint doesn't restart the default timeout", async () => {
+  const run: JobDefinition["run"] = async (ctx) => {
+    for (const page of [1, 2, 3]) {
+      await new Promise<void>((end) => world.clock.after(4 * MINUTE_MS, end));
+      await ctx.checkpoint(page);
+    }
+  };
+  const handlers = [{ name: "pages", retry: { attempts: 1 }, run }];
+  const { ask, world } = virtualNode("2030-01-01T00:00:00Z", { defaults: "0.10" }, { handlers });
+  await ask("POST /job", { id: "a", name: "pages" });
+  while (world.clock.monotonicMs() < 13 * MINUTE_MS) await world.clock.tick();
+  assert.match((await ask<Job>("GET /job/a")).error!.message, /the default `timeout`/);
+});
+
 Deno.test("a node counts a timeout anew from a step's result only for a worker that does so itself", async () => {
   const cases = [
-    ["orrery-go/0.9.0 timeout/steps", undefined, true],
-    ["orrery-go/0.9.0 timeout/steps", "1m", false],
-    ["orrery-go/0.9.0", undefined, false],
+    ["orrery-go/0.10.0 timeout/steps", undefined, true],
+    ["orrery-go/0.10.0 timeout/steps", "1m", false],
+    ["orrery-go/0.10.0", undefined, false],
   ] as const;
   for (const [sdk, timeout, restarts] of cases) {
     const { workerOf, submit, pass } = await protocolNode();

@@ -5,7 +5,7 @@ import { commandNode } from "../support/command_node.ts";
 import { protocolNode } from "../support/protocol_node.ts";
 
 const ACME = { concurrencyKey: "acme" };
-const ORDERED = { defaults: "0.10", queues: { default: { perKey: { ordered: true } } } };
+const ORDERED = { queues: { default: { perKey: { ordered: true } } } };
 const noop = () => {};
 const fail = () => Promise.reject(new Error("down"));
 const backoff = (base: string) => ({ attempts: 3, base, max: base });
@@ -102,7 +102,7 @@ Deno.test("a job says once that its new jobs escape its key's limit in another q
     fansOut: (ctx, name: string) => ctx.callEach(name, [1, 2, 3], { concurrency: 1 }),
     submits: (ctx, name: string) => ctx.submit(name, null),
     meansIt: (ctx, name: string) => ctx.call(name, null, ACME),
-  }, { defaults: "0.10", queues: { free: limited, mail: limited } });
+  }, { queues: { free: limited, mail: limited } });
   for (const parent of ["fansOut", "submits", "meansIt"]) {
     for (const child of ["image", "mail", "plain"]) {
       const { id } = await client.submit(parent, child, { queue: "free", ...ACME });

@@ -1,6 +1,7 @@
 /** Children of a tenant's jobs, with and without `perKey.inherit`. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
+import type { Client } from "../../sdk/typescript/client.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { commandNode } from "../support/command_node.ts";
 import { effects, fatal } from "../support/workflow_node.ts";
@@ -13,6 +14,12 @@ const shopWith = (perKey: object) => ({ queues: { shop: { perKey } } });
 async function keysOf({ client }: ReturnType<typeof commandNode>) {
   const { jobs } = await client.jobs({ name: "leaf" });
   return Object.fromEntries(jobs.map(({ payload, concurrencyKey }) => [payload, concurrencyKey]));
+}
+
+/** Stores the queue without `perKey.inherit`, as 0.10.0 did when its limits were changed through the API. */
+async function storeWithoutInherit({ queues }: Client, queue: string, limits?: object) {
+  const stored = await queues.put(queue, { perKey: null });
+  return limits ? await queues.put(queue, limits) : stored;
 }
 
 /** A fan-out that starts ten children a second, and the tenants of those that have run. */
@@ -51,7 +58,7 @@ Deno.test("calls, fan-outs, submissions and undos inherit the key, by their own 
       throw fatal("declined");
     },
     outside: (ctx) => ctx.call("leaf", "from outside", { queue: "shop" }),
-  }, shopWith({ inherit: true }));
+  }, { queues: { "shop.plain": { perKey: { inherit: false } } } });
   await node.client.submit("main", null, ACME);
   await node.client.submit("failing", null, ACME);
   await node.client.submit("outside", null, { ...ACME, queue: "shop.plain" });
@@ -68,7 +75,7 @@ Deno.test("calls, fan-outs, submissions and undos inherit the key, by their own 
 
 Deno.test("a tenant's rate and pause hold for its fan-out", async () => {
   const { client, pass, started, orrery, log } = flood(
-    shopWith({ rate: { limit: 2, per: "second" }, inherit: true }),
+    shopWith({ rate: { limit: 2, per: "second" } }),
   );
   const acme = await client.submit("main", ["acme", 60], ACME);
   await pass("5s");
@@ -86,6 +93,7 @@ Deno.test("a tenant's rate and pause hold for its fan-out", async () => {
 
 Deno.test("the log says once that children escape a pause, and the setting catches the rest of the fan-out", async () => {
   const { client, pass, started, orrery, log } = flood();
+  await storeWithoutInherit(client, "shop");
   const { id } = await client.submit("main", ["acme", 200], ACME);
   await pass("2s");
   assert.deepEqual(await log(id), [], "there is nothing to escape yet");
@@ -126,9 +134,8 @@ Deno.test("each way to escape a limit is logged once, unless the handler has cho
       await ctx.call("leaf", 1, { concurrencyKey: "acme" });
     },
   };
-  const { client, pass, log } = commandNode({ leaf, ...runs }, {
-    queues: { shop: { keys: { acme: { concurrency: 2 } } } },
-  });
+  const { client, pass, log } = commandNode({ leaf, ...runs });
+  await storeWithoutInherit(client, "shop", { keys: { acme: { concurrency: 2 } } });
   for (const name of Object.keys(runs)) {
     await client.submit(name, null, { ...ACME, id: name, delay: "1s" });
   }
@@ -148,7 +155,8 @@ Deno.test("the warning also comes if only the queue of a later child limits the 
     leaf,
     upload: (ctx) =>
       Promise.all([ctx.call("leaf", 0), ctx.callEach("leaf", [1, 2], { queue: "embeddings" })]),
-  }, { queues: { embeddings: { perKey: { concurrency: 2 } } } });
+  });
+  await storeWithoutInherit(client, "embeddings", { perKey: { concurrency: 2 } });
   await (await client.submit("upload", null, { ...ACME, id: "u" })).result();
   assert.match(
     only(await log("u")),
@@ -158,7 +166,7 @@ Deno.test("the warning also comes if only the queue of a later child limits the 
 
 Deno.test("with ordered keys, children run within their parent's turn, and submitted jobs take the last place", async () => {
   const done: unknown[] = [];
-  const perKey = { ordered: true, inherit: true, concurrency: 1 };
+  const perKey = { ordered: true, concurrency: 1 };
   const node = commandNode({
     leaf: (_, what) => void done.push(what),
     async middle(ctx) {
@@ -190,7 +198,7 @@ Deno.test("a parent isn't blocked by its child when the queue is ordered later, 
     async main(ctx) {
       await Promise.all([ctx.call("leaf", null, { delay: "1h" }), ctx.sleep("1m")]);
     },
-  }, shopWith({ inherit: true }));
+  });
   const [stays, loses] = [
     await client.submit("main", null, ACME),
     await client.submit("main", null, { ...ACME, concurrencyKey: "beta" }),
@@ -208,7 +216,7 @@ Deno.test("a parent isn't blocked by its child when the queue is ordered later, 
 });
 
 Deno.test("the children of a worker that knows nothing of keys share their tenant's limit and turn", async () => {
-  const { ask, workerOf } = await protocolNode(shopWith({ concurrency: 2, inherit: true }));
+  const { ask, workerOf } = await protocolNode(shopWith({ concurrency: 2 }));
   const worker = workerOf("old");
   const request = JSON.stringify({ name: "greet" });
   for (const concurrencyKey of ["acme", "zeta"]) {
@@ -229,7 +237,7 @@ Deno.test("the children of a worker that knows nothing of keys share their tenan
 Deno.test("a handler's default key goes before the inherited one, without a warning", async () => {
   const { client, send, pass, log } = commandNode({
     main: (ctx, options: object) => ctx.submit("mail", null, options),
-  }, shopWith({ inherit: true }));
+  });
   const worker = { id: "w", handlers: [{ name: "mail", concurrencyKey: "smtp" }] };
   const headers = { "content-type": "application/json" };
   await send("http://localhost/work", {
@@ -246,14 +254,23 @@ Deno.test("a handler's default key goes before the inherited one, without a warn
   assert.deepEqual(await log(naming.id), []);
 });
 
-Deno.test("children escape a limit without a warning only if the file turns inheritance off", async () => {
-  const cases = [[{}, {}, 1], [{}, { inherit: false }, 0], [{ defaults: "0.10" }, {
-    inherit: false,
-  }, 0]] as const;
-  for (const [config, perKey, lines] of cases) {
-    const { client, pass, log } = flood({ ...config, ...shopWith({ concurrency: 2, ...perKey }) });
+Deno.test("children escape a limit without a warning only if the file or the API turns inheritance off", async () => {
+  for (const chooser of ["nobody", "file", "API"]) {
+    const { client, pass, log } = flood(chooser === "file" ? shopWith({ inherit: false }) : {});
+    await storeWithoutInherit(client, "shop", { perKey: { concurrency: 2 } });
+    if (chooser === "API") await client.queues.put("shop", { perKey: { inherit: false } });
+    const { warnings } = await client.queues.put("shop", { concurrency: 50 });
     const { id } = await client.submit("main", ["acme", 3], ACME);
     await pass("10s");
-    assert.equal((await log(id)).length, lines, JSON.stringify([config, perKey]));
+    const { jobs } = await client.jobs({ name: "mail" });
+    assert.deepEqual(jobs.map(({ concurrencyKey }) => concurrencyKey), [null, null, null]);
+    assert.deepEqual(
+      [
+        (await log(id)).length,
+        /stored without perKey.inherit.*shop --inherit true/.test(`${warnings}`),
+      ],
+      chooser === "nobody" ? [1, true] : [0, false],
+      chooser,
+    );
   }
 });

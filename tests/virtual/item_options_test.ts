@@ -7,7 +7,6 @@ import { SPEC_DEFAULTS, TAGS_MAX } from "../../actors/job/spec.ts";
 import { defineJob, type JobDefinition } from "../../mod.ts";
 import { checkRollback } from "../../node/doctor/rollback.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { needsRoom } from "../../runtime/store/batch.ts";
 import type { JobHandle } from "../../sdk/typescript/client/job_handle.ts";
@@ -15,7 +14,6 @@ import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 import { linesOfJobs } from "../support/warnings.ts";
 
-const ALL_DEFAULTS = [undefined, ...DEFAULTS_NAMES];
 const HOUR_MS = 3_600_000;
 
 const digest = defineJob({
@@ -24,8 +22,8 @@ const digest = defineJob({
   run: (_, items: unknown[]) => items,
 });
 
-function scene(defaults?: typeof ALL_DEFAULTS[number], handlers: JobDefinition<never>[] = []) {
-  const node = createTestNode({ handlers: [digest, ...handlers], ...defaults && { defaults } });
+function scene(handlers: JobDefinition<never>[] = []) {
+  const node = createTestNode({ handlers: [digest, ...handlers] });
   const { client } = node;
   const add = (payload: unknown, options: Json = {}) => client.submit("digest", payload, options);
   const lists = async () => (await client.jobs({ name: "digest", order: "oldest" })).jobs;
@@ -93,68 +91,65 @@ const OTHER_VALUES: Record<string, Json> = {
   "expires": { expires: "1h" },
 };
 
-for (const defaults of ALL_DEFAULTS) {
-  Deno.test(`an item that differs is told, and its list's log once, with the defaults ${defaults}`, async () => {
-    for (const [option] of ITEM_OPTION_ROWS.filter(([, row]) => "differs" in row)) {
-      const other = OTHER_VALUES[option] ?? assert.fail(`no value for ${option}`);
-      const told = RegExp(`has another (set of )?${option}[,.] `);
-      for (const [first, later] of [[{}, other], [other, {}]] as const) {
-        const { add, lines } = scene(defaults);
-        await add(0, first);
-        assert.equal((await add(1, first)).warnings, undefined, option);
-        assert.deepEqual(await lines(), [], option);
-        assert.match(only((await add(2, later)).warnings), told);
-        for (const number of [3, 4]) await add(number, later);
-        assert.match(only(await lines()), told);
-      }
+Deno.test("an item that differs is told, and its list's log once", async () => {
+  for (const [option] of ITEM_OPTION_ROWS.filter(([, row]) => "differs" in row)) {
+    const other = OTHER_VALUES[option] ?? assert.fail(`no value for ${option}`);
+    const told = RegExp(`has another (set of )?${option}[,.] `);
+    for (const [first, later] of [[{}, other], [other, {}]] as const) {
+      const { add, lines } = scene();
+      await add(0, first);
+      assert.equal((await add(1, first)).warnings, undefined, option);
+      assert.deepEqual(await lines(), [], option);
+      assert.match(only((await add(2, later)).warnings), told);
+      for (const number of [3, 4]) await add(number, later);
+      assert.match(only(await lines()), told);
     }
-  });
+  }
+});
 
-  Deno.test(`an inherited key doesn't split a list silently, with the defaults ${defaults}`, async () => {
-    const outcomeOf = async (options: (tenant: string) => Json) => {
-      const comment = defineJob({
-        name: "comment",
-        run: (ctx, tenant: string) =>
-          ctx.submit("digest", tenant, { collect: { key: "u1" }, ...options(tenant) }),
-      });
-      const { client, node, lists, lines } = scene(defaults, [comment]);
-      if (defaults === undefined) await client.queues.put("default", { perKey: { inherit: true } });
-      for (const key of ["a", "b"]) await client.submit("comment", key, { concurrencyKey: key });
-      await node.pass("1m");
-      return { lists: (await lists()).length, lines: await lines() };
-    };
-    const split = await outcomeOf(() => ({}));
-    assert.deepEqual([split.lists, split.lines.length], [2, 2]);
-    for (const line of split.lines) {
-      assert.match(
-        line,
-        /^comment: .* inherit its concurrencyKey .* inheritKey: false .* name the/,
-      );
-    }
-    assert.deepEqual(await outcomeOf(() => ({ inheritKey: false })), { lists: 1, lines: [] });
-    assert.deepEqual(await outcomeOf((concurrencyKey) => ({ concurrencyKey })), {
-      lists: 2,
-      lines: [],
+Deno.test("an inherited key doesn't split a list silently", async () => {
+  const outcomeOf = async (options: (tenant: string) => Json) => {
+    const comment = defineJob({
+      name: "comment",
+      run: (ctx, tenant: string) =>
+        ctx.submit("digest", tenant, { collect: { key: "u1" }, ...options(tenant) }),
     });
+    const { client, node, lists, lines } = scene([comment]);
+    for (const key of ["a", "b"]) await client.submit("comment", key, { concurrencyKey: key });
+    await node.pass("1m");
+    return { lists: (await lists()).length, lines: await lines() };
+  };
+  const split = await outcomeOf(() => ({}));
+  assert.deepEqual([split.lists, split.lines.length], [2, 2]);
+  for (const line of split.lines) {
+    assert.match(
+      line,
+      /^comment: .* inherit its concurrencyKey .* inheritKey: false .* name the/,
+    );
+  }
+  assert.deepEqual(await outcomeOf(() => ({ inheritKey: false })), { lists: 1, lines: [] });
+  assert.deepEqual(await outcomeOf((concurrencyKey) => ({ concurrencyKey })), {
+    lists: 2,
+    lines: [],
   });
+});
 
-  Deno.test(`a digest at nine o'clock has no warning, and takes a redelivery, with the defaults ${defaults}`, async () => {
-    const { node, add, lines } = scene(defaults);
-    const nineMs = node.now.getTime() + 9 * HOUR_MS;
-    const send = (event: number, payload = event) =>
-      add(payload, { idempotencyKey: `e${event}`, collect: { wait: nineMs - node.now.getTime() } });
-    const first = await send(0);
-    for (const event of [1, 0, 2, 1]) {
-      await node.pass("2h");
-      const { id, warnings } = await send(event);
-      assert.deepEqual([id, warnings], [first.id, undefined]);
-    }
-    await assert.rejects(send(1, 7), { status: 422 });
-    assert.deepEqual(await first.result(), [0, 1, 2]);
-    assert.ok(Math.abs(node.now.getTime() - nineMs) < 60_000);
-    assert.deepEqual(await lines(), []);
-  });
-}
+Deno.test("a digest at nine o'clock has no warning, and takes a redelivery", async () => {
+  const { node, add, lines } = scene();
+  const nineMs = node.now.getTime() + 9 * HOUR_MS;
+  const send = (event: number, payload = event) =>
+    add(payload, { idempotencyKey: `e${event}`, collect: { wait: nineMs - node.now.getTime() } });
+  const first = await send(0);
+  for (const event of [1, 0, 2, 1]) {
+    await node.pass("2h");
+    const { id, warnings } = await send(event);
+    assert.deepEqual([id, warnings], [first.id, undefined]);
+  }
+  await assert.rejects(send(1, 7), { status: 422 });
+  assert.deepEqual(await first.result(), [0, 1, 2]);
+  assert.ok(Math.abs(node.now.getTime() - nineMs) < 60_000);
+  assert.deepEqual(await lines(), []);
+});
 
 Deno.test("options that mean the same in another order, and traces, are no difference", async () => {
   const { add, lines } = scene();
@@ -180,7 +175,7 @@ Deno.test("a job's log says once that its items differ, however many they are", 
       for (const number of [1, 2, 3]) await ctx.submit("digest", number, { priority: 5 });
     },
   });
-  const { node, client, add, lines } = scene(undefined, [sender]);
+  const { node, client, add, lines } = scene([sender]);
   await add(0);
   for (const senders of [1, 2]) {
     await (await client.submit(sender, null)).result();
@@ -380,7 +375,7 @@ const keyed = defineJob({
 
 Deno.test("a handler with requireKey takes no item without a key", async () => {
   const sender = defineJob({ name: "sender", run: (ctx) => ctx.submit("keyed", 1) });
-  const { client } = scene(undefined, [keyed, sender]);
+  const { client } = scene([keyed, sender]);
   const message = /collect.key: is required, because the handler keyed declares requireKey/;
   await assert.rejects(client.submit(keyed, 1), { status: 400, message });
   await assert.rejects(client.submit("keyed", 1, { collect: { size: 5 } }), { message });
@@ -441,7 +436,7 @@ Deno.test("a list without a key fails instead of reaching a handler with require
 
 Deno.test("a repetition may name a wait that the first call left to the handler, or the reverse", async () => {
   const sized = defineJob({ ...digest, name: "sized", collect: { wait: "5m", size: 9 } });
-  const { client } = scene(undefined, [sized]);
+  const { client } = scene([sized]);
   const keyedForms = [{ key: "k" }, { key: "k", wait: "1m" }];
   let number = 0;
   for (const handler of ["sized", sized]) {

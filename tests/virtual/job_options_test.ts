@@ -310,23 +310,26 @@ Deno.test("at-most-once holds for jobs from before the handler, unless they chos
 });
 
 Deno.test("a job whose retries undo its handler's at-most-once gets a warning", async () => {
-  for (const inherits of [false, true]) {
-    const { workerOf, ask } = await protocolNode({ inherit: { retry: inherits } });
-    const once = { name: "pay", queue: "money", delivery: "at-most-once" };
-    await workerOf("w", { handlers: [once, { name: "greet" }], leaseMs: 60_000 }).poll();
-    const told = async (line: string, body: object) =>
-      `${(await ask<Job>(line, body)).warnings ?? ""}`;
-    for (const retry of [{ attempts: 1 }, { attempts: 5 }, { base: "5s" }, { inherit: true }]) {
-      const { delivery, warnings } = await ask<Job>("POST /job", { name: "pay", retry });
-      const isWarned = /^retry: pay is at-most-once/.test(`${warnings}`);
-      assert.equal(isWarned, delivery === "at-least-once", JSON.stringify(retry));
-    }
-    const job = { name: "pay", retry: { attempts: 5 } };
-    assert.match(await told("POST /flow", { jobs: [{ job }] }), /^jobs\[0\]\.job\.retry: pay is/);
-    assert.match(await told("PUT /schedule/s", { ...EVERY, job }), /^job\.retry: pay is/);
-    for (const more of [{ delivery: "at-least-once" }, { name: "greet" }]) {
-      assert.equal(await told("POST /job", { ...job, ...more }), "");
-    }
+  const { workerOf, ask } = await protocolNode();
+  const once = { name: "pay", queue: "money", delivery: "at-most-once" };
+  await workerOf("w", { handlers: [once, { name: "greet" }], leaseMs: 60_000 }).poll();
+  const told = async (line: string, body: object) =>
+    `${(await ask<Job>(line, body)).warnings ?? ""}`;
+  for (
+    const retry of [{ attempts: 1 }, { attempts: 5 }, { base: "5s" }, {
+      base: "5s",
+      inherit: false,
+    }, { inherit: true }]
+  ) {
+    const { delivery, warnings } = await ask<Job>("POST /job", { name: "pay", retry });
+    const isWarned = /^retry: pay is at-most-once/.test(`${warnings}`);
+    assert.equal(isWarned, delivery === "at-least-once", JSON.stringify(retry));
+  }
+  const job = { name: "pay", retry: { attempts: 5 } };
+  assert.match(await told("POST /flow", { jobs: [{ job }] }), /^jobs\[0\]\.job\.retry: pay is/);
+  assert.match(await told("PUT /schedule/s", { ...EVERY, job }), /^job\.retry: pay is/);
+  for (const more of [{ delivery: "at-least-once" }, { name: "greet" }]) {
+    assert.equal(await told("POST /job", { ...job, ...more }), "");
   }
 });
 

@@ -6,8 +6,6 @@ import { only, protocolNode } from "../support/protocol_node.ts";
 
 const ACCOUNT = { queue: "accounts", concurrencyKey: "account-7" };
 const QUEUES = { accounts: { perKey: { ordered: true } } };
-const WITH_PLACE = { defaults: "0.8" };
-const WITHOUT_PLACE = { defaults: "0.8", inherit: { ordered: false } };
 const ADVICE = /inherit its ordered key "account-7".*inheritKey: false.*name the key/;
 
 const RUNS = {
@@ -27,8 +25,8 @@ const RUNS = {
 };
 
 /** Runs a job of this handler, and a plain one after it. Returns the completed leaves, and all lines of all logs. */
-async function outcomeOf(name: string, config: object) {
-  const { client, pass, log } = commandNode(RUNS, { ...config, queues: QUEUES });
+async function outcomeOf(name: string) {
+  const { client, pass, log } = commandNode(RUNS, { queues: QUEUES });
   await client.submit(name, null, ACCOUNT);
   await pass("1m");
   await client.submit("leaf", "next", ACCOUNT);
@@ -41,33 +39,23 @@ async function outcomeOf(name: string, config: object) {
   };
 }
 
-const BLOCKED = {
-  delays: ["next"],
-  delaysById: ["next"],
-  approves: ["mail"],
-  rounds: ["mail", "mail", "mail"],
-};
-
-for (const [name, done] of Object.entries(BLOCKED)) {
-  Deno.test(`${name}: an inherited key that blocks is logged once, and can do without a place`, async () => {
-    const before = await outcomeOf(name, WITH_PLACE);
-    assert.deepEqual(before.done, []);
-    assert.match(only(before.lines), ADVICE);
-    const after = await outcomeOf(name, WITHOUT_PLACE);
-    assert.deepEqual(after.done, done);
-    assert.match(only(after.lines), /take no place in its order/);
+for (const name of ["delays", "delaysById", "approves", "rounds"]) {
+  Deno.test(`${name}: an inherited key that blocks is logged once`, async () => {
+    const { done, lines } = await outcomeOf(name);
+    assert.deepEqual(done, []);
+    assert.match(only(lines), ADVICE);
   });
 }
 
 Deno.test("a job that follows its finished parent in the order causes no warning", async () => {
-  assert.deepEqual(await outcomeOf("mails", WITH_PLACE), { done: ["mail", "next"], lines: [] });
+  assert.deepEqual(await outcomeOf("mails"), { done: ["mail", "next"], lines: [] });
 });
 
-Deno.test("a submitted job that names the key takes its place, also if inherited keys take none", async () => {
+Deno.test("a submitted job that names the key takes its place", async () => {
   const { client, pass, log } = commandNode({
     leaf: () => {},
     main: (ctx) => ctx.submit("leaf", null, { concurrencyKey: "account-7", delay: "1d" }),
-  }, { ...WITHOUT_PLACE, queues: QUEUES });
+  }, { queues: QUEUES });
   const { id } = await client.submit("main", null, ACCOUNT);
   await pass("1m");
   const next = await client.submit("leaf", null, ACCOUNT);
@@ -76,7 +64,7 @@ Deno.test("a submitted job that names the key takes its place, also if inherited
 });
 
 Deno.test("a worker's job gets the warning, too", async () => {
-  const { ask, workerOf } = await protocolNode({ defaults: "0.8", queues: QUEUES });
+  const { ask, workerOf } = await protocolNode({ queues: QUEUES });
   const worker = workerOf("w");
   await ask("POST /job", { name: "greet", id: "deposit", ...ACCOUNT });
   const request = JSON.stringify({ name: "greet", delay: "14d" });

@@ -7,7 +7,6 @@ import { decodeJob } from "../../actors/job/codec.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import { defineJob } from "../../mod.ts";
 import { delay } from "../../runtime/async.ts";
-import { DEFAULTS_NAMES } from "../../runtime/defaults.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
@@ -33,7 +32,7 @@ const remove = (options: Json = {}): Call => ({
   ...options,
 });
 
-async function scene(defaults?: typeof DEFAULTS_NAMES[number]) {
+async function scene() {
   const ran: unknown[] = [];
   const run = (_: unknown, payload: unknown) => void ran.push(payload);
   const sender = defineJob({
@@ -66,7 +65,7 @@ async function scene(defaults?: typeof DEFAULTS_NAMES[number]) {
     { name: "remove", run },
     sender,
   ];
-  const node = createTestNode({ handlers, ...defaults && { defaults } });
+  const node = createTestNode({ handlers });
   const { client } = node;
   await client.queues.put("default", { perKey: { ordered: true } });
   const submit = ({ name, payload, ...options }: Call) => client.submit(name, payload, options);
@@ -90,24 +89,22 @@ const WAYS: Record<string, (scene: Scene, calls: Call[]) => Promise<unknown>> = 
 /** In one attempt, plain jobs get ahead of earlier items, and the job's log says so. */
 const MIXING_WAYS = Object.entries(WAYS).filter(([way]) => way !== "one attempt");
 
-for (const defaults of [undefined, ...DEFAULTS_NAMES]) {
-  Deno.test(`no item overtakes a job of its ordered key, with the defaults ${defaults}`, async () => {
-    for (const [way, submitAll] of MIXING_WAYS) {
-      const made = await scene(defaults);
-      const last = remove({ expires: "1d" });
-      await submitAll(made, [
-        upsert("v0"),
-        upsert("v1"),
-        remove(),
-        upsert("v2"),
-        upsert("v3"),
-        last,
-      ]);
-      assert.deepEqual(await made.outcome(), [["v0", "v1"], "remove", ["v2", "v3"], "remove"], way);
-      assert.match(only(await linesOfJobs(made.client)), CLOSED, way);
-    }
-  });
-}
+Deno.test("no item overtakes a job of its ordered key", async () => {
+  for (const [way, submitAll] of MIXING_WAYS) {
+    const made = await scene();
+    const last = remove({ expires: "1d" });
+    await submitAll(made, [
+      upsert("v0"),
+      upsert("v1"),
+      remove(),
+      upsert("v2"),
+      upsert("v3"),
+      last,
+    ]);
+    assert.deepEqual(await made.outcome(), [["v0", "v1"], "remove", ["v2", "v3"], "remove"], way);
+    assert.match(only(await linesOfJobs(made.client)), CLOSED, way);
+  }
+});
 
 const digest = (payload: string) => upsert(payload, { collect: { key: payload[0] } });
 

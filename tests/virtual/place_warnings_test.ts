@@ -13,7 +13,6 @@ function setup(
   const warnings: string[] = [];
   const config = {
     jobs: { finishStartedFirst },
-    inherit: { concurrencyKey: true },
     queues: isIdle ? {} : { default: { rate } },
   };
   const node = commandNode({ main, upload: calls(3), leaf() {}, plain() {} }, config, {

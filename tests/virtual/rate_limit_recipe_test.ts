@@ -16,7 +16,7 @@ function usersOf(count: number, prefix = "user"): string[] {
 }
 
 /** The nodes' settings that the recipe asks for. */
-const ADVISED = { defaults: "0.10", jobs: { progressResetsPostponements: true } };
+const ADVISED = { jobs: { progressResetsPostponements: true } };
 
 /** `header`: the provider's `Retry-After`. By default, that is the rest of its period. */
 async function setup(
@@ -105,26 +105,13 @@ Deno.test("the recipe for a 429 ends jobs that are always refused, beside steady
   await assertAllSent(ids, users);
 });
 
-Deno.test("with the defaults of 0.9, a job that passes its limit by progress goes on, and says so once", async () => {
-  const { submit, pass, job, logOf } = await setup({ config: { defaults: "0.9" } });
-  const [long, short] = [await submit(usersOf(90)), usersOf(20, "few")];
+Deno.test("a job that fails despite progress names the setting", async () => {
+  const { submit, pass, job, sent } = await setup({ config: {} });
+  const id = await submit(usersOf(90));
   await pass("25m");
-  const id = await submit(short);
-  await pass("10m");
-  assert.deepEqual([(await job(long)).state, (await job(id)).state], ["completed", "completed"]);
-  assert.match(only(await logOf(long)).text, /postponed 21 times/);
-  assert.deepEqual(await logOf(id), []);
+  assert.match(
+    (await job(id)).error!.message,
+    /making progress.*jobs.progressResetsPostponements/,
+  );
+  assert.equal(sent.length, 21 * MAILS_PER_PERIOD);
 });
-
-for (const defaults of [undefined, "0.8", "0.10"]) {
-  Deno.test(`with the defaults ${defaults}, a job that fails despite progress names the setting`, async () => {
-    const { submit, pass, job, sent } = await setup({ config: { defaults } });
-    const id = await submit(usersOf(90));
-    await pass("25m");
-    assert.match(
-      (await job(id)).error!.message,
-      /making progress.*jobs.progressResetsPostponements/,
-    );
-    assert.equal(sent.length, 21 * MAILS_PER_PERIOD);
-  });
-}

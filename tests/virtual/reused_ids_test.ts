@@ -1,14 +1,12 @@
-/** The idempotency keys of jobs whose id was used before, with and without `jobs.freshIdempotencyKeys`. */
+/** The idempotency keys of jobs whose id was used before. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { commandNode } from "../support/command_node.ts";
 import { fatal } from "../support/workflow_node.ts";
 
-const FRESH = { jobs: { freshIdempotencyKeys: true } };
 const ID = { id: "account-7" };
 
-function setup(config: Record<string, unknown>) {
+function setup() {
   /** For each payment, the key of the job and that of its step. */
   const keys: string[] = [];
   const pay = (ctx: HandlerContext) =>
@@ -21,7 +19,7 @@ function setup(config: Record<string, unknown>) {
       await ctx.callEach("pay", [1]);
       await ctx.submit("pay", null, { key: "last" });
     },
-  }, config);
+  });
   return { keys, ...node };
 }
 
@@ -44,21 +42,19 @@ const WAYS: Record<string, (client: Client) => Promise<unknown>> = {
 };
 
 for (const [what, submit] of Object.entries(WAYS)) {
-  Deno.test(`${what} with a reused id gets new keys only with the setting`, async () => {
-    for (const [config, different] of [[{}, 2], [FRESH, 4]] as const) {
-      const { client, pass, keys } = setup(config);
-      for (let round = 0; round < 2; round++) {
-        await submit(client);
-        await pass("20d");
-      }
-      assert.deepEqual([keys.length, new Set(keys).size], [4, different]);
-      assert.match(keys[0]!, /^account-7/);
+  Deno.test(`${what} with a reused id gets new keys`, async () => {
+    const { client, pass, keys } = setup();
+    for (let round = 0; round < 2; round++) {
+      await submit(client);
+      await pass("20d");
     }
+    assert.deepEqual([keys.length, new Set(keys).size], [4, 4]);
+    assert.match(keys[0]!, /^account-7/);
   });
 }
 
 Deno.test("the children of a job with a reused id get new keys", async () => {
-  const { client, pass, keys } = setup(FRESH);
+  const { client, pass, keys } = setup();
   for (let round = 0; round < 2; round++) {
     await client.submit("parent", null, ID);
     await pass("20d");
@@ -67,26 +63,12 @@ Deno.test("the children of a job with a reused id get new keys", async () => {
 });
 
 Deno.test("runs of schedules, and jobs with an Idempotency-Key, keep their ids as keys", async () => {
-  const { client, pass, keys } = setup(FRESH);
+  const { client, pass, keys } = setup();
   await client.submit("pay", null, { idempotencyKey: "once" });
   await client.schedules.put("daily", { cron: "0 13 * * *", job: { name: "pay" } });
   await pass("2h");
   const { jobs } = await client.jobs({ name: "pay" });
   assert.deepEqual([keys[2], keys[0]], jobs.map(({ id }) => id));
-});
-
-Deno.test("the doctor names unfinished jobs and flows with fresh keys, and strict signals, before a rollback", async () => {
-  const { client, pass, world } = setup({ jobs: { ...FRESH.jobs, strictSignalKeys: true } });
-  const findings = async () =>
-    JSON.stringify(await Array.fromAsync(checkRollback(world.store, "0.7.0")));
-  await (await client.submit("pay", null, { ...ID, delay: "1m" })).signal("go");
-  await client.flows.submit({ id: "f", jobs: [{ key: "pay", job: { name: "pay", delay: "1m" } }] });
-  assert.match(
-    await findings(),
-    /freshIdempotencyKeys, nor jobs.strictSignalKeys.*account-7.*these flows/,
-  );
-  await pass("2m");
-  assert.doesNotMatch(await findings(), /does not support/);
 });
 
 Deno.test("a failed step keeps its fresh key in a retry and a rerun, but not from the start", async () => {
@@ -99,7 +81,7 @@ Deno.test("a failed step keeps its fresh key in a retry and a rerun, but not fro
         throw fatal("declined");
       });
     },
-  }, FRESH);
+  });
   await client.submit("pay", null, ID);
   await pass("1m");
   for (const how of ["", " --from-step price", " --from-start"]) {

@@ -240,7 +240,7 @@ Deno.test("pauseUndeclared: a removed schedule is reported, and paused until it 
 });
 
 Deno.test("pauseUndeclared: only `always` pauses a schedule whose handler is gone, until it is back", async () => {
-  for (const mode of ["never", "removed", "always"]) {
+  for (const mode of ["removed", "always"]) {
     const { start, stateAfter } = await declaredWith(mode);
     assert.equal(await stateAfter(360), mode === "always" ? "paused" : "active");
     await start(DECLARING);
@@ -271,7 +271,7 @@ Deno.test("pauseUndeclared: beside a node of 0.5.0, the schedule is only reporte
 
 Deno.test("a schedule whose handler is gone says whether its jobs pile up, and names the setting that pauses it", async () => {
   for (const overlap of ["allow", "skip"]) {
-    const { ask, start, wait } = await setup({ defaults: "0.9" });
+    const { ask, start, wait } = await setup();
     await (await start({ name: "report", schedule: { cron: "0 3 * * *", overlap } }))();
     await wait(360);
     const problems = JSON.stringify((await ask<Schedule>("GET /schedule/report")).problems);

@@ -137,8 +137,7 @@ for (const [kind, run] of Object.entries(RUNS)) {
 
   Deno.test(`a scheduled ${kind} doesn't run if it has expired during an outage`, async () => {
     for (const [backAt, isRun] of [["02:30", true], ["03:30", false]] as const) {
-      const schedules = { flowDeadlinesFromFire: kind === "flow" };
-      const { ask, pass, runs, world } = virtualNode(NOW, { schedules });
+      const { ask, pass, runs, world } = virtualNode(NOW);
       await ask("PUT /schedule/report", { cron: NIGHTLY, ...run({ expires: "1h" }) });
       world.clock.skipTo(Date.parse(`2027-01-11T${backAt}:00Z`));
       world.system.capacityFreed();
@@ -202,7 +201,7 @@ for (const [kind, run] of Object.entries(RUNS)) {
 }
 
 Deno.test("the later jobs of a scheduled flow don't expire while they wait for their parents", async () => {
-  const { ask, pass, runs } = virtualNode(NOW, { defaults: "0.9" });
+  const { ask, pass, runs } = virtualNode(NOW);
   const jobs = [
     { key: "first", job: { name: "other", delay: "2h", expires: "1h" } },
     { key: "second", job: { name: "work", expires: "1h" }, dependsOn: ["first"] },
@@ -228,29 +227,12 @@ Deno.test("a schedule warns of dst only where that has no effect", async () => {
   ) assert.equal(await warns(timing), false, JSON.stringify(timing));
 });
 
-Deno.test("without flowDeadlinesFromFire a late flow runs, and the log names the setting if a deadline has passed", async () => {
-  for (const deadline of [{ expires: "1h" }, { sla: { startWithin: "1h" } }]) {
-    for (const [backAt, warnings] of [["02:30", 0], ["03:30", 1]] as const) {
-      const said: string[] = [];
-      const log = (_level: string, message: string) => void said.push(message);
-      const { ask, pass, runs, world } = virtualNode(NOW, {}, { log });
-      const jobs = [{ key: "first", job: { name: "work", ...deadline } }];
-      await ask("PUT /schedule/report", { cron: NIGHTLY, flow: { jobs } });
-      world.clock.skipTo(Date.parse(`2027-01-11T${backAt}:00Z`));
-      world.system.capacityFreed();
-      await pass("1m");
-      assert.equal(runs.length, 1);
-      assert.equal(said.filter((text) => /flowDeadlinesFromFire/.test(text)).length, warnings);
-    }
-  }
-});
-
 /** A node with the schedule `report`, which collects the events of its warnings. */
-async function watchedSchedule(schedule: object, config: Record<string, unknown> = {}) {
+async function watchedSchedule(schedule: object) {
   const events: unknown[] = [];
   const log = (level: string, _message: string, fields?: Readonly<Record<string, unknown>>) =>
     void (level === "warn" && events.push(fields?.["event"]));
-  const node = virtualNode(NOW, config, { log });
+  const node = virtualNode(NOW, {}, { log });
   await node.ask("PUT /schedule/report", { cron: NIGHTLY, ...schedule });
   const backAt = async (time: string) => {
     node.world.clock.skipTo(Date.parse(`2027-01-11T${time}:00Z`));
@@ -271,12 +253,10 @@ function sendingFlow(make: object = {}) {
 }
 
 Deno.test("the log tells of a later job that runs although its flow is later than its expires", async () => {
-  for (const config of [{}, { defaults: "0.9" }, { defaults: "0.10" }]) {
-    for (const [time, expected] of [["02:30", []], ["03:30", ["flow.late"]]] as const) {
-      const { backAt, runs, events } = await watchedSchedule(sendingFlow(), config);
-      await backAt(time);
-      assert.deepEqual([runs.length, events], [3, expected]);
-    }
+  for (const [time, expected] of [["02:30", []], ["03:30", ["flow.late"]]] as const) {
+    const { backAt, runs, events } = await watchedSchedule(sendingFlow());
+    await backAt(time);
+    assert.deepEqual([runs.length, events], [3, expected]);
   }
 });
 

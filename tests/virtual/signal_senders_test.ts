@@ -137,7 +137,7 @@ Deno.test("a signal for a held job is told so", async () => {
         },
       },
     },
-    { defaults: "0.10" },
+    {},
     { holdsJobs: true },
   );
   await add(1);
@@ -150,7 +150,7 @@ Deno.test("a signal for a held job is told so", async () => {
 
 Deno.test("a job that waits with a key isn't advised to get a key's signal with one", async () => {
   const cart = (ctx: HandlerContext) => ctx.waitFor("add", { key: 1 });
-  const { add, pass, log } = signalShop({ cart }, { jobs: { strictSignalKeys: true } });
+  const { add, pass, log } = signalShop({ cart });
   const { id } = await add(1);
   await pass("1s");
   assert.match(`${await log(id)}`, /the handler must wait for it without one/);

@@ -29,8 +29,8 @@ const RUNS = {
   },
 };
 
-async function jobOf(name: keyof typeof RUNS, { config = {}, delay = "0s" } = {}) {
-  const node = commandNode(RUNS, config);
+async function jobOf(name: keyof typeof RUNS, { delay = "0s" } = {}) {
+  const node = commandNode(RUNS);
   const job = await node.client.submit(name, null, { id: "j", delay });
   await node.pass("1s");
   return {
@@ -50,27 +50,23 @@ async function jobOf(name: keyof typeof RUNS, { config = {}, delay = "0s" } = {}
   };
 }
 
-for (const config of [{}, { defaults: "0.8" }]) {
-  Deno.test(`a repeated signal is told that its wait has ended, with ${JSON.stringify(config)}`, async () => {
-    const { pay, pass, log } = await jobOf("invoices", { config });
-    assert.deepEqual(await pay(0), []);
-    await pass("1m");
-    assert.match(only(await pay(0)), ENDED);
-    assert.match(only(await pay(0)), ENDED);
-    assert.match(only(await log("j")), ENDED);
-  });
-}
+Deno.test("a repeated signal is told that its wait has ended", async () => {
+  const { pay, pass, log } = await jobOf("invoices");
+  assert.deepEqual(await pay(0), []);
+  await pass("1m");
+  assert.match(only(await pay(0)), ENDED);
+  assert.match(only(await pay(0)), ENDED);
+  assert.match(only(await log("j")), ENDED);
+});
 
-for (const config of [{}, { defaults: "0.10" }]) {
-  Deno.test(`so is each of 50 repetitions, but no early signal, with ${JSON.stringify(config)}`, async () => {
-    const { pay, pass } = await jobOf("many", { config });
-    const keys = Array.from({ length: 50 }, (_, key) => key);
-    for (const key of keys) assert.deepEqual(await pay(key), []);
-    await pass("1m");
-    for (const key of keys) assert.match(only(await pay(key)), /its wait has already ended/);
-    assert.deepEqual([await pay(55), await pay(50)], [[], []]);
-  });
-}
+Deno.test("so is each of 50 repetitions, but no early signal", async () => {
+  const { pay, pass } = await jobOf("many");
+  const keys = Array.from({ length: 50 }, (_, key) => key);
+  for (const key of keys) assert.deepEqual(await pay(key), []);
+  await pass("1m");
+  for (const key of keys) assert.match(only(await pay(key)), /its wait has already ended/);
+  assert.deepEqual([await pay(55), await pay(50)], [[], []]);
+});
 
 Deno.test("so is a signal after its wait's time-out", async () => {
   const { pay, pass } = await jobOf("invoices");

@@ -214,12 +214,12 @@ Deno.test("worker.replay() says that a node is too old", async () => {
   );
 });
 
-Deno.test("a trial counts attempts by the job's stored rules, whatever the new code and dropRemovedRetry say", async () => {
+Deno.test("a trial counts attempts by the job's stored rules, whatever the new code says", async () => {
   for (const retry of [undefined, { attempts: 5 }]) {
     const seen: number[] = [];
     const run = (ctx: HandlerContext) => (seen.push(ctx.maxAttempts), ctx.waitFor("ok"));
     const old = { name: "main", retry: { attempts: 9 }, run };
-    const node = createTestNode({ handlers: [old], defaults: "0.9" });
+    const node = createTestNode({ handlers: [old] });
     await node.client.submit("main", null);
     await node.pass("1s");
     const report = await node.replay([{ name: "main", run, ...(retry && { retry }) }], PATIENT);

@@ -66,13 +66,9 @@ export class Site {
       },
     });
     const startMs = this.nowMs;
-    // Each restart may turn these settings on or off.
+    // Each restart may turn this setting on or off.
     const random = this.options.random?.fork(`settings ${boot}`);
-    const jobs = {
-      freshIdempotencyKeys: random?.chance(0.5) ?? false,
-      strictSignalKeys: random?.chance(0.5) ?? false,
-      finishStartedFirst: random?.chance(0.5) ?? false,
-    };
+    const jobs = { finishStartedFirst: random?.chance(0.5) ?? false };
     this.#world = undefined!;
     this.#world = world = this.options.makeWorld({
       handlers: this.handlersOf(isAlive),
