@@ -138,7 +138,6 @@ export function hostActors(options: ActorsOptions): NodeActors {
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
     hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
-    isHandlerMissing: ({ name, queue }) => dispatcher.isMissing(name, queue),
     isPaused: (spec) => pauses.holds(spec),
     lastPassed: (spec, scope) => passages.lastPassed(spec, scope),
     isForWorkers,

@@ -102,9 +102,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.key-freed":
       "The next job of a key can start [before the undos or children](../guarantees.md#limits) " +
       "of the job before it have ended. Logged once for each handler.",
-    "job.key-blocked":
-      "A job submits jobs that [inherit its ordered key](queues.md#inherited-keys), and may " +
-      "block it, or such a job waits. Logged once for each handler.",
     "job.items-expired":
       "A list has started with [items past their `expires`](collect.md#options-of-an-item). " +
       "Logged once for each handler.",

@@ -1,7 +1,8 @@
 /**
  * Deadline: the outbox entry of a job with a service level or an expiry: it tells the job that a moment has passed by
  * which that was to be somewhere. The job notes what it has missed (actors/job/deadlines/sla.ts), or ends. A delayed job
- * that keeps its place learns in the same way that it is due (actors/job/kept_place.ts).
+ * that keeps its place learns in the same way that it is due (actors/job/kept_place.ts), and so does one that
+ * takes its place in an ordered key only then (order.T7).
  *
  * Intuition: the job itself wakes when it may run, and waits for a slot then: it cannot be woken to find
  * that none came. Its deadline can: it is woken without any. It decides nothing; that the job has ended
@@ -51,16 +52,20 @@ export function isDeadlineId(id: string): boolean {
 }
 
 /**
- * What is inserted before a job with service levels, an expiry or a kept place (deadline.DL2), or with the change that
+ * What is inserted before a job with service levels, an expiry or a time to be told (deadline.DL2), or with the change that
  * gives it another spec; undefined for one without: it costs nothing more.
  */
 export function draftOfDeadline(
-  spec: Pick<JobSpec, "sla" | "runAtMs" | "keepsPlace" | "expiry" | "payload" | "parents">,
+  spec: Pick<
+    JobSpec,
+    "sla" | "runAtMs" | "keepsPlace" | "keyOrigin" | "expiry" | "payload" | "parents"
+  >,
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
-  if (!hasSla(spec) && spec.expiry === undefined && !spec.keepsPlace) return undefined;
+  const isToldItsTime = spec.keepsPlace || spec.keyOrigin === "submitter";
+  if (!hasSla(spec) && spec.expiry === undefined && !isToldItsTime) return undefined;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
-  const dueMs = spec.keepsPlace && spec.runAtMs > nowMs ? spec.runAtMs : null;
+  const dueMs = isToldItsTime && spec.runAtMs > nowMs ? spec.runAtMs : null;
   const { cancelAfterMs } = spec.sla;
   const cancelMs = cancelAfterMs === undefined ? null : firstChanceMs(spec, nowMs) + cancelAfterMs;
   const moments = [startByMs, finishByMs, succeedByMs, expiresAtMs(spec), dueMs, cancelMs]

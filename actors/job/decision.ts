@@ -34,7 +34,7 @@ import {
 } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
 import { warnOfResumedStream } from "./stream/resuming.ts";
-import { noteBlockedKey, passOnKey } from "./submitting/inherited_keys.ts";
+import { passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
@@ -83,8 +83,7 @@ const STAGES: readonly Stage[] = [
   tellSubscribers,
   // This follows all stages that can create a job.
   passOnKey,
-  noteBlockedKey,
-  // This logs what those two have found.
+  // This logs what `passOnKey` has found.
   logKeptWarning("keyWarning"),
   // This follows `passOnKey`, because an inherited key can be an ordered one.
   warnOfReplayedOrder,

@@ -3,6 +3,7 @@
  * changes nothing: its attempt is no longer the job's.
  * @module
  */
+import { joinsWhenDue } from "../order/turns.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
@@ -100,7 +101,7 @@ export function deadline(
 function passed(job: JobState, nowMs: number): JobStep {
   if (isExpired(job, nowMs)) return expire(job, nowMs);
   const isDue = isPaused(job) && job.runAtMs < nowMs && !waitsForOthers(job);
-  if (isDue && (keepsPlace(job) || resumesInPlace(job, job.runAtMs))) {
+  if (isDue && (keepsPlace(job) || joinsWhenDue(job) || resumesInPlace(job, job.runAtMs))) {
     return transitionTo(job, { state: "pending" }, { nowMs });
   }
   return withBreaches(job, nowMs) === job ? unchanged(job) : transitionTo(job, {}, { nowMs });

@@ -121,7 +121,7 @@ export interface JobSpec {
   readonly concurrencyKey: string | null;
   /**
    * `caller`: it has its key from a job that created it, and takes no place in that key's order. `declined`: its
-   * handler has asked for none. `submitter`: it has inherited an ordered key, and takes a place in it
+   * handler has asked for none. `submitter`: it has inherited an ordered key, and takes a place in it when it is due
    * (submitting/inherited_keys.ts).
    */
   readonly keyOrigin?: "caller" | "declined" | "submitter";

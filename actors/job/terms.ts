@@ -10,10 +10,10 @@ import type { JobEvents } from "./events.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
 import type { StartMessage } from "./messages.ts";
 import type { StartTerms } from "./start.ts";
-import type { BlockingTerms, KeyRules } from "./submitting/inherited_keys.ts";
+import type { KeyRules } from "./submitting/inherited_keys.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
-export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms, BlockingTerms {
+export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms {
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;

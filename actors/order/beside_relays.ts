@@ -19,7 +19,7 @@ import { type JobChange, type JobStep, withLogLine, withState } from "../job/ste
 import { isChildId } from "../job/submitting/child_ids.ts";
 import { besideJobs, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import type { Place } from "./page.ts";
-import { type IsOrdered, keyIdOf, takesPlace } from "./turns.ts";
+import { type IsOrdered, keyIdOf, takesPlaceAtOnce } from "./turns.ts";
 
 const NAMED_WARNING =
   "this job submits jobs with an id or unique for an ordered key. Each of those takes its place " +
@@ -47,7 +47,7 @@ export function orderBesideRelays(
 ): JobStep {
   const drafts = step.carries?.inserts;
   if (!drafts?.some(({ index }) => queueOfLane(index.lane) === RELAY_QUEUE)) return step;
-  const calls = drafts.flatMap((draft, at) => callOf(draft, { at, isOrdered }) ?? []);
+  const calls = drafts.flatMap((draft, at) => callOf(draft, { at, nowMs, isOrdered }) ?? []);
   const continues = step.state.finishedAtMs === null;
   const inserts = [...drafts];
   let warning: string | undefined;
@@ -91,12 +91,16 @@ function warningOf(
 
 function callOf(
   draft: Omit<Draft, "shard">,
-  { at, isOrdered }: { readonly at: number; readonly isOrdered: IsOrdered },
+  { at, nowMs, isOrdered }: {
+    readonly at: number;
+    readonly nowMs: number;
+    readonly isOrdered: IsOrdered;
+  },
 ): Call | undefined {
   if (draft.kind !== JOB_KIND || isChildId(draft.id)) return undefined;
   const job = decodeJob(draft as Snapshot);
   const spec = relayTaskOf(job.spec)?.spec ?? job.spec;
-  if (!takesPlace(spec) || !isOrdered(spec.queue)) return undefined;
+  if (!takesPlaceAtOnce(spec, nowMs) || !isOrdered(spec.queue)) return undefined;
   const kind = spec === job.spec ? "job" : isItem(spec) ? "item" : "named";
   return { at, id: draft.id, job, key: keyIdOf(spec), kind };
 }

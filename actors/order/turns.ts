@@ -6,7 +6,7 @@
  * Intuition: a held job is not in the due index, so a backlog costs nothing and delays no other key. A job joins when
  * it is submitted (services/jobs/submit/ordered_submissions.ts), created by another actor, retried by hand, moved, or
  * released by its upfront flow.
- * One that has not joined, because it is older than the setting, does so instead of starting.
+ * One that has not joined, because it is older than the setting or has only now become due, does so instead of starting.
  *
  * Invariants: order.T1. A held job doesn't start. order.T2. A job keeps its turn until it ends or moves, through
  * retries and lost attempts. order.T3. Joining and leaving are committed with the job's change (outbox.OB1), and a
@@ -14,14 +14,17 @@
  * creation, also across its commits: each entry is told after the one before. order.T5. A job leaves without an entry only
  * while its key still repeats its call: the last call, whose answer the key stores, ends that time.
  * order.T6. A job that waits for its parents has no place, because they may need its key; only one that has begun keeps
- * its turn. The jobs that a flow releases together join in the flow's order.
+ * its turn. The jobs that a flow releases together join in the flow's order. order.T7. A job that has inherited its key
+ * has no place before it is due, because nobody has asked for the key to wait. Its deadline actor tells it that time,
+ * since nothing else looks at it while its queue is paused or full.
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
+import { draftOfMoment } from "../deadline/behaviour.ts";
 import { decodeJob, encodeJob, JOB_KIND, queueOfLane } from "../job/codec.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
@@ -34,6 +37,7 @@ import {
   refused,
   transitionTo,
   unchanged,
+  withInserts,
   withState,
 } from "../job/step.ts";
 import { entryId, leavingTicket, orderedKeyId, ticketOf } from "./ids.ts";
@@ -68,6 +72,26 @@ export function keyIdOf({ queue, concurrencyKey }: JobSpec): ActorId {
 /** Tells whether such a job takes a place if its queue is ordered (submit.IK2). */
 export function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
   return concurrencyKey !== null && keyOrigin !== "caller";
+}
+
+/** Tells whether such a job, if it is created at `nowMs`, takes that place at once (order.T7). */
+export function takesPlaceAtOnce(spec: JobSpec, nowMs: number): boolean {
+  return takesPlace(spec) && !(spec.keyOrigin === "submitter" && isAhead(spec.runAtMs, nowMs));
+}
+
+/** Tells whether the job has inherited its key, and is scheduled for its first start (order.T7). */
+export function joinsWhenDue({ spec, state, startedAtMs }: JobState): boolean {
+  return spec.keyOrigin === "submitter" && state === "scheduled" && startedAtMs === null;
+}
+
+/** Tells whether such a job is not due yet, and so has no place. */
+export function isTooEarlyForPlace(job: JobState, nowMs: number): boolean {
+  return joinsWhenDue(job) && isAhead(job.runAtMs, nowMs);
+}
+
+/** A job counts as due as soon as it may be woken for its start. */
+function isAhead(runAtMs: number, nowMs: number): boolean {
+  return runAtMs > nowMs + ARM_AHEAD_MS;
 }
 
 /** (order.T6) */
@@ -134,12 +158,14 @@ export function awaitTurn(
   if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
     if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
     if (lacksPlace(job, terms) && !isFollowed(job)) {
+      if (isTooEarlyForPlace(job, context.nowMs)) return refused(job, "it is not due yet");
       return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
     }
   }
-  // Version 0.7.0 gave places to such jobs.
-  if (message.kind === "your-turn" && job.turn !== undefined && !mayHavePlace(job)) {
-    return moved(refused(job, "it waits for its parents"), { job, joins: false, context });
+  if (message.kind !== "your-turn" || job.turn === undefined) return undefined;
+  // Version 0.7.0 gave places to jobs that wait for their parents, and versions up to 0.10.0 to early ones.
+  if (!mayHavePlace(job) || isTooEarlyForPlace(job, context.nowMs)) {
+    return moved(refused(job, "it can't have a place yet"), { job, joins: false, context });
   }
   return undefined;
 }
@@ -156,17 +182,19 @@ export function noteMissingPlace(
   return mustWarn ? withoutPlace(job, nowMs) : job;
 }
 
-/** Lets a job that has ended, moved or come back leave or join its ordered key (order.T3). */
+/** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
 export function joinOrLeaveKey(
   step: JobStep,
   { before: job, message, context }: JobChange,
   terms: TurnTerms,
 ): JobStep {
   const after = step.state;
-  const isOver = !mayHavePlace(after);
+  const isOver = !mayHavePlace(after) || isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
-  const joins = !isOver && (hasMoved || !mayHavePlace(job)) && needsTurn(after, terms) &&
+  const hadToWait = !mayHavePlace(job) ||
+    joinsWhenDue(job) && job.turn === undefined && !isFollowed(after);
+  const joins = !isOver && (hasMoved || hadToWait) && needsTurn(after, terms) &&
     !isBlockedBy(after, "parents");
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
     const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
@@ -182,7 +210,26 @@ export function holdNewJobs(
   { context }: JobChange,
   { isOrdered }: TurnTerms,
 ): JobStep {
-  return step.carries?.inserts === undefined ? step : withNewJobsHeld(step, { isOrdered, context });
+  const drafts = step.carries?.inserts;
+  if (drafts === undefined) return step;
+  const held = withNewJobsHeld(step, { isOrdered, context });
+  // (order.T7) They got their keys after their deadlines were made. Those without room join when they would start.
+  const deadlines = drafts.flatMap((draft) => {
+    const job = jobInOrderedQueue(draft, isOrdered);
+    if (job === undefined || !isTooEarlyForPlace(job, context.nowMs)) return [];
+    return draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id });
+  }).slice(0, Math.max(0, ATOMIC_INSERTS_MAX - held.carries!.inserts!.length));
+  return deadlines.length === 0 ? held : withInserts(held, deadlines);
+}
+
+/** Undefined: the draft is no job with a key in an ordered queue. */
+function jobInOrderedQueue(
+  draft: Omit<Draft, "shard">,
+  isOrdered: IsOrdered,
+): JobState | undefined {
+  const { kind, index: { lane } } = draft;
+  const isSuch = kind === JOB_KIND && hasKey(lane) && isOrdered(queueOfLane(lane) ?? "");
+  return isSuch ? decodeJob(draft as Snapshot) : undefined;
 }
 
 function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
@@ -247,10 +294,11 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
-  const wantsPlace = ({ spec, turn }: JobState) => turn === undefined && takesPlace(spec);
-  const joins = (draft: Omit<Draft, "shard">) =>
-    draft.kind === JOB_KIND && hasKey(draft.index.lane) &&
-    isOrdered(queueOfLane(draft.index.lane) ?? "") && wantsPlace(decodeJob(draft as Snapshot));
+  const joins = (draft: Omit<Draft, "shard">) => {
+    const job = jobInOrderedQueue(draft, isOrdered);
+    return job !== undefined && job.turn === undefined && takesPlace(job.spec) &&
+      !isTooEarlyForPlace(job, context.nowMs);
+  };
   if (!drafts.some(joins)) return step;
   const ticket = ticketOf(`${context.unique} new`);
   const places = new Map<ActorId, Place[]>();

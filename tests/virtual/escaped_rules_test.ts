@@ -1,14 +1,10 @@
-/** What gets past an expiry, a key's limit or a cooldown, or holds up an ordered key, is announced at the time. */
+/** What gets past an expiry, a key's limit or a cooldown is announced at the time. */
 import assert from "node:assert/strict";
-import { defineJob } from "../../mod.ts";
 import { commandNode } from "../support/command_node.ts";
-import { protocolNode } from "../support/protocol_node.ts";
 
 const ACME = { concurrencyKey: "acme" };
 const ORDERED = { queues: { default: { perKey: { ordered: true } } } };
 const noop = () => {};
-const fail = () => Promise.reject(new Error("down"));
-const backoff = (base: string) => ({ attempts: 3, base, max: base });
 
 function start(runs: Parameters<typeof commandNode>[0], config: Record<string, unknown> = {}) {
   const events: string[] = [];
@@ -40,57 +36,6 @@ Deno.test("a list that starts with expired items says so, and the node does once
     assert.match((await linesAfter(gap)).join("\n"), /^this list starts with expired items.*$/);
   }
   assert.deepEqual(events, ["job.items-expired code"]);
-});
-
-Deno.test("a job that has only inherited its place says that it blocks its key when it waits", async () => {
-  const { client, pass, log, events } = start({
-    order: (ctx, [name, options]: [string, object]) => ctx.submit(name, null, options),
-    waits: (ctx) => ctx.waitFor("paid"),
-    async sleeps(ctx) {
-      await ctx.sleep("1m");
-      await ctx.sleep("1m");
-    },
-    polls: (ctx) => ctx.postpone("2m"),
-    fails: { retry: backoff("1m"), run: fail },
-    failsBriefly: { retry: backoff("2s"), run: fail },
-    retriesStep: (ctx) => ctx.step("call", fail, { retry: backoff("1m") }),
-    plain: noop,
-  }, ORDERED);
-  let keys = 0;
-  const warningsOf = async (name: string, options: object = {}) => {
-    const order = await client.submit("order", [name, options], { concurrencyKey: `k${keys++}` });
-    await pass("5m");
-    const { jobs } = await client.jobs({ name, limit: 1, order: "newest" });
-    assert.equal(jobs[0]!.submittedBy, order.id);
-    return (await log(jobs[0]!.id)).filter((line) => /inherited the ordered key/.test(line)).length;
-  };
-  for (const name of ["plain", "failsBriefly"]) {
-    assert.equal(await warningsOf(name), 0, name);
-  }
-  for (const options of [{ concurrencyKey: "named" }, { inheritKey: false }]) {
-    for (const name of ["sleeps", "fails", "undeployed"]) {
-      assert.equal(await warningsOf(name, options), 0, name);
-    }
-  }
-  const blocked = () => events.filter((one) => one.startsWith("job.key-blocked"));
-  assert.deepEqual(blocked(), []);
-  const names = ["waits", "sleeps", "polls", "fails", "retriesStep", "undeployed"];
-  for (const name of names) assert.equal(await warningsOf(name), 1, name);
-  assert.equal(await warningsOf("waits", { id: "through-a-relay" }), 1);
-  assert.deepEqual(blocked(), names.map((name) => `job.key-blocked ${name}`));
-});
-
-Deno.test("it says nothing if it only waits for a busy worker", async () => {
-  const order = defineJob({ name: "order", run: (ctx, name: string) => ctx.submit(name, null) });
-  const { workerOf, submit, ask, pass } = await protocolNode(ORDERED, [order]);
-  await workerOf("busy", { leaseMs: 30_000 }).poll(1, 0);
-  for (const [name, warns] of [["greet", false], ["undeployed", true]] as const) {
-    await submit({ name: "order", payload: name, concurrencyKey: name });
-    await pass(2_000);
-    const { jobs } = await ask<{ jobs: { id: string }[] }>(`GET /jobs?name=${name}`);
-    const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(jobs[0]!.id)}/logs`));
-    assert.equal(/waits for its handler/.test(log), warns, name);
-  }
 });
 
 Deno.test("a job says once that its new jobs escape its key's limit in another queue", async () => {

@@ -5,13 +5,11 @@ import { commandNode } from "../support/command_node.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 
 const ACCOUNT = { queue: "accounts", concurrencyKey: "account-7" };
-const QUEUES = { accounts: { perKey: { ordered: true } } };
+const QUEUES = { accounts: { perKey: { ordered: true, inherit: true } } };
 const ADVICE = /inherit its ordered key "account-7".*inheritKey: false.*name the key/;
 
 const RUNS = {
   leaf: () => {},
-  delays: (ctx: HandlerContext) => ctx.submit("leaf", null, { delay: "14d" }),
-  delaysById: (ctx: HandlerContext) => ctx.submit("leaf", null, { delay: "14d", id: "review" }),
   mails: (ctx: HandlerContext) => ctx.submit("leaf", "mail"),
   async approves(ctx: HandlerContext) {
     await ctx.call("mails", null, { queue: "accounts" });
@@ -39,8 +37,8 @@ async function outcomeOf(name: string) {
   };
 }
 
-for (const name of ["delays", "delaysById", "approves", "rounds"]) {
-  Deno.test(`${name}: an inherited key that blocks is logged once`, async () => {
+for (const name of ["approves", "rounds"]) {
+  Deno.test(`${name}: a job that waits behind its unfinished creator is logged once`, async () => {
     const { done, lines } = await outcomeOf(name);
     assert.deepEqual(done, []);
     assert.match(only(lines), ADVICE);
@@ -51,20 +49,8 @@ Deno.test("a job that follows its finished parent in the order causes no warning
   assert.deepEqual(await outcomeOf("mails"), { done: ["mail", "next"], lines: [] });
 });
 
-Deno.test("a submitted job that names the key takes its place", async () => {
-  const { client, pass, log } = commandNode({
-    leaf: () => {},
-    main: (ctx) => ctx.submit("leaf", null, { concurrencyKey: "account-7", delay: "1d" }),
-  }, { queues: QUEUES });
-  const { id } = await client.submit("main", null, ACCOUNT);
-  await pass("1m");
-  const next = await client.submit("leaf", null, ACCOUNT);
-  await pass("1m");
-  assert.deepEqual([(await next.get()).waiting?.reason, await log(id)], ["key-order", []]);
-});
-
-Deno.test("a worker's job gets the warning, too", async () => {
-  const { ask, workerOf } = await protocolNode({ queues: QUEUES });
+Deno.test("a worker's delayed submission doesn't block the key that it inherits", async () => {
+  const { ask, workerOf, pass } = await protocolNode({ queues: QUEUES });
   const worker = workerOf("w");
   await ask("POST /job", { name: "greet", id: "deposit", ...ACCOUNT });
   const request = JSON.stringify({ name: "greet", delay: "14d" });
@@ -72,7 +58,10 @@ Deno.test("a worker's job gets the warning, too", async () => {
     kind: "completed",
     submitted: [{ request, payload: "null", number: 1 }],
   });
-  assert.match(JSON.stringify(await ask("GET /job/deposit/logs")), /inheritKey: false/);
+  await pass(1_000);
+  await ask("POST /job", { name: "greet", id: "next", ...ACCOUNT });
+  await pass(1_000);
+  assert.equal((await ask<{ waiting: unknown }>("GET /job/next")).waiting, null);
 });
 
 Deno.test("a descendant that names the ordered key of a job which waits for it runs within that job's turn", async () => {
@@ -139,7 +128,7 @@ for (const detachedAt of ["main", "middle"]) {
 Deno.test("a grandchild can't be moved behind the grandparent that waits for it", async () => {
   const { client, pass } = commandNode({
     leaf: () => {},
-    middle: (ctx) => ctx.call("leaf", null, { delay: "1h" }),
+    middle: (ctx) => ctx.call("leaf", null, { delay: "1h", inheritKey: false }),
     async main(ctx, detached: boolean) {
       void ctx.call("middle", null, { queue: `plain-${detached}`, detached });
       await ctx.sleep("1d");

@@ -7,21 +7,17 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, or may block its ordered key. The latter also goes to the node's log.
- * With its items, it says that their inherited key splits their list. submit.IK4. A job that has only inherited its place
- * says in both logs that it blocks its key when it waits: by its own choice, in a long backoff, or for a missing handler.
+ * pause, or wait behind a job that goes on. With its items, it says that their inherited key splits their list.
+ * Not here: when a submitted job takes its place (order.T7).
  * @module
  */
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
-import { isBlockedBy } from "../blockers.ts";
+import { takesPlaceAtOnce } from "../../order/turns.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
-import type { HandlerWarning } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
-import type { JobState } from "../state.ts";
-import { type JobChange, type JobStep, withNodeWarning, withState } from "../step.ts";
+import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
-import { isInStepBackoff } from "../waits/step_backoff.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 
@@ -39,20 +35,6 @@ export interface KeyRules {
 interface KeyTerms {
   readonly keyRules: KeyRules;
 }
-
-/** What a job needs of its node to tell whether it blocks its key. */
-export interface BlockingTerms {
-  /** Tells whether no live node or worker runs such jobs. */
-  readonly isHandlerMissing: (job: Pick<JobSpec, "name" | "queue">) => boolean;
-}
-
-/** How a call says that its job is to take no place in the order of its creator's key. */
-const WITHOUT_PLACE =
-  "submit them with inheritKey: false (Python: concurrency_key=orrery.NO_KEY, " +
-  "Go: NoConcurrencyKey), or start them as detached children, which keep the key and its limits";
-
-/** A backoff up to this long holds up an ordered key no more than an ordinary job does, ms. */
-const UNANNOUNCED_BACKOFF_MS_MAX = 5_000;
 
 type NewActor = Omit<Draft, "shard">;
 
@@ -73,8 +55,6 @@ interface Creator {
 interface Keyed {
   readonly spec: JobSpec;
   readonly warning?: string | undefined;
-  /** Present: the node logs that warning too, as this event. */
-  readonly event?: string;
 }
 
 /** For a step with inserts. */
@@ -91,7 +71,6 @@ function withKeys(
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
   let split: string | undefined;
-  let forNode: HandlerWarning | undefined;
   const inserts = step.carries!.inserts!.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
@@ -99,17 +78,14 @@ function withKeys(
       // No caller waits for a detached child, so it keeps the order of any key that it names.
       const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
       const keyed = keyedJob(spec, { creator, terms, isAwaited });
-      const text = keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
-      warning ??= text;
-      if (text && keyed.event) forNode ??= { event: keyed.event, text };
+      warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
       split ??= whySplit(spec, keyed.spec);
       return isAwaited && creator.turns.length > 0
         ? { ...keyed.spec, callersTurns: turns }
         : keyed.spec;
     })
   );
-  const inserting = { ...step, carries: { ...step.carries, inserts } };
-  const keyed = forNode ? withNodeWarning(inserting, forNode) : inserting;
+  const keyed = { ...step, carries: { ...step.carries, inserts } };
   const text = [keyWarning === undefined && warning, split].filter(Boolean).join(". Also, "); // (submit.IK3)
   if (text === "") return keyed;
   const line = `${new Date(nowMs).toISOString()} ${text}`;
@@ -150,7 +126,7 @@ function keyedJob(
   if (isAwaited) return { spec: { ...heir, keyOrigin: "caller" }, warning: escaping }; // (submit.IK2)
   if (!rules.isOrdered(heir.queue)) return { spec: heir, warning: escaping };
   const withPlace = { ...heir, keyOrigin: "submitter" } as const;
-  return { spec: withPlace, warning: whyBlocking(heir, creator), event: "job.key-blocked" };
+  return { spec: withPlace, warning: whyHeldUp(withPlace, creator) };
 }
 
 /** For a job that inherits its key from one in the queue `from`; undefined: its own queue restrains that key too. */
@@ -168,54 +144,14 @@ function whyEscaping(
     `Or give the key a ${restraint} in ${queue} too. If you mean it, name the key in the call`;
 }
 
-/** (submit.IK4) Its submitter couldn't know that it would wait. */
-export function noteBlockedKey(step: JobStep, change: JobChange, terms: BlockingTerms): JobStep {
-  const job = step.state;
-  const { keyOrigin, concurrencyKey, queue } = job.spec;
-  if (keyOrigin !== "submitter" || job.turn === undefined) return step;
-  const wait = blockingWaitOf(job, change, terms);
-  if (wait === undefined) return step;
-  const text =
-    `this job has inherited the ordered key "${concurrencyKey}" in the queue ${queue}, ` +
-    `and now ${wait}. If such jobs need no order, ${WITHOUT_PLACE}. If you mean it, name ` +
-    "the key in the call that submits them";
-  const warned = withNodeWarning(step, { event: "job.key-blocked", text });
-  if (job.keyWarning !== undefined) return warned;
-  const keyWarning = `${new Date(change.context.nowMs).toISOString()} ${text}`;
-  return withState(warned, { ...job, keyWarning });
-}
-
-/** What a job with a place waits for, and what follows for its key; undefined: nothing that is worth a warning. */
-function blockingWaitOf(
-  job: JobState,
-  { before, context: { nowMs } }: JobChange,
-  { isHandlerMissing }: BlockingTerms,
-): string | undefined {
-  const effect = "so the key's later jobs wait until it has ended";
-  const isNext = job.state === "pending" && !isBlockedBy(job, "turn");
-  if (isNext && job.waiting === "handler" && isHandlerMissing(job.spec)) {
-    return `waits for its handler, which no node or worker has for that queue, ${effect}`;
-  }
-  if (before.running === null) return undefined;
-  if (job.state === "retrying" || isInStepBackoff(job)) {
-    const isLong = job.runAtMs - nowMs > UNANNOUNCED_BACKOFF_MS_MAX;
-    return isLong ? `waits for a retry, ${effect}` : undefined;
-  }
-  const waits = isBlockedBy(job, "waits") || job.state === "scheduled";
-  return waits ? `waits, ${effect}. If it waits for one of them, it never ends` : undefined;
-}
-
-/** For a submitted job that takes a place with its inherited key; undefined: it just follows the job before it. */
-function whyBlocking(spec: JobSpec, { turns, nowMs }: Creator): string | undefined {
-  const dueAtMs = spec.runAtMs + (isItem(spec) ? spec.collect.waitMs : 0);
-  const isDelayed = dueAtMs > nowMs;
-  if (!isDelayed && !turns.includes(turnOf(spec))) return undefined;
-  const effect = isDelayed
-    ? `the key's later jobs wait for them until ${new Date(dueAtMs).toISOString()}` +
-      (isItem(spec) ? ", unless their list is full or due earlier" : "")
-    : "they can't start before the job that has the key's turn has ended, with all its waits and rounds";
+/** For a submitted job that takes a place with its inherited key; undefined: no unfinished creator is ahead of it. */
+function whyHeldUp(spec: JobSpec, { turns, nowMs }: Creator): string | undefined {
+  if (!turns.includes(turnOf(spec)) || !takesPlaceAtOnce(spec, nowMs)) return undefined;
   return `that inherit its ordered key "${spec.concurrencyKey}" in the queue ${spec.queue}, so ` +
-    `${effect}. If they need no order, ${WITHOUT_PLACE}. If you mean it, name the key in the call`;
+    "they can't start before the job that has the key's turn has ended, with all its waits and " +
+    "rounds. If they need no order, submit them with inheritKey: false (Python: " +
+    "concurrency_key=orrery.NO_KEY, Go: NoConcurrencyKey), or start them as detached children, " +
+    "which keep the key and its limits. If you mean it, name the key in the call";
 }
 
 /** For an item that has got the key of `heir`. Only the program knows whether items of different tenants belong together. */

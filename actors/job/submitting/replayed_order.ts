@@ -6,7 +6,7 @@
  * @module
  */
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import { type IsOrdered, takesPlace } from "../../order/turns.ts";
+import { type IsOrdered, takesPlaceAtOnce } from "../../order/turns.ts";
 import { decodeJob } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
 import { separatingValuesOf } from "../collect/option_table.ts";
@@ -31,7 +31,7 @@ export function warnOfReplayedOrder(
     new Map(calls.flatMap(({ id, relay }) => {
       const draft = inserts.find((one) => one.id === (relay?.id ?? id));
       const own = draft && decodeJob(draft as Snapshot).spec;
-      return own ? lineOf(relayTaskOf(own)?.spec ?? own, isOrdered) : [];
+      return own ? lineOf(relayTaskOf(own)?.spec ?? own, { isOrdered, nowMs }) : [];
     }));
   const ofSteps = linesOf(stored);
   const [, title] = [...linesOf(outside)].find(([line]) => ofSteps.has(line)) ?? [];
@@ -43,9 +43,12 @@ export function warnOfReplayedOrder(
 }
 
 /** The ordered key or else the list in which this has an order, and its name for people; empty: it has none. */
-function lineOf(spec: JobSpec, isOrdered: IsOrdered): [line: string, title: string][] {
+function lineOf(
+  spec: JobSpec,
+  { isOrdered, nowMs }: { readonly isOrdered: IsOrdered; readonly nowMs: number },
+): [line: string, title: string][] {
   const { name, queue, concurrencyKey } = spec;
-  if (takesPlace(spec) && isOrdered(queue)) {
+  if (takesPlaceAtOnce(spec, nowMs) && isOrdered(queue)) {
     return [[`${queue} ${concurrencyKey}`, `the ordered key "${concurrencyKey}"`]];
   }
   return isItem(spec) ? [[JSON.stringify(separatingValuesOf(spec)), `a list of ${name}`]] : [];

@@ -33,7 +33,6 @@ export const PLAIN_TERMS: JobTerms = {
   armAheadMs: ARM_AHEAD_MS,
   startOf: () => undefined,
   hasHandler: () => true,
-  isHandlerMissing: () => false,
   isPaused: () => false,
   runsAtMostOnce: () => false,
   maxPostponementsOf: () => undefined,

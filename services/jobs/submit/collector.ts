@@ -62,7 +62,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { joiningOf, keepsOrder, overtakingWarning } from "./list_order.ts";
+import { joiningOf, keepsOrder, needsPlaceNow, overtakingWarning } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -266,9 +266,10 @@ class ListsOfKey implements Rounds {
     const { system, clock, queues, quotas } = deps;
     const jobId = latest.jobId!;
     const { spec } = items[0]!;
-    const ordered = items.find(({ spec, naming }) =>
+    const inOrder = items.filter(({ spec, naming }) =>
       keepsOrder(deps, spec) && (naming.kind === "gated" || !naming.isAhead)
-    )?.spec;
+    );
+    const ordered = (inOrder.find((item) => needsPlaceNow(deps, item.spec)) ?? inOrder[0])?.spec;
     const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
@@ -312,8 +313,11 @@ class ListsOfKey implements Rounds {
     const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first)) : undefined;
     const nowMs = clock.wallMs();
     const jobId = actorId(`${this.hash}@${deps.ids.next(nowMs)}`);
-    // An item that needs a place can't be in a list that takes none.
-    const end = isOrdered ? -1 : items.findIndex((item) => keepsOrder(deps, item.spec));
+    // An item that needs a place can't be in a list that takes none, or takes it later.
+    const needsMore = isOrdered ? needsPlaceNow : keepsOrder;
+    const end = needsPlaceNow(deps, first)
+      ? -1
+      : items.findIndex((item) => needsMore(deps, item.spec));
     const { taken, isFull } = offer(first, end < 0 ? items : items.slice(0, end));
     const { list, differences } = newList(items.slice(0, taken.length), nowMs);
     const runAtMs = isFull ? nowMs : list.runAtMs;

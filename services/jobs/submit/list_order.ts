@@ -14,7 +14,7 @@ import {
   readStanding,
   type Standing,
 } from "../../../actors/order/standing_driver.ts";
-import { keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
+import { joinsWhenDue, keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -31,6 +31,11 @@ export function keepsOrder({ queues }: Pick<SubmissionDeps, "queues">, spec: Job
   return takesPlace(spec) && queues.isOrdered(spec.queue);
 }
 
+/** Tells whether the list of such an item must have that place before it is due (order.T7). */
+export function needsPlaceNow(deps: Pick<SubmissionDeps, "queues">, item: JobSpec): boolean {
+  return keepsOrder(deps, item) && item.keyOrigin !== "submitter";
+}
+
 /** Undefined: the item just joins the list `jobId` (collect.C4). `since`: as in `readStanding`. Rejects with `Fault`. */
 export async function joiningOf(
   deps: SubmissionDeps,
@@ -44,13 +49,14 @@ export async function joiningOf(
   const stored = await deps.system.read(list.jobId);
   const job = stored && ifReadable(() => decodeJob(stored));
   if (job === undefined || !isOpen(job.spec)) return undefined;
-  if (!takesPlace(job.spec)) {
+  const isLate = joinsWhenDue(job) && job.turn === undefined && needsPlaceNow(deps, item);
+  if (isLate || !takesPlace(job.spec)) {
     return closing(
       `it has inherited the ordered key "${item.concurrencyKey}" without a place in its order, and ` +
         "a later item needs one. For longer lists, name the concurrencyKey with all items",
     );
   }
-  // One from before the queue was ordered takes the last place when it is due.
+  // One that has inherited its key, or is from before the queue was ordered, takes the last place when it is due.
   if (job.turn === undefined) return undefined;
   await joinKeys(deps, [stored!]);
   return joiningAt(await read(), item);

@@ -19,7 +19,7 @@ import type { JobSpec } from "../../../actors/job/spec.ts";
 import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
 import type { Place } from "../../../actors/order/page.ts";
-import { keyIdOf } from "../../../actors/order/turns.ts";
+import { isTooEarlyForPlace, keyIdOf } from "../../../actors/order/turns.ts";
 import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
@@ -207,7 +207,10 @@ async function store(
   const ids = id === undefined || naming.kind === "gated" ? deps.ids : { next: () => id };
   const holding = new UnorderedSubmissions({ ...deps, ids }, { ticket, onInsert });
   const outcome = await submitOne(holding, { spec, naming });
-  if (outcome.kind === "accepted" && id !== undefined) return { outcome, place: [id, ticket] };
+  if (outcome.kind === "accepted" && id !== undefined) {
+    const { job } = outcome.record;
+    return { outcome, place: isTooEarlyForPlace(job, job.createdAtMs) ? undefined : [id, ticket] };
+  }
   // The try that stored this job may have ended before it joined.
   const storedId = "record" in outcome ? outcome.record.id : outcome.id;
   if (!isActorId(storedId)) return { outcome, place: undefined };

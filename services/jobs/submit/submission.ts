@@ -16,6 +16,7 @@ import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { routed } from "../../../actors/job/worker_lanes.ts";
+import { isTooEarlyForPlace } from "../../../actors/order/turns.ts";
 import { isRemoteControl } from "../../../actors/queue/own_traffic.ts";
 import { hasSignal } from "../../../actors/unique/spec.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
@@ -58,7 +59,7 @@ interface Insert {
   readonly tries: number;
 }
 
-/** For jobs that will join an ordered key: they are stored as held, with this ticket. */
+/** For jobs that will join an ordered key: they are stored as held, with this ticket, unless they are early (order.T7). */
 interface Holding {
   readonly ticket: string;
   readonly onInsert: () => void;
@@ -141,7 +142,8 @@ export class UnorderedSubmissions {
     const job: JobState = submission.waitsForKey
       ? { ...made, waiting: "key" }
       : routed(made, isForWorkers);
-    const turn = this.holding && { ticket: this.holding.ticket, isHeld: true };
+    const turn = this.holding && !isTooEarlyForPlace(job, nowMs) &&
+      { ticket: this.holding.ticket, isHeld: true };
     const draft = admitted(draftOfState(turn ? { ...job, turn } : job, id), this.deps);
     const { receipt } = naming;
     const insert = {

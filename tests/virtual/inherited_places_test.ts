@@ -1,0 +1,194 @@
+/** A job that has inherited its ordered key takes its place when it is due (order.T7). */
+import assert from "node:assert/strict";
+import { commandNode } from "../support/command_node.ts";
+import { fatal } from "../support/workflow_node.ts";
+
+const ACCOUNT = { concurrencyKey: "account-7" };
+const LATER = { delay: "3d" };
+
+function setup() {
+  const ran: unknown[] = [];
+  const warnings: string[] = [];
+  const note = (_ctx: unknown, payload: unknown) => void ran.push(payload);
+  const node = commandNode(
+    {
+      note,
+      remind: note,
+      digest: { collect: { wait: "3d", size: 3 }, run: note },
+      holds: (ctx) => ctx.waitFor("go"),
+      submits: (ctx, [name, payload, options]: [string, unknown, object]) =>
+        ctx.submit(name, payload, options),
+      detaches: (ctx) => void ctx.call("remind", "reminder", { ...LATER, detached: true }),
+      async undoes(ctx) {
+        await ctx.step("book", () => "reminder", { undo: { name: "remind" } });
+        throw fatal("declined");
+      },
+    },
+    { queues: { default: { perKey: { ordered: true, inherit: true } } } },
+    {
+      log: (level, text) => void (level === "warn" && warnings.push(text)),
+    },
+  );
+  const { client, pass } = node;
+  const run = async (name: string, payload: unknown = null) => {
+    const job = await client.submit(name, payload, ACCOUNT);
+    await pass("2s");
+    return job;
+  };
+  /** Lets a job of the account submit the reminder. */
+  const remind = async (options: object = LATER) => {
+    await run("submits", ["remind", "reminder", options]);
+    const { jobs } = await client.jobs({ name: "remind" });
+    return client.job(jobs[0]!.id);
+  };
+  return { ...node, ran, warnings, run, remind };
+}
+
+const WAYS = {
+  "a delay": LATER,
+  "a time": { runAt: "2027-01-13T12:00:00Z" },
+  "an id": { ...LATER, id: "reminder" },
+  "a unique key": { ...LATER, unique: { key: "reminder" } },
+  "an id and a unique key": { ...LATER, id: "reminder", unique: { key: "reminder" } },
+  "a deadline": { ...LATER, sla: { startWithin: "9d" } },
+  "an expiry": { ...LATER, expires: "9d" },
+};
+
+for (const [way, options] of Object.entries(WAYS)) {
+  Deno.test(`a reminder with ${way} blocks nothing, and takes its place when it is due`, async () => {
+    const { client, pass, ran, run, remind, log, warnings } = setup();
+    const reminder = await remind(options);
+    await run("note", "next");
+    assert.deepEqual(ran, ["next"]);
+    const holder = await run("holds");
+    await run("note", "before");
+    const { waiting, submittedBy } = await reminder.get();
+    assert.equal(waiting, null);
+    assert.deepEqual(await log(submittedBy!), []);
+    // Nothing looks at the due jobs of a paused queue.
+    await client.queues.put("default", { paused: true });
+    await pass("73h");
+    assert.equal((await reminder.get()).waiting?.blockedBy, holder.id);
+    await run("note", "after");
+    await client.queues.put("default", { paused: false });
+    await holder.signal("go");
+    await pass("5s");
+    assert.deepEqual(ran, ["next", "before", "reminder", "after"]);
+    assert.deepEqual([await log(reminder.id), warnings], [[], []]);
+  });
+}
+
+Deno.test("a reminder that names the key blocks it", async () => {
+  const { pass, ran, run, remind } = setup();
+  const reminder = await remind({ ...LATER, ...ACCOUNT });
+  const next = await run("note", "next");
+  assert.equal((await next.get()).waiting?.blockedBy, reminder.id);
+  await pass("3d");
+  assert.deepEqual(ran, ["reminder", "next"]);
+});
+
+Deno.test("a reminder that is run now, or rescheduled to now, takes the last place", async () => {
+  for (const how of ["run", "update"]) {
+    const { pass, ran, run, remind } = setup();
+    const reminder = await remind();
+    const holder = await run("holds");
+    await run("note", "before");
+    await (how === "run" ? reminder.runNow() : reminder.update({ delay: 0 }));
+    await pass("1s");
+    await run("note", "after");
+    assert.deepEqual(ran, [], how);
+    await holder.signal("go");
+    await pass("5s");
+    assert.deepEqual(ran, ["before", "reminder", "after"], how);
+  }
+});
+
+Deno.test("a reminder that is put off gives up its place, or its turn", async () => {
+  for (const hasTurn of [false, true]) {
+    const { client, pass, ran, run, remind } = setup();
+    const reminder = await remind({ delay: "1m" });
+    const holder = hasTurn ? undefined : await run("holds");
+    await client.queues.put("default", { paused: true });
+    await pass("2m");
+    await run("note", "next");
+    assert.equal((await reminder.update(LATER)).waiting, null);
+    await client.queues.put("default", { paused: false });
+    await holder?.signal("go");
+    await pass("5s");
+    assert.deepEqual(ran, ["next"]);
+    await pass("3d");
+    assert.deepEqual(ran, ["next", "reminder"]);
+  }
+});
+
+Deno.test("a reminder that is given another key has named it, and blocks it", async () => {
+  const { client, pass, remind } = setup();
+  const reminder = await remind();
+  await reminder.update({ concurrencyKey: "account-8" });
+  await pass("1s");
+  const next = await client.submit("note", "next", { concurrencyKey: "account-8" });
+  assert.equal((await next.get()).waiting?.blockedBy, reminder.id);
+});
+
+Deno.test("a cancelled reminder that is retried for its time blocks nothing", async () => {
+  const { pass, ran, run, remind } = setup();
+  const reminder = await remind();
+  await reminder.cancel();
+  await reminder.retry({ keepTime: true });
+  await pass("1s");
+  await run("note", "next");
+  assert.deepEqual(ran, ["next"]);
+  await pass("3d");
+  assert.deepEqual(ran, ["next", "reminder"]);
+});
+
+Deno.test("a reminder that expires in its place is skipped", async () => {
+  const { pass, ran, run, remind } = setup();
+  const reminder = await remind({ ...LATER, expires: "1h" });
+  const holder = await run("holds");
+  await pass("4d");
+  assert.equal((await reminder.get()).state, "cancelled");
+  await holder.signal("go");
+  await run("note", "next");
+  assert.deepEqual(ran, ["next"]);
+});
+
+Deno.test("a reminder that a call with the key replaces takes its place then", async () => {
+  const { client, pass, ran, run, remind } = setup();
+  await remind({ ...LATER, unique: { key: "reminder" } });
+  const unique = { key: "reminder", onConflict: "replace" } as const;
+  await client.submit("remind", "named", { ...ACCOUNT, delay: "1h", unique });
+  await run("note", "next");
+  await pass("1h");
+  assert.deepEqual(ran, ["named", "next"]);
+});
+
+Deno.test("a list takes its place when it is full or due", async () => {
+  const { pass, ran, run } = setup();
+  for (const n of [1, 2, 3, 4]) {
+    await run("submits", ["digest", n, {}]);
+    await run("note", `after ${n}`);
+  }
+  await pass("3d");
+  assert.deepEqual(ran, ["after 1", "after 2", [1, 2, 3], "after 3", "after 4", [4]]);
+});
+
+Deno.test("an item that names the key joins no list that has yet to take its place", async () => {
+  const { pass, ran, run } = setup();
+  await run("submits", ["digest", "inherited", {}]);
+  await run("digest", "named");
+  await run("note", "next");
+  await pass("73h");
+  assert.deepEqual(ran, [["named"], "next", ["inherited"]]);
+});
+
+Deno.test("detached children and undos that inherit the key block nothing", async () => {
+  const { pass, ran, run } = setup();
+  await run("detaches");
+  await run("undoes");
+  await run("note", "next");
+  assert.deepEqual(ran, ["reminder", "next"]);
+  await run("holds");
+  await pass("3d");
+  assert.deepEqual(ran, ["reminder", "next", "reminder"]);
+});
