@@ -3,7 +3,6 @@
  * from the list in features.ts, and so are `orrery doctor`, `orrery copy-store` and the checks of job ids.
  * @module
  */
-import type { Snapshot } from "../runtime/snapshot.ts";
 import type { StoredKinds } from "../runtime/unreadable.ts";
 import type { ReportEvents } from "./alert/event.ts";
 import type { ActorHost } from "./host_driver.ts";
@@ -17,29 +16,11 @@ export interface Feature<Parts = unknown> {
   readonly kinds: StoredKinds;
   /** The forms of its ids that a user's job could otherwise take. */
   readonly reservedIds?: readonly ReservedIds[];
-  /** Absent: every release has its kinds, or `services/versions/features.ts` lists the requests that create them. */
-  readonly introduced?: Introduction;
   /**
    * Adds its actors to a node, and returns what others need of it. The `service` of that result becomes a service of
    * the gateway, under the feature's name. Absent: it needs parts of the node above `actors/`, which add it.
    */
   readonly install?: (node: FeatureNode) => Parts;
-}
-
-/** The release that brought a feature. Older nodes can't host its actors. */
-export interface Introduction {
-  readonly since: string;
-  /** What users call it; messages begin with it. */
-  readonly title: string;
-  /**
-   * Every method of the gateway's service with the feature's name. The gated ones, which must be asynchronous, are
-   * refused while an older node is in the cluster.
-   */
-  readonly methods: Readonly<Record<string, "gated" | "passes">>;
-  /** By kind, tells `orrery doctor --rollback` whether a record is in the way. For a kind that is left out, each is. */
-  readonly preventsRollback?: Readonly<Record<string, (snapshot: Snapshot) => boolean>>;
-  /** What the doctor tells users to do about such records, such as "delete these calendars". */
-  readonly rollbackAdvice: string;
 }
 
 /** One form of ids. It must contain `@` or `~`. */

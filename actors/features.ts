@@ -9,7 +9,7 @@ import { apiKeyFeature } from "./api_key/feature.ts";
 import { calendarFeature } from "./calendar/feature.ts";
 import { deadlineFeature } from "./deadline/feature.ts";
 import { declarationFeature } from "./declaration/feature.ts";
-import type { Feature, FeatureNode, Introduction, ReservedIds } from "./feature.ts";
+import type { Feature, FeatureNode, ReservedIds } from "./feature.ts";
 import { flowFeature } from "./flow/feature.ts";
 import { historyFeature } from "./history/feature.ts";
 import { jobFeature } from "./job/feature.ts";
@@ -49,12 +49,6 @@ export const STORED_KINDS: StoredKinds = Object.assign({}, ...ALL.map(({ kinds }
 /** The forms of ids that users can't choose for their jobs. */
 export const RESERVED_IDS: readonly ReservedIds[] = ALL.flatMap((one) => one.reservedIds ?? []);
 
-/** The features that say which release brought them, with their names and their kinds of records. */
-export const INTRODUCED: readonly (Introduction & { name: string; kinds: readonly string[] })[] =
-  Object.entries<Feature>(FEATURES).flatMap(([name, { introduced, kinds }]) =>
-    introduced ? [{ ...introduced, name, kinds: Object.keys(kinds) }] : []
-  );
-
 /** The names of the journals that `snapshot` may have. */
 export function journalsOf(snapshot: Snapshot): readonly string[] {
   return STORED_KINDS[snapshot.kind]?.journals?.(snapshot) ?? [];
@@ -67,13 +61,6 @@ export type FeatureParts = {
   readonly [Name in Names]: typeof FEATURES[Name] extends { install(node: never): infer Parts }
     ? Parts
     : undefined;
-};
-
-/** The `methods` of the features that say which release brought them, by the features' names. */
-export type IntroducedMethods = {
-  readonly [Name in Names]: typeof FEATURES[Name] extends { introduced: { methods: infer Methods } }
-    ? Methods
-    : never;
 };
 
 /** The services that features bring along, by their names. */

@@ -56,8 +56,6 @@ export interface AttemptWriterOptions {
   readonly clock: Clock;
   readonly system: Pick<ActorSystem, "append" | "journal">;
   readonly signal: SignalJob;
-  /** False while the job's owner may be a node that would drop the lines of an end. */
-  readonly mayEndWithLog: () => boolean;
   readonly quotas: FanOutQuotas;
   /** Called once, when the attempt is found not to be its job's current one. */
   readonly outdated: (key: AttemptKey) => void;
@@ -118,8 +116,6 @@ export class AttemptWriter {
   #warnings: Set<string> | undefined;
   #isOutdated = false;
   #hasReportedEnd = false;
-  /** Why one of the attempt's waits was refused, if it was because a node is too old. */
-  whyUpgradeFirst: string | null = null;
 
   constructor(
     readonly key: AttemptKey,
@@ -282,9 +278,7 @@ export class AttemptWriter {
   #takeLastLines({ kind }: AttemptOutcome): readonly string[] | undefined {
     if (this.#logState !== "gathering" || this.#pending > 0) return undefined;
     if (this.#backlog.some(mayRepeat)) return undefined;
-    if (kind !== "ok" && kind !== "error" || !this.#options.mayEndWithLog()) {
-      return undefined;
-    }
+    if (kind !== "ok" && kind !== "error") return undefined;
     const lines = this.#backlog.flatMap((batch) => batch.lines);
     if (lines.reduce((sum, line) => sum + line.length, 0) > LAST_LINES_CHARS_MAX) return undefined;
     this.#backlog = [];

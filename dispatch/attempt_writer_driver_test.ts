@@ -20,7 +20,6 @@ function setup() {
     /** Appends are applied in spite of the fault. */
     applies: false,
     appendMs: 0,
-    hasOldNodes: false,
   };
   const journals: Record<string, string[]> = { step: [], log: [] };
   const seen = { checkpoint: "", outdated: 0, logsLost: 0, ends: [] as string[] };
@@ -47,7 +46,6 @@ function setup() {
         settle({ kind: "handled", reply } as MessageOutcome<JobReply>);
       },
       quotas: NO_QUOTAS,
-      mayEndWithLog: () => !world.hasOldNodes,
       outdated: () => seen.outdated++,
       logLost: () => seen.logsLost++,
     },
@@ -147,11 +145,10 @@ Deno.test("a cancelled attempt ends at once, and its step stops waiting (dispatc
 
 Deno.test("the latest log lines of an attempt that ended during an outage are stored afterwards", async () => {
   const { clock, world, journals, seen, writer, end } = setup();
-  world.hasOldNodes = true; // So the end carries none.
   world.fault = "unavailable";
   const lines = Array.from({ length: JOURNAL_LINES_MAX + 5 }, (_, at) => String(at));
   for (const line of lines) writer.log([line]);
-  end({ kind: "ok", result: "1" });
+  end(TIMEOUT); // Such an end carries none.
   await clock.pass(1_000);
   Object.assign(world, { job: "outdated", fault: null });
   await clock.pass(1_000);
@@ -181,13 +178,11 @@ Deno.test("the lines of an attempt's last turn are stored with its end, or else 
   const long = "x".repeat(70_000);
   const cases = [
     { outcome: ok, last: "2", isCarried: true },
-    { outcome: ok, last: "2", hasOldNodes: true },
     { outcome: ok, last: long },
     { outcome: TIMEOUT, last: "2" },
   ];
-  for (const { outcome, last, hasOldNodes = false, isCarried = false } of cases) {
-    const { clock, world, journals, writer } = setup();
-    world.hasOldNodes = hasOldNodes;
+  for (const { outcome, last, isCarried = false } of cases) {
+    const { clock, journals, writer } = setup();
     writer.log(["1"]);
     await clock.pass(1);
     writer.log([last]);

@@ -16,13 +16,11 @@
  *   dispatch.X7. An attempt that is no longer its job's current one is aborted. The job's owner says so when it gives
  *     the attempt up; since that message may be lost, every attempt on a node of a cluster also asks, each
  *     `CHECK_EVERY_MS`.
- *   dispatch.X8. An attempt that can't wait or continue because a node is too old postpones its job, and says why.
  *   dispatch.X9. A cooldown that an attempt asks for begins at once, and so before its slot is free.
  * @module
  */
 import { cancelInMs } from "../actors/job/deadlines/cancel_time.ts";
 import { REPLAY_WARNING } from "../actors/job/attempt/error.ts";
-import { WAIT_REFUSED } from "../actors/job/attempt/suspension.ts";
 import { reportIfBug } from "../runtime/caught_bug.ts";
 import type { Clock, Timer } from "../runtime/clock.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
@@ -31,14 +29,10 @@ import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import type { Mutable } from "../runtime/mutable.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
-import { isPostponed, type PauseScope, untilUpgrade } from "../actors/job/attempt/postponement.ts";
+import { isPostponed, type PauseScope } from "../actors/job/attempt/postponement.ts";
 import {
-  FIRST_REVISION,
   MAX_FAILURES_REVISION,
-  REVISION,
-  STREAM_REVISION,
   type WaitAnswer,
-  type WaitReport,
   type WaitRequest,
 } from "../actors/job/attempt/waits.ts";
 import type {
@@ -105,10 +99,6 @@ const END_NOT_KEPT: AttemptOutcome = {
   },
 };
 
-const NO_CONTINUING = "continuing as new needs version 0.4.0 on every node";
-const NO_STREAMS = "ctx.emit needs version 0.9.0 on every node";
-const NO_MAX_FAILURES = "maxFailures needs version 0.10.0 on every node";
-
 const NO_ROOM: AttemptOutcome = {
   kind: "interrupted",
   error: { name: "AttemptInterrupted", message: "the node had no memory free for its steps" },
@@ -141,17 +131,11 @@ export interface AttemptsOptions {
   readonly signal: SignalJob;
   /** True: other nodes may give up attempts that run here (dispatch.X7). */
   readonly isInCluster?: boolean;
-  /** See {@link AttemptWriterOptions}. */
-  readonly mayEndWithLog: AttemptWriterOptions["mayEndWithLog"];
   readonly quotas: AttemptWriterOptions["quotas"];
   /** Returns why there is no cooldown, or resolves when it is stored or that takes long. */
   readonly coolDown: (request: CooldownRequest) => string | Promise<void>;
-  /** Why jobs can't wait at present: another node is too old. Null: they can. */
-  readonly whyNoWaits: () => string | null;
-  /** The latest revision of the worker protocol that all nodes know. */
-  readonly revision: () => number;
   /** As in an attempt's order. */
-  readonly valueBytesMax: () => number | undefined;
+  readonly valueBytesMax: number;
   /** Bounds large payloads and results in memory. */
   readonly histories: HistoryGate;
   readonly replayWarnings: { note(line: string, source: WarningSource): void };
@@ -305,8 +289,8 @@ export class Attempts implements AttemptReports {
       this.#abortAfter(attempt, order.cancelAtMs);
     }
     if (hasHistory) return void this.#runWithSteps(attempt, order);
-    const valueBytesMax = this.#options.valueBytesMax();
-    execution.run({ ...order, steps: [], revision: this.#revision(), valueBytesMax });
+    const { valueBytesMax } = this.#options;
+    execution.run({ ...order, steps: [], revision: MAX_FAILURES_REVISION, valueBytesMax });
   }
 
   /** A worker has the attempt's input, which needs no more room here (dispatch.HG4). */
@@ -354,9 +338,6 @@ export class Attempts implements AttemptReports {
     const largeSum = attempt.largeChars + largeChars(result);
     if (largeSum > HISTORY_VALUES_CHARS_MAX) throw new Error(whyTooMuch(largeSum));
     const last = effects?.emitted;
-    if (last !== undefined && this.#options.revision() < STREAM_REVISION) {
-      throw new Error(this.#writerOf(attempt).whyUpgradeFirst = NO_STREAMS);
-    }
     const emitter = last === undefined
       ? undefined
       : { step: stepOf({ name, turn: turn ?? 1 }), last };
@@ -376,25 +357,8 @@ export class Attempts implements AttemptReports {
 
   async wait(key: AttemptKey, asked: WaitRequest): Promise<WaitAnswer> {
     const attempt = this.#opened(key);
-    const writer = this.#writerOf(attempt);
     const request = asked.kind === "wait" ? withFailures(asked, attempt.failures) : asked;
-    const message = this.#whyTooOldFor(request);
-    if (!message) return await writer.wait(request);
-    writer.whyUpgradeFirst = message;
-    return { refusal: { message, retryable: true } };
-  }
-
-  #whyTooOldFor(request: WaitRequest): string | null {
-    const { kind } = request;
-    if (kind === "wait") return this.#whyTooOldForWaits(request);
-    if (kind === "emit") return this.#options.revision() >= STREAM_REVISION ? null : NO_STREAMS;
-    return kind === "outcomes" ? null : this.#options.whyNoWaits();
-  }
-
-  #whyTooOldForWaits({ begin }: WaitReport): string | null {
-    const { whyNoWaits, revision } = this.#options;
-    const isLimited = begin.some((wait) => wait.kind === "each" && wait.maxFailures !== undefined);
-    return isLimited && revision() < MAX_FAILURES_REVISION ? NO_MAX_FAILURES : whyNoWaits();
+    return await this.#writerOf(attempt).wait(request);
   }
 
   async checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void> {
@@ -406,7 +370,7 @@ export class Attempts implements AttemptReports {
   ended(key: AttemptKey, reported: AttemptOutcome): void {
     const attempt = this.#open(key.token);
     if (attempt === undefined) return;
-    const outcome = this.#checked(reported, attempt);
+    const outcome = this.#completed(reported, attempt);
     const cooldown = this.#coolDown(attempt, outcome); // (dispatch.X9)
     const { execution, lane } = attempt;
     attempt.state = "ended";
@@ -526,12 +490,11 @@ export class Attempts implements AttemptReports {
   #writerOptionsOf(supervisor: InstanceId | undefined): AttemptWriterOptions {
     const known = this.#writerOptions.get(supervisor);
     if (known !== undefined) return known;
-    const { clock, system, mayEndWithLog, quotas } = this.#options;
+    const { clock, system, quotas } = this.#options;
     const options: AttemptWriterOptions = {
       clock,
       system,
       signal: (id, message, settle) => this.signal(id, signed(message, supervisor), settle),
-      mayEndWithLog,
       quotas,
       outdated: ({ token }) => this.abort(token, "lost"), // (dispatch.X7)
       logLost: (key, error) => this.#logLost(key, error),
@@ -544,35 +507,11 @@ export class Attempts implements AttemptReports {
     this.#options.log("warn", "job log lines lost", { event: "job.log-lost", job: jobId, error });
   }
 
-  /** The outcome that the job gets (dispatch.X8). */
-  #checked(outcome: AttemptOutcome, attempt: Attempt): AttemptOutcome {
-    const why = this.#whyUpgradeFirst(outcome, attempt);
-    if (why) {
-      const postponed = untilUpgrade(why, this.#options.clock.wallMs());
-      this.log(attempt.key, [postponed.error.message]);
-      return postponed;
-    }
+  /** The outcome that the job gets. */
+  #completed(outcome: AttemptOutcome, attempt: Attempt): AttemptOutcome {
     if (outcome.kind !== "interrupted" || outcome.waits === undefined) return outcome;
     const waits = withFailures(outcome.waits, attempt.failures);
     return { ...outcome, waits, storedSteps: attempt.writer?.steps ?? 0 };
-  }
-
-  #whyUpgradeFirst(outcome: AttemptOutcome, { writer }: Attempt): string | null | undefined {
-    const { whyNoWaits, revision } = this.#options;
-    switch (outcome.kind) {
-      case "interrupted":
-        return outcome.waits && this.#whyTooOldForWaits(outcome.waits);
-      case "error": {
-        // The child of a call may have been refused before its wait came here.
-        const isRefusal = outcome.retryable && outcome.error.name === WAIT_REFUSED;
-        return writer?.whyUpgradeFirst ?? (isRefusal ? whyNoWaits() : null);
-      }
-      case "ok":
-        // An older owner would complete the job.
-        return outcome.continues && revision() < REVISION ? NO_CONTINUING : null;
-      default:
-        return null;
-    }
   }
 
   /** Checks the attempts that run now, if they still do after a while (dispatch.X7). */
@@ -597,9 +536,7 @@ export class Attempts implements AttemptReports {
     const isWanted = () => attempt.state === "reading";
     const lines: NumberedLine[] = [];
     let historyChars = 0;
-    // A node before 0.9.0 would pass it on to the worker as it is.
-    let journal: JournalLine[] | undefined =
-      supervisor !== undefined && this.#options.revision() >= STREAM_REVISION ? [] : undefined;
+    let journal: JournalLine[] | undefined = supervisor === undefined ? undefined : [];
     attempt.largeChars = 0;
     try {
       await this.#reader.read(order, {
@@ -657,13 +594,8 @@ export class Attempts implements AttemptReports {
     const steps = lines.length - (history.waits?.ended.length ?? 0);
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
-    const valueBytesMax = this.#options.valueBytesMax();
-    attempt.execution.run({ ...order, ...history, revision: this.#revision(), valueBytesMax });
-  }
-
-  #revision(): AttemptOrder["revision"] {
-    const revision = this.#options.revision();
-    return revision === FIRST_REVISION ? undefined : revision;
+    const { valueBytesMax } = this.#options;
+    attempt.execution.run({ ...order, ...history, revision: MAX_FAILURES_REVISION, valueBytesMax });
   }
 
   /** A timer can fire early: it has a longest delay, and the clock may be set back. */

@@ -1,17 +1,12 @@
 import assert from "node:assert/strict";
-import { refusedWaits, suspension } from "../actors/job/attempt/suspension.ts";
-import type { ReducerContext } from "../runtime/actor/behaviour.ts";
 import { Fault } from "../runtime/fault.ts";
 import { JOURNAL_LINES_MAX, STORE_RETRY_MIN_MS } from "../runtime/limits.ts";
 import { settle } from "../runtime/testing/virtual_clock.ts";
 import type { AttemptOutcome } from "../actors/job/attempt/attempt.ts";
-import { ended } from "../actors/job/ending.ts";
-import { jobIn } from "../actors/job/testing/samples.ts";
 import { CHECK_EVERY_MS } from "./attempts_driver.ts";
 import { PROGRESS_EVERY_MS } from "./news_driver.ts";
 import { encodeStep } from "../actors/job/attempt/step_journal.ts";
-import { HERE, ID, KEY, setup } from "./testing/dispatch_fixture.ts";
-import { PLAIN_TERMS } from "../actors/job/testing/wiring.ts";
+import { HERE, KEY, setup } from "./testing/dispatch_fixture.ts";
 
 const OK: AttemptOutcome = { kind: "ok", result: "7" };
 const UNAVAILABLE = new Fault("store.x", "unavailable", { message: "injected" });
@@ -151,56 +146,6 @@ Deno.test("step() resolves when its line is durable, and is refused after the at
   assert.deepEqual(seen, [["step", '["charge",7,1,null,1800000000000]']]);
   attempts.ended(KEY, { kind: "cancelled" });
   await assert.rejects(attempts.step(KEY, "d", "1"), /the attempt is over/);
-});
-
-Deno.test("a job that can't wait or continue while a node is too old is postponed, and says why (dispatch.X8)", async () => {
-  const report = { known: 0, begin: [], awaited: [] };
-  const refusal = { message: "upgrade b first", retryable: true };
-  const failure = {
-    kind: "error",
-    error: { name: "Error", message: "" },
-    retryable: true,
-  } as const;
-  const endOf = async (outcome: AttemptOutcome, { asksFirst = false } = {}) => {
-    let why: string | null = refusal.message;
-    const { attempts, run, sent, store, clock } = setup({ whyNoWaits: () => why });
-    const logged: string[] = [];
-    store.append = ({ lines }) => Promise.resolve(logged.push(...lines) > 0);
-    run();
-    if (asksFirst) {
-      assert.deepEqual(await attempts.wait(KEY, { kind: "wait", ...report }), { refusal });
-      why = null;
-    }
-    attempts.ended(KEY, outcome);
-    await settle();
-    const [message, ...others] = sent.map(({ message }) => message);
-    assert.ok(message?.kind === "ended" && others.length === 0);
-    const job = jobIn("running");
-    const end = { token: job.running!.token, outcome: message.outcome };
-    const { state } = ended(
-      job,
-      end,
-      { id: ID, nowMs: clock.wallMs(), chance: 0 } as ReducerContext,
-      PLAIN_TERMS,
-    );
-    const delayMs = message.outcome.kind === "interrupted" &&
-      message.outcome.postponedToMs! - clock.wallMs();
-    const said = [state.attempts.at(-1)?.error?.message, logged[0]?.replace(/^\S+ /, "")];
-    return { state: state.state, used: state.counted - job.counted, delayMs, said };
-  };
-  const postponed = (why: string) => {
-    const said = `the job is postponed until the upgrade is over: ${why}`;
-    return { state: "scheduled", used: 0, delayMs: 10_000, said: [said, said] };
-  };
-  assert.deepEqual(await endOf(suspension(report)), postponed(refusal.message));
-  assert.deepEqual(await endOf(failure, { asksFirst: true }), postponed(refusal.message));
-  assert.deepEqual(await endOf(refusedWaits(refusal)), postponed(refusal.message));
-  assert.deepEqual(
-    await endOf({ kind: "ok", result: "1", continues: { unread: [] } }),
-    postponed("continuing as new needs version 0.4.0 on every node"),
-  );
-  assert.equal((await endOf(failure)).used, 1);
-  assert.equal((await endOf(refusedWaits({ ...refusal, retryable: false }))).state, "failed");
 });
 
 Deno.test("an attempt is aborted when its job has gone on without it, but not while nobody answers (dispatch.X7)", async () => {

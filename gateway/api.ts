@@ -88,7 +88,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
     ...operationRoutes(services, parts),
-    limitsRoute(valueBytesMax, () => parts.versions.allows("large-values")),
+    limitsRoute(valueBytesMax),
     ...workerRoutes({
       workers: services.workers,
       clock,
@@ -143,7 +143,6 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       bodies,
       submissions,
       bodyBytesMax: batchBytesMax,
-      versions: parts.versions,
       unexpected,
       audit,
     }),

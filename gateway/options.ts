@@ -8,7 +8,6 @@ import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
 import type { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
-import type { VersionGate } from "../services/versions/version_gate.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
@@ -44,7 +43,6 @@ export interface GatewayOptions {
   readonly storeFingerprint?: () => string | undefined;
   /** The node's memory budget. */
   readonly memory: MemoryBudget;
-  readonly versions: Pick<VersionGate, "allows">;
   /** For jobs that say nothing about it. */
   readonly retention: JobSpec["retention"];
   /** The retry rules that the handler of this name brings, for jobs that bring none of their own. */

@@ -30,11 +30,7 @@ export interface ActorsOptions extends
   Omit<FeatureNode, "partsOf" | "isForWorkers">,
   Pick<
     AttemptsOptions,
-    | "mayEndWithLog"
-    | "coolDown"
-    | "whyNoWaits"
-    | "revision"
-    | "valueBytesMax"
+    "coolDown" | "valueBytesMax"
   >,
   Pick<
     JobTerms,

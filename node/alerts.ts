@@ -14,14 +14,14 @@ import { ResendDriver } from "../actors/alert/delivery/resend_driver.ts";
 import { RoutingKeys } from "../actors/alert/delivery/routing_keys.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { SECRET_STORE, SecretMissingError, Secrets } from "../runtime/secrets/secrets_driver.ts";
-import { type AlertEvent, isScheduleProblem, type ReportEvents } from "../actors/alert/event.ts";
+import type { AlertEvent, ReportEvents } from "../actors/alert/event.ts";
 import { incidentBehaviour } from "../actors/alert/incident/behaviour.ts";
 import { decodeIncident, INCIDENT_KIND } from "../actors/alert/incident/codec.ts";
 import { IncidentDriver } from "../actors/alert/incident/incident_driver.ts";
 import { installationOf } from "../actors/alert/installation_driver.ts";
 import { alertEventsOf } from "../actors/alert/job_alert_events.ts";
 import { draftOfAlertEvents } from "../actors/alert/outbox.ts";
-import { type AlertRule, concerns, isAboutBrokers } from "../actors/alert/rule.ts";
+import { type AlertRule, concerns } from "../actors/alert/rule.ts";
 import { settingsBehaviour } from "../actors/alert/settings/behaviour.ts";
 import { failureOf } from "../actors/job/failure/group.ts";
 import { AlertSettingsService } from "../services/alerts/settings_service.ts";
@@ -40,8 +40,6 @@ import type { JobSubscriber } from "../actors/job/events.ts";
 import type { BeginTrace } from "../actors/job/job_trace.ts";
 import type { ObservedConnection } from "../actors/alert/monitor/connection_monitor.ts";
 import type { ObservedMember } from "../actors/alert/monitor/node_monitor.ts";
-import { OPEN_GATE } from "../services/versions/version_gate.ts";
-import { requireFeature } from "../services/versions/gated_services.ts";
 import { Alerts, type AlertService } from "../services/alerts/alert_service.ts";
 import type { Fault } from "../runtime/fault.ts";
 import type { ActorId, ShardId } from "../runtime/ids.ts";
@@ -101,20 +99,6 @@ export class NodeAlerts {
       clock,
       log,
       system,
-      checkRule: async (rule) => {
-        const versions = options.cluster?.versions ?? OPEN_GATE;
-        await requireFeature({ versions, clock }, "alert-rules");
-        if (isAboutBrokers(rule)) await requireFeature({ versions, clock }, "broker-alerts");
-        if (rule.on.includes("schedule.failing")) {
-          await requireFeature({ versions, clock }, "failing-alert");
-        }
-        if (rule.on.some(isScheduleProblem)) {
-          await requireFeature({ versions, clock }, "schedule-problems");
-        }
-        if (rule.on.includes("sla.cancel")) {
-          await requireFeature({ versions, clock }, "cancel-alert");
-        }
-      },
       prepare: () => this.#readInstallation(),
       changed: () => {
         this.#watch.useRules(this.#settings.rules());
@@ -175,11 +159,7 @@ export class NodeAlerts {
   /** The same for the events of other actors. */
   readonly report: ReportEvents = (events, context) => {
     const rules = this.#settings.rules();
-    const versions = this.#options.cluster?.versions ?? OPEN_GATE;
-    const concerning = events.filter((event) =>
-      rules.some((rule) => concerns(rule, event)) &&
-      (!isScheduleProblem(event.kind) || versions.allows("schedule-problems"))
-    );
+    const concerning = events.filter((event) => rules.some((rule) => concerns(rule, event)));
     return concerning.length === 0 ? [] : [draftOfAlertEvents(concerning, context)];
   };
 
@@ -247,8 +227,7 @@ export class NodeAlerts {
 
   /** Monitors the node's connections to brokers from now on. */
   monitorConnections(list: () => readonly ObservedConnection[]): void {
-    const versions = this.#options.cluster?.versions ?? OPEN_GATE;
-    this.#connections = () => versions.allows("broker-alerts") ? list() : [];
+    this.#connections = list;
   }
 
   /** Stops the monitors. */

@@ -29,7 +29,6 @@ import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import { deadlineWarnings } from "../services/jobs/deadline_warnings.ts";
 import { unreadSignalWarnings } from "../services/jobs/unread_signal_warnings.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
-import { commonRevision } from "../services/versions/revisions.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
 import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
 import type { NodeAlerts } from "./alerts.ts";
@@ -152,7 +151,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     failsOnMismatch: options.failsOnMismatch ?? false,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
-    isOrdered: (queue) => queues.isOrdered(queue) && versions.allows("ordered-keys"),
+    isOrdered: (queue) => queues.isOrdered(queue),
     runsAtMostOnce: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     maxPostponementsOf: ({ name, queue }): number | undefined =>
@@ -161,32 +160,26 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.collect !== undefined,
     cancelAfterOf({ name, queue }): number | undefined {
       const { cancelAfter } = declarations.optionsOf(name, queue) ?? {};
-      const applies = cancelAfter !== undefined && versions.allows("cancel-after");
-      return applies ? parseDuration(cancelAfter) : undefined;
+      return cancelAfter === undefined ? undefined : parseDuration(cancelAfter);
     },
     requiresKey: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.requireKey === true,
     keyRules: {
-      inherits: (queue) => queues.inherits(queue) && versions.allows("inherited-keys"),
+      inherits: (queue) => queues.inherits(queue),
       isOrdered: (queue) => queues.isOrdered(queue),
       declinesKeys: (queue) => queues.declinesKeys(queue),
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
-    mayEndWithLog: () => versions.allows("end-with-log"),
-    whyNoWaits: () => versions.refusal("waits")?.message ?? null,
-    revision: () => commonRevision(versions),
-    valueBytesMax: () =>
-      versions.allows("large-values") ? config.limits.valueKiB * 1024 : undefined,
+    valueBytesMax: config.limits.valueKiB * 1024,
   });
   const { features, workers, permits, isForWorkers } = actors;
   const { registry } = workers;
-  const targets = { slots, permits, system, registry, host, versions, alone: nodes.isAlone };
+  const targets = { slots, permits, system, registry, host, alone: nodes.isAlone };
   const timedPauses: TimedPauses = applyQueues(queues, config, targets);
 
   const declarations: NodeDeclarations = new NodeDeclarations({
     config,
     host,
-    versions,
     registry,
     calendars: features.calendars.cache,
     watchesForAll: () => alerts.watchesForAll,
@@ -218,13 +211,13 @@ export function assemble(options: AssemblyOptions): Assembly {
     webhooks,
     declarations,
     submissions,
-    receipts: new Receipts({ system, clock, versions }),
+    receipts: new Receipts({ system, clock }),
   };
 }
 
 /** What every gateway needs of its node. */
 export function gatewayOptionsOf(
-  { config, clock, log, memory, versions, retries, declarations, queues }: Assembly,
+  { config, clock, log, memory, retries, declarations, queues }: Assembly,
 ): GatewayOptions {
   const { queueOf, optionsOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
@@ -236,7 +229,6 @@ export function gatewayOptionsOf(
     memory,
     webhooks,
     limits: { valueBytesMax: config.limits.valueKiB * 1024 },
-    versions,
     retention: config.retention,
     retryOf,
     queueOf,

@@ -9,7 +9,6 @@ import type { ActorHost } from "../actors/host_driver.ts";
 import { sharedFormOf } from "../actors/job/default_options.ts";
 import type { HandlerInfo } from "../dispatch/executor.ts";
 import { PeerAnnouncements } from "../dispatch/peer_announcements_driver.ts";
-import type { VersionGate } from "../services/versions/version_gate.ts";
 import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
@@ -28,7 +27,6 @@ export interface NodeDeclarationsOptions {
   readonly host: ActorHost;
   readonly registry: WorkerRegistry;
   readonly calendars: { has(name: string): boolean };
-  readonly versions: VersionGate;
   /** True for the one node that monitors for the whole cluster. */
   readonly watchesForAll: () => boolean;
 }
@@ -46,7 +44,7 @@ export class NodeDeclarations {
   #isRunning = false;
 
   constructor(options: NodeDeclarationsOptions) {
-    const { host, registry, versions } = this.#options = options;
+    const { host, registry } = this.#options = options;
     const { clock, log, system, nodes } = host;
     const changed = () => this.#changed();
     this.#peers = nodes.isAlone
@@ -59,22 +57,17 @@ export class NodeDeclarations {
       declarations: this.#declarations,
       schedulesOf: (declared) => this.#schedulesOf(declared),
       mayWrite: () =>
-        this.#isRunning && versions.allows("declarations") &&
+        this.#isRunning &&
         this.#peers?.hasHeardAll() !== false,
-      mayStoreOptions: () => versions.allows("handler-options"),
-      refusalOf: (feature) => versions.refusal(feature),
       isAlone: () => nodes.isOnlyNode,
     });
     this.#monitor = new ScheduleMonitor({
       clock,
       system,
       whyUndeclared: (id, spec) => this.#declarations.whyUndeclared(id, spec),
-      pauses: (cause) =>
-        ["always", cause].includes(options.config.schedules.pauseUndeclared) &&
-        versions.allows("pause-undeclared"),
-      mayTellAhead: () => versions.allows("schedules-ahead"),
+      pauses: (cause) => ["always", cause].includes(options.config.schedules.pauseUndeclared),
       isOurs: () =>
-        this.#isRunning && options.watchesForAll() && versions.allows("schedule-problems") &&
+        this.#isRunning && options.watchesForAll() &&
         this.#peers?.hasHeardAll() !== false,
     });
     host.keep(this.#declarations.cache);
@@ -153,14 +146,11 @@ export class NodeDeclarations {
   }
 
   #schedulesOf({ handler, key }: LiveVersion) {
-    const { config, calendars, versions } = this.#options;
+    const { config, calendars } = this.#options;
     const queue = scheduleQueueOf(handler, key);
     const read = readDeclaredSchedules({ ...handler, queue }, config.retention);
     if (!read.ok) return read.errors.map(({ path, message }) => `${path}: ${message}`);
     return read.value.map(({ id, spec, paused }) => {
-      const refusal = paused && versions.refusal("declared-pause") ||
-        spec.job.sla.cancelAfterMs !== undefined && versions.refusal("cancel-after");
-      if (refusal) return refusal.message;
       const missing = spec.exclude.calendars.find((name) => !calendars.has(name));
       if (missing !== undefined) {
         return `there is no calendar ${missing}: create it with PUT /calendar/${missing}`;

@@ -68,10 +68,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "`error.message` says why.",
     "declaration.deadline-missing":
       "A handler declares `sla.cancelAfter`, but has waiting jobs that were accepted without it.",
-    "declaration.deadline-ignored":
-      "Some nodes are too old for a handler's [`sla.cancelAfter`](api.md#cancelling-a-late-job).",
-    "declaration.key-not-required":
-      "Some nodes are too old for a handler's [`requireKey`](collect.md#deploying).",
     "declaration.mixed-collect":
       "Only some workers or nodes of a handler [declare `collect`](collect.md#deploying).",
   },

@@ -3,7 +3,6 @@
  * @module
  */
 import { Keyring } from "../runtime/secrets/keyring_driver.ts";
-import { OPEN_GATE } from "../services/versions/version_gate.ts";
 import type { Config } from "../config/schema.ts";
 import { Encryption } from "../services/secrets/encryption.ts";
 import { NodeAlerts, type NodeAlertsOptions } from "./alerts.ts";
@@ -26,7 +25,6 @@ export function notificationsOf(
     log,
     keyring: new Keyring(encryption?.source ?? null),
     mode: encryption === null ? "none" : encryption.decrypt ? "decrypt" : "encrypt",
-    versions: parts.cluster?.versions ?? OPEN_GATE,
   });
   const alerts = new NodeAlerts({
     ...config.alerts,

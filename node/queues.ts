@@ -31,7 +31,6 @@ import {
 } from "../services/jobs/queue_settings_cache.ts";
 import type { QueueSettings } from "../services/jobs/service.ts";
 import { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
-import type { VersionGate } from "../services/versions/version_gate.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem } from "../runtime/system/node_system.ts";
@@ -86,14 +85,13 @@ export function applyQueues(
   parts: QueueSettingsTargets & {
     readonly registry: Pick<WorkerRegistry, "setPaused">;
     readonly host: ActorHost;
-    readonly versions: VersionGate;
   },
 ): TimedPauses {
   for (const settings of configuredQueues(config)) applyQueueSettings(parts, settings, 0);
   for (const { name, slots } of slottedNamespaces(config)) {
     applyQueueSettings(parts, { ...defaultQueueSettings(groupQueue(name)), concurrency: slots }, 0);
   }
-  const { host, versions, system } = parts;
+  const { host, system } = parts;
   const { timed: inForce, workers } = queues.pauses;
   parts.slots.pauseKeysWhere((lane) =>
     // (pause.TP5)
@@ -120,7 +118,7 @@ export function applyQueues(
     isQueuePattern(settings.name) ? onChange() : applyQueueSettings(parts, settings, version)
   );
   const { clock, nodes } = host;
-  const timed = new TimedPauses({ clock, nodes, system, versions, inForce, onChange });
+  const timed = new TimedPauses({ clock, nodes, system, inForce, onChange });
   host.register({ behaviour: timedPauseBehaviour });
   host.keep(timed.stored);
   return timed;

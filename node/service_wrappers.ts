@@ -4,19 +4,13 @@
  * @module
  */
 import type { CallerServices } from "../services/access/caller.ts";
-import { withVersionGate } from "../services/versions/gated_services.ts";
 import type { Assembly } from "./assembly.ts";
 import { withWaitingIds } from "./sql_jobs/waiting_ids.ts";
 
 type Wrapper = (services: CallerServices, node: Assembly) => CallerServices;
 
 /** A request passes them in this order. */
-const WRAPPERS: readonly Wrapper[] = [
-  // This comes first, so that a span also shows a refusal or a wait of `refuseNewFeatures`.
-  traceSubmissions,
-  awaitJobsFromSql,
-  refuseNewFeatures,
-];
+const WRAPPERS: readonly Wrapper[] = [traceSubmissions, awaitJobsFromSql];
 
 /** The services as the API and the brokers use them. */
 export function wrapServices(services: CallerServices, node: Assembly): CallerServices {
@@ -33,9 +27,4 @@ function awaitJobsFromSql(
 ): CallerServices {
   if (inbox === undefined) return services;
   return { ...services, jobs: withWaitingIds(services.jobs, { inbox, clock, feed }) };
-}
-
-/** Refuses what an older node of the cluster can't read. */
-export function refuseNewFeatures(services: CallerServices, node: Assembly): CallerServices {
-  return node.cluster === undefined ? services : withVersionGate(services, node);
 }

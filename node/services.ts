@@ -6,7 +6,6 @@ import { servicesOfFeatures } from "../actors/features.ts";
 import type { Executor } from "../dispatch/executor.ts";
 import type { GatewayServices } from "../gateway/options.ts";
 import { WorkerService } from "../services/workers/worker_service.ts";
-import { withGatedScopes } from "../services/versions/gated_keys.ts";
 import { Keys } from "../services/keys/key_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { BacklogService } from "../services/backlogs/backlog_service.ts";
@@ -19,12 +18,11 @@ import { createScheduleService } from "../services/schedules/schedule_service.ts
 import { withProblems } from "../services/schedules/shown_problems.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
-import { withGatedMethods } from "../services/versions/gated_services.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
 import { storeKindOf } from "../runtime/store/kinds.ts";
 import { IdMaker } from "../runtime/ids.ts";
 import type { Assembly } from "./assembly.ts";
-import { refuseNewFeatures, wrapServices } from "./service_wrappers.ts";
+import { wrapServices } from "./service_wrappers.ts";
 
 export interface ServicesOptions extends Assembly, Pick<JobServiceDeps, "onStreamRefresh"> {
   readonly executor: Pick<Executor, "handlers" | "status">;
@@ -39,20 +37,19 @@ interface ServicesOfNode {
 }
 
 export function servicesOf(options: ServicesOptions): ServicesOfNode {
-  const ungated = ungatedServices(options);
-  const schedules = withProblems(ungated.schedules, { ...options, jobs: ungated.jobs });
-  const keys = withGatedScopes(ungated.keys, options);
-  const plain = withGatedMethods({ ...ungated, schedules, keys }, options);
+  const basic = basicServices(options);
+  const schedules = withProblems(basic.schedules, { ...options, jobs: basic.jobs });
+  const plain = { ...basic, schedules };
   const watched = { ...options, registry: options.workers.registry, jobs: plain.jobs };
   endPausesOfGoneWorkers(watched);
   warnOfWeights({ ...watched, nodes: options.host.nodes });
   return {
     services: { ...plain, ...wrapServices(plain, options) },
-    inboxJobs: refuseNewFeatures(plain, options).jobs,
+    inboxJobs: plain.jobs,
   };
 }
 
-function ungatedServices(options: ServicesOptions): NodeServices {
+function basicServices(options: ServicesOptions): NodeServices {
   const { system, clock, feed, queues, features, executor, alerts, metrics, quotas } = options;
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));
   const { store, shards } = options.config;
@@ -79,7 +76,6 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       declaredRetry: options.declarations.declaredRetry,
       waitCauses: options.waitCauses,
       submitting: metrics && (() => metrics.jobs.submitting()),
-      versions: options.cluster?.versions,
       isForWorkers: options.isForWorkers,
       newIncarnation: options.newIncarnation,
       onStreamRefresh: options.onStreamRefresh,
@@ -88,8 +84,6 @@ function ungatedServices(options: ServicesOptions): NodeServices {
       system,
       clock,
       workers: options.workers,
-      versions: options.versions,
-      log: options.log,
       isMissing,
     }),
     replays: new ReplayService(system, options.submissions.check, options.config),
@@ -132,7 +126,6 @@ function ungatedServices(options: ServicesOptions): NodeServices {
     store: options.host.store,
     history: services.history,
     jobs: services.jobs,
-    versions: options.versions,
     workersFor: (job) => options.isForWorkers(job) ? options.workers.registry.countFor(job) : 0,
   });
   return { ...services, backlogs };

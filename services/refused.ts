@@ -4,7 +4,6 @@
  * Not here: what it is in HTTP (gateway/http/refusals.ts).
  * @module
  */
-import type { VersionRefusal } from "./versions/version_gate.ts";
 
 /** Why a request is refused. */
 export type RefusalReason =
@@ -14,8 +13,6 @@ export type RefusalReason =
   | "too-many-waiting"
   /** The namespace has no storage left. */
   | "storage-full"
-  /** A node of the cluster is too old for a feature that the request uses. */
-  | "older-nodes"
   /** A worker uses an id or a poll number that is taken. */
   | "worker-conflict"
   /** The key that secrets are encrypted with can't be read. */
@@ -36,15 +33,5 @@ export class Refused extends Error {
     readonly retryAfterS?: number,
   ) {
     super(message);
-  }
-}
-
-/** A request needs `version` on every node, and a node is older or hasn't told its version yet. */
-export class VersionRefused extends Refused {
-  readonly version: string;
-
-  constructor({ kind, message, version }: VersionRefusal) {
-    super(kind === "older" ? "older-nodes" : "busy", message);
-    this.version = version;
   }
 }

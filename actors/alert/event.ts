@@ -49,11 +49,6 @@ export const ALERT_KINDS = [
   "source.backlog",
 ] as const;
 
-/** Tells whether events of this kind are about a schedule's problems, which versions before 0.5.0 don't know. */
-export function isScheduleProblem(kind: AlertKind): boolean {
-  return kind === "schedule.blocked" || kind === "schedule.undeclared";
-}
-
 /** What rules match and group by. */
 export type LabelName = typeof LABEL_NAMES[number];
 

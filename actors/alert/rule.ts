@@ -69,14 +69,6 @@ const GROUPED_BY: Readonly<Record<AlertKind, readonly LabelName[]>> = {
   "source.backlog": ["connection"],
 };
 
-/** Tells whether a rule names an event or label of brokers, which versions before 0.3.0 don't know. */
-export function isAboutBrokers(
-  { on, match, groupBy }: Pick<AlertRule, "on" | "match" | "groupBy">,
-): boolean {
-  return on.includes("connection.down") || on.includes("source.backlog") ||
-    match.connection !== undefined || groupBy?.includes("connection") === true;
-}
-
 /** Tells whether `rule` concerns `event`. */
 export function concerns(
   rule: AlertRule,

@@ -62,7 +62,7 @@ export type ApiKeyReply = { readonly kind: "done" | "held" | "revoked" };
 /** `Snapshot.kind` of a key. */
 export const API_KEY_KIND = "key";
 /** The end of every key's id. Jobs never had ids that end like those of calendars, and no calendar's name has a slash. */
-export const API_KEY_ID_SUFFIX = "/key@calendar";
+const API_KEY_ID_SUFFIX = "/key@calendar";
 /** The label of every key, revoked ones included. */
 export const LABEL_API_KEY = "kept=key";
 /** How long a revoked key is kept, ms: longer than any node goes without reading it again. */

@@ -61,11 +61,6 @@ export function hasAnyRate(limits: QueueLimits): boolean {
   return everyLimitOf(limits).some(({ rate }) => rate !== null);
 }
 
-/** Tells whether the rate of a queue or of any of its keys names its burst. */
-export function hasAnyBurst(limits: QueueLimits): boolean {
-  return everyLimitOf(limits).some(({ rate }) => rate?.burst !== undefined);
-}
-
 function everyLimitOf(limits: QueueLimits): RunLimits[] {
   return [limits, limits.perKey, ...Object.values(limits.keys ?? {})];
 }

@@ -20,7 +20,6 @@ import { Slots } from "../slots.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { PLAIN_LANES } from "../../runtime/testing/wiring.ts";
 import { idleWorkers, plainAttemptOptions } from "./wiring.ts";
-import { FIRST_REVISION, MAX_FAILURES_REVISION } from "../../actors/job/attempt/waits.ts";
 
 type Outcome = MessageOutcome<JobReply>;
 
@@ -54,10 +53,7 @@ export function orderOf(token = KEY.token): AttemptOrder {
 
 /** Without `isInCluster`, no timer runs while nothing happens. */
 export function setup(
-  { whyNoWaits = () => null, isInCluster = false }: {
-    whyNoWaits?: () => string | null;
-    isInCluster?: boolean;
-  } = {},
+  { isInCluster = false }: { isInCluster?: boolean } = {},
 ) {
   const clock = new VirtualClock();
   const slots = new Slots(2);
@@ -80,8 +76,6 @@ export function setup(
     },
     signal: (_id, message, settle) => void sent.push({ message, settle }),
     isInCluster: true,
-    whyNoWaits,
-    revision: () => whyNoWaits() ? FIRST_REVISION : MAX_FAILURES_REVISION,
     log: (_level, message) => void events.push(message),
   });
   const peers: Peer[] = [];

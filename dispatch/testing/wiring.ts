@@ -4,6 +4,7 @@
  */
 import { JobEvents } from "../../actors/job/events.ts";
 import { NO_QUOTAS, PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
+import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
@@ -17,16 +18,11 @@ import { HistoryGate } from "../history_gate_driver.ts";
 import { Slots } from "../slots.ts";
 import { RemoteWorkers } from "../workers/remote_workers_driver.ts";
 import { claimantOf } from "../../runtime/testing/controlled_store.ts";
-import { commonRevision } from "../../services/versions/revisions.ts";
-import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 
-/** No node is too old for anything, memory never runs short, and there are no quotas or cooldowns. */
+/** Memory never runs short, and there are no quotas or cooldowns. */
 export function plainAttemptOptions(clock: Clock) {
   return {
-    mayEndWithLog: () => true,
-    whyNoWaits: () => null,
-    revision: () => commonRevision(OPEN_GATE),
-    valueBytesMax: () => undefined,
+    valueBytesMax: VALUE_BYTES_MAX,
     quotas: NO_QUOTAS,
     coolDown: () => Promise.resolve(),
     histories: new HistoryGate(new MemoryBudget(clock, Infinity), () => {}),

@@ -55,7 +55,6 @@ import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Trial } from "./trials_driver.ts";
 import { defaultsInUse, withDefaultAdvice } from "../../actors/job/attempt/default_advice.ts";
 import { handlerDefaultsOf, restartsTimeouts } from "./worker_defaults.ts";
-import { REVISION } from "../../actors/job/attempt/waits.ts";
 
 /** The size that is assumed for another node's answer, without the attempt's own history. */
 const UNKNOWN_ANSWER_CHARS = ANSWER_CHARS_MAX + 2 * VALUE_BYTES_MAX;
@@ -123,8 +122,6 @@ export interface LeaseHost {
   readonly supervisor: InstanceId;
   readonly registry: WorkerRegistry;
   readonly neighbours: Pick<Neighbours, "endedUnreported" | "wasAlone">;
-  /** The latest revision of the worker protocol that all nodes know. */
-  readonly revision: () => number;
   hooks: AttemptHooks | undefined;
   reports: AttemptReports;
   /** A lease has run out. */
@@ -562,15 +559,13 @@ export class Lease implements Execution {
 
   /** The lease has run out (worker.L6). */
   async #expire(): Promise<void> {
-    const { clock, neighbours, revision, reports, onLoss } = this.#host;
+    const { clock, neighbours, reports, onLoss } = this.#host;
     onLoss();
     const { terms: { worker: { id: workerId, leaseMs } }, order: { key }, startedAtMs } = this;
     const hint = this.#handout && this.#transfer && !this.isReceived
       ? `, and may not have received the answer of ${this.#handout.chars} characters`
       : "";
     const outcome = this.lost(`sent no heartbeat for ${leaseMs} ms${hint}`);
-    // An older node wouldn't find a suspect in its lane.
-    if (revision() < REVISION) return this.end(outcome);
     const silentMs = clock.monotonicMs() - this.#renewedMs;
     const heardMs = this.isReceived ? clock.wallMs() - silentMs : startedAtMs;
     const leastMs = Math.max(0, Math.round(heardMs - startedAtMs));

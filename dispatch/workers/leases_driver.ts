@@ -82,7 +82,7 @@ export interface HeartbeatAnswer {
 }
 
 export interface LeasesOptions
-  extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "revision" | "onLoss"> {
+  extends Pick<LeaseHost, "clock" | "slots" | "registry" | "neighbours" | "onLoss"> {
   readonly self: ExecutorPlace;
   readonly attempts: Attempts;
   readonly links: Pick<LinkReports, "answerEnded" | "paddingFor">;
@@ -118,7 +118,7 @@ export class Leases {
   #isLooking = false;
 
   constructor(options: LeasesOptions) {
-    const { clock, slots, registry, neighbours, revision, onLoss } = options;
+    const { clock, slots, registry, neighbours, onLoss } = options;
     this.#options = options;
     this.storeTimeouts = new TimeoutQueue(clock, STORE_WAIT_MS);
     this.#host = {
@@ -126,7 +126,6 @@ export class Leases {
       slots,
       registry,
       neighbours,
-      revision,
       onLoss,
       supervisor: options.self.boot,
       hooks: undefined,

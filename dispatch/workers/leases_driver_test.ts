@@ -4,7 +4,6 @@ import { orderOf } from "../testing/dispatch_fixture.ts";
 import type { LeaseTerms } from "./lease_driver.ts";
 import { Leases, type LeasesOptions, type Sender } from "./leases_driver.ts";
 import type { Report } from "./protocol.ts";
-import { REVISION } from "../../actors/job/attempt/waits.ts";
 
 const SENDER = { id: "w", key: { name: "k", namespaces: null } } as Sender;
 
@@ -20,7 +19,6 @@ function setup() {
     registry: { get() {} },
     neighbours: { endedUnreported() {} },
     mayWork: () => true,
-    revision: () => REVISION,
     unheard: () => () => false,
     onLoss() {},
     endPolls() {},

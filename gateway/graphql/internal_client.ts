@@ -143,13 +143,12 @@ export class InternalClient {
 
 /** The problem document as GraphQL tells errors. */
 function refused(text: string): GraphQLError {
-  const { type, title, status, detail, errors, needsVersion } = JSON.parse(text);
+  const { type, title, status, detail, errors } = JSON.parse(text);
   return new GraphQLError(`${title}: ${detail}`, {
     extensions: {
       code: String(type).replace("urn:orrery:problem:", ""),
       status,
       ...(errors !== undefined && { errors }),
-      ...(needsVersion !== undefined && { needsVersion }),
     },
   });
 }

@@ -18,8 +18,11 @@ Deno.test("Orrery's libraries from before the previous release are refused, and 
     ];
     for (const { status, json } of answers) {
       assert.deepEqual([status, json.type], [400, "urn:orrery:problem:old-library"]);
-      assert.match(json.detail, detail);
-      assert.match(json.detail, /Upgrade the library to 0\.10\.0 or later \(docs\/upgrades\.md\)/);
+      assert.match(String(json.detail), detail);
+      assert.match(
+        String(json.detail),
+        /Upgrade the library to 0\.10\.0 or later \(docs\/upgrades\.md\)/,
+      );
     }
   }
   assert.equal(jobs.records.size, 0);

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
-import { type RefusalReason, Refused, VersionRefused } from "../../services/refused.ts";
+import { type RefusalReason, Refused } from "../../services/refused.ts";
 import { forbidden } from "../auth/access_requirements.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { UnreadableRecord } from "../../runtime/unreadable.ts";
@@ -17,7 +17,6 @@ export type Unexpected = (error: unknown, where: string) => void;
 const KINDS: Readonly<Record<Exclude<RefusalReason, "not-permitted" | "excluded">, ProblemKind>> = {
   "too-many-waiting": "too-many-waiting",
   "storage-full": "storage-full",
-  "older-nodes": "conflict",
   "worker-conflict": "conflict",
   "no-key": "conflict",
   "busy": "overloaded",
@@ -45,9 +44,6 @@ function refusedProblem(refused: Refused): Problem {
   const { reason, message, retryAfterS } = refused;
   if (reason === "not-permitted") return forbidden(message);
   if (reason === "excluded") return goElsewhere(message);
-  if (refused instanceof VersionRefused) {
-    return new Problem(KINDS[reason], message, { members: { needsVersion: refused.version } });
-  }
   if (retryAfterS === undefined) return new Problem(KINDS[reason], message);
   return new Problem(KINDS[reason], message, { headers: { "retry-after": String(retryAfterS) } });
 }

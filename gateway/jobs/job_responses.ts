@@ -6,7 +6,7 @@ import { JOB_STATES } from "../../actors/job/state.ts";
 import { RERUN_EFFECTS } from "../../services/jobs/rerun/effects.ts";
 import { LISTED_IDS_MAX } from "../../services/jobs/removal/side_effects.ts";
 import { z } from "../../deps.ts";
-import { fieldErrorsSchema, needsVersionSchema } from "../schemas/field_errors.ts";
+import { fieldErrorsSchema } from "../schemas/field_errors.ts";
 import { NAMED_LABELS_MAX, NAMES_COUNTED_MAX } from "../../services/jobs/find/waiting_for.ts";
 import { jobId, jobStateName } from "../schemas/fields.ts";
 import {
@@ -47,7 +47,6 @@ export const bulkResponseSchema = z.strictObject({
     title: z.string(),
     detail: z.string(),
     errors: fieldErrorsSchema,
-    needsVersion: needsVersionSchema,
     takenBy: z.literal("others").optional().meta({
       description: "Set on a 409 if the id is in use by something other than one of your jobs.",
     }),

@@ -135,7 +135,6 @@ function dropRoute(): Route {
     }),
     responses: {
       200: { description: "They are gone", schema: droppedSchema },
-      409: { description: "The cluster has a node with an older version" },
     },
     handle: async ({ params: { id, name }, query }, { jobs }) => {
       const choice = { name, waitKey: query.key, olderThanMs: query.olderThan };

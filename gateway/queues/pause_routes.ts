@@ -137,7 +137,7 @@ function cooldownRoute(serviceOf: ServiceOf): Route {
     body: { schema: cooldownSchema },
     responses: {
       200: IN_EFFECT,
-      409: { description: "The cluster has older nodes, or there are too many pauses" },
+      409: { description: "There are too many pauses" },
     },
     handle: async ({ params: { name }, body, raw }, caller) => {
       noteForAudit(raw, { filter: body });
@@ -169,7 +169,7 @@ function jobsRoute(
       200: IN_EFFECT,
       409: {
         description: verb === "pause"
-          ? "The cluster has older nodes, or there are too many pauses"
+          ? "There are too many pauses"
           : "It was paused with another namespace",
       },
     },
@@ -196,7 +196,7 @@ function workerRoute(serviceOf: ServiceOf, verb: "pause" | "resume"): Route {
     responses: {
       200: IN_EFFECT,
       404: { description: "No such worker is connected" },
-      409: { description: "Several ids begin like this, or the cluster has older nodes" },
+      409: { description: "Several ids begin like this" },
     },
     handle: async ({ body, raw }, caller) => {
       const { id } = body;

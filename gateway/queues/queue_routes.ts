@@ -10,7 +10,6 @@ import {
   LIMITED_KEYS_MAX,
   type Rate,
   type RunLimits,
-  sameKeyLimits,
   UNLIMITED,
 } from "../../actors/limiter/limits.ts";
 import type { NodeSettings } from "../../actors/node_settings.ts";
@@ -37,7 +36,7 @@ import { limitedWeightWarning } from "../../actors/queue/weight.ts";
 import type { NodeService } from "../../services/jobs/service.ts";
 import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
-import { invalid, Problem } from "../http/problem.ts";
+import { invalid } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema, warnings } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
@@ -73,9 +72,6 @@ const UNFINISHED = ["scheduled", "pending", "running", "retrying"] as const;
 const TOO_MANY_KEYS =
   `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys. ` +
   "For tenants on different plans, give each plan a queue with its own perKey and weight: see docs/recipes/plans.md";
-const OLDER_NODE =
-  "the limits for individual keys were not stored, because a node with an older version " +
-  "manages this queue's settings. Upgrade all nodes first";
 
 /** What the routes need of the node. */
 interface QueueParts {
@@ -161,7 +157,6 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
     body: { schema: queueSettingsSchema },
     responses: {
       200: { description: "The updated settings", schema: queueResponseSchema },
-      409: { description: "A node with an older version doesn't support one of these settings" },
     },
     handle: async ({ params: { name }, body }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
@@ -180,8 +175,6 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
         ? now
         : await jobs.setQueue(hasLimits ? update : { ...update, only: "pause" });
       if (paused === false) await pauses.pauseQueues(name, 0);
-      const wanted = updatedQueue({ ...update, keys: settings.keys });
-      if (!sameKeyLimits(wanted.keys, settings.keys)) return new Problem("conflict", OLDER_NODE);
       const answer = await currentView(settings, { jobs, pauses, configured, namespaces });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
       const texts = [
@@ -234,7 +227,6 @@ function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
     body: { schema: resetRequestSchema, optional: true, readsOnlyDryRun: true },
     responses: {
       200: { description: "The settings, and what has changed", schema: queueResponseSchema },
-      409: { description: "A node with an older version can't reset a queue" },
     },
     handle: async ({ params: { name }, body: { dryRun }, raw }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
@@ -264,7 +256,6 @@ function pauseAllRoute(pausesOf: ServiceOf, paused: boolean): Route {
     },
     responses: {
       200: { description: "The pauses that are now in effect", schema: pausesSchema },
-      409: { description: "A node with an older version would ignore the pause" },
     },
     handle: async ({ body }, caller) => {
       const [{ jobs }, pauses] = [caller, pausesOf(caller)];

@@ -1,7 +1,7 @@
 /**
  * FieldErrors: what a refusal says about one field, with a code by which programs tell the reasons apart.
  *
- * Released libraries still look for some messages: tests/virtual/field_errors_test.ts pins those.
+ * Libraries of the previous release look for some messages: tests/virtual/field_errors_test.ts pins those.
  * @module
  */
 import { z } from "../../deps.ts";
@@ -34,17 +34,10 @@ export const fieldErrorsSchema = z.array(z.strictObject({
   path: z.string(),
   message: z.string(),
   code: z.enum(Object.keys(FIELD_CODES) as FieldCode[]).optional().meta({
-    description: `${MEANINGS.join(" ")} Nodes before 0.10.0 give no code.`,
+    description: MEANINGS.join(" "),
   }),
   choices: z.array(z.string()).optional().meta({
     description:
       "The allowed values, if the field must be one of a few. For a workbook: its sheets.",
   }),
 })).optional();
-
-/** The member of a refusal that tells it from other conflicts and overloads. */
-export const needsVersionSchema = z.string().optional().meta({
-  description:
-    "Set on a 409 or 503 if the request needs this version on every node, and a node is older " +
-    "or hasn't told its version yet.",
-});

@@ -4,7 +4,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
-import { fieldErrorsSchema, needsVersionSchema } from "./field_errors.ts";
+import { fieldErrorsSchema } from "./field_errors.ts";
 
 /** An instant. */
 export const moment = z.iso.datetime({ precision: 3 });
@@ -165,7 +165,6 @@ export const problemResponseSchema = z.looseObject({
   detail: z.string(),
   instance: z.string(),
   errors: fieldErrorsSchema,
-  needsVersion: needsVersionSchema,
   id: z.string().optional().meta({ description: "On a conflict: the id that is already in use." }),
   signIn: z.string().optional().meta({
     description: "On a 401 with single sign-on: the URL where a browser signs in.",

@@ -18,7 +18,6 @@ import { timedPauseBehaviour } from "../../actors/timed_pause/behaviour.ts";
 import { TimedPausesInForce } from "../../actors/timed_pause/in_force.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { TimedPauses } from "../../services/pauses/timed_pauses_driver.ts";
-import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway } from "../gateway.ts";
 import type { GatewayOptions } from "../options.ts";
@@ -103,7 +102,6 @@ export function fakeServices(
     channels: { ops },
     sealing: NO_SEALING,
     prepare: () => Promise.resolve(),
-    checkRule: () => Promise.resolve(),
     changed: () => {},
     log: () => {},
   });
@@ -127,7 +125,6 @@ export function fakeServices(
     history,
     jobs,
     queues: plainQueueCache([]),
-    versions: OPEN_GATE,
     workersFor: () => 0,
   });
   const services = {
@@ -136,7 +133,6 @@ export function fakeServices(
       clock,
       system: flowSystem,
       workers: idleWorkers(),
-      versions: OPEN_GATE,
       isMissing: () => false,
     }),
     replays: new ReplayService(flowSystem, () => {
@@ -164,7 +160,6 @@ export function timedPausesOn(clock: Clock): TimedPauses {
     clock,
     system: new FakeSystem(clock.wallMs()).host(timedPauseBehaviour),
     nodes: new Nodes("a" as InstanceId),
-    versions: OPEN_GATE,
     inForce: new TimedPausesInForce(),
     onChange() {},
   });
@@ -176,7 +171,6 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     clock,
     log: () => {},
     memory: new MemoryBudget(clock),
-    versions: OPEN_GATE,
     settings: PLAIN_SETTINGS,
     limits: {},
     configuredQueue: defaultQueueSettings,

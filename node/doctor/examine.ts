@@ -33,12 +33,12 @@ import { findOwnNode } from "./own_node.ts";
 import { askForQueueOverrides, checkQueueOverrides } from "./queues.ts";
 import { checkReceipts } from "./receipts.ts";
 import { checkRecords } from "./records.ts";
-import { checkRollback, checkScopesForRollback, EARLIER_VERSIONS } from "./rollback.ts";
+import { checkRollback } from "./rollback.ts";
 
 /** What to check besides, and the machine; absent: this one. */
 export interface ExamineOptions {
-  /** The version to go back to; true: the previous one. */
-  readonly rollback?: boolean | string;
+  /** Also finds the records that the previous release can't handle. */
+  readonly rollback?: boolean;
   readonly limits?: () => Promise<MachineLimits>;
   readonly wallMs?: () => number;
 }
@@ -87,17 +87,12 @@ export async function* examine(
   yield* about("machine", checkEnvironment(config, env, own !== undefined));
   yield* about("egress", checkEgress(config, env));
   yield* about("connections", checkConnections(config));
-  const version = EARLIER_VERSIONS.find((one) => rollback === true || one === rollback);
-  if (rollback !== false && version === undefined) {
-    yield error("rollback", `the version must be one of ${EARLIER_VERSIONS.join(", ")}`);
-  }
-  if (version !== undefined) yield* checkScopesForRollback(config.security, version);
   const listsNodes = isShared(config.store) && !store.includes(OLD_SCHEMA);
-  const records = checkContent(config, env, { listsNodes, version });
+  const records = checkContent(config, env, { listsNodes, rollback });
   // Opening a store that doesn't exist would create it.
   if (content === "absent") {
     if (rollback) yield error("rollback", "there is no store: is store.url right?");
-  } else if (version !== undefined) yield* about("rollback", records);
+  } else if (rollback) yield* about("rollback", records);
   else if (content === "read") yield* about("records", records);
 }
 
@@ -111,7 +106,7 @@ function canOpen(findings: readonly Finding[]): boolean {
 async function* checkContent(
   config: Config,
   env: ConfigSources["env"],
-  { listsNodes, version }: { readonly listsNodes: boolean; readonly version: string | undefined },
+  { listsNodes, rollback }: { readonly listsNodes: boolean; readonly rollback: boolean },
 ): Findings {
   const store = await openConfiguredStore({ config, log: () => {}, onlyReads: true }, undefined);
   try {
@@ -122,7 +117,7 @@ async function* checkContent(
     yield* checkQueueOverrides(store, config);
     yield* checkStoredSecrets(store, config, env);
     yield* checkStoredMail(store, config, env);
-    if (version !== undefined) yield* checkRollback(store, version);
+    if (rollback) yield* checkRollback(store);
   } finally {
     await store.close();
   }

@@ -15,8 +15,7 @@ Run it as the node's user, in its folder, with its flags and variables. Exit cod
 
   --json               print the findings as JSON
   --strict             exit with 1 for warnings too, but not for notes
-  --rollback           also find stored data that the previous version can't read
-  --rollback=VERSION   the same for an earlier version`;
+  --rollback           also find stored data that the previous version can't read`;
 const OWN_FLAGS = ["--json", "--strict", "--rollback"];
 
 export async function main(words: readonly string[]): Promise<number> {
@@ -24,10 +23,8 @@ export async function main(words: readonly string[]): Promise<number> {
     console.log(HELP + helpText().slice(helpText().indexOf("\n") + 1));
     return 0;
   }
-  const [json, strict, toPrevious = false] = OWN_FLAGS.map((flag) => words.includes(flag));
-  const toVersion = words.find((arg) => arg.startsWith("--rollback="));
-  const rollback = toVersion?.slice("--rollback=".length) ?? toPrevious;
-  const args = words.filter((arg) => !OWN_FLAGS.includes(arg) && arg !== toVersion);
+  const [json, strict, rollback = false] = OWN_FLAGS.map((flag) => words.includes(flag));
+  const args = words.filter((arg) => !OWN_FLAGS.includes(arg));
   const sources = { args, env: Deno.env.toObject(), readFile: readTextFileIfAny };
   const findings: Finding[] = [];
   for await (const finding of examine(sources, { rollback })) {

@@ -9,17 +9,14 @@ import type { InlineRun } from "../../handler/inline_runner.ts";
 import { laneOf } from "../../actors/job/codec.ts";
 import type { Quotas } from "../../actors/job/quota/quotas_driver.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
-import { type ReadSubmission, SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
+import type { ReadSubmission } from "../../actors/job/submitting/submit_call.ts";
 import { RELAY_HANDLER, RELAY_QUEUE } from "../../actors/job/submitting/relay.ts";
-import { FEATURES } from "../../services/versions/features.ts";
-import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { Config } from "../../config/schema.ts";
 import type { JobDefaults, OptionsOf, QueueOf } from "../../gateway/jobs/job_request.ts";
 import { readSubmission } from "./handler_submission.ts";
 import type { SubmissionDeps } from "../../services/jobs/submit/needs.ts";
 import type { RefusalDeps } from "../sql_jobs/refusal.ts";
 import { relayHandlerWithQuotas } from "../sql_jobs/relays.ts";
-import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 
 /** Relays that run at once on a node, besides its slots. */
 const RELAYS_MAX = 16;
@@ -30,7 +27,6 @@ export const RELAY_CAPACITY = { [laneOf(RELAY_QUEUE)]: RELAYS_MAX } as const;
 export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "events" | "log"> {
   readonly config: Pick<Config, "retention" | "limits" | "jobs">;
   readonly quotas: Quotas;
-  readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
@@ -39,7 +35,7 @@ export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "e
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, queueOf, optionsOf, quotas, versions, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, optionsOf, quotas, ...deps }: SubmissionsOptions,
 ): {
   readonly defaults: JobDefaults;
   readonly read: ReadSubmission;
@@ -59,24 +55,13 @@ export function submissionsOf(
     queueOf,
     optionsOf,
   };
-  const read = readSubmission(defaults, quotas);
   return {
     defaults,
-    read: (call, origin) => {
-      const submission = read(call, origin);
-      const gate = submission.relay?.gate;
-      const hasIdAndKey = gate != null && !submission.id.startsWith(`${sharedKeyHash(gate)}@`);
-      const refusal = versions.refusalOfAny((feature) =>
-        feature === FEATURES.submit || feature.job?.(submission.job) === true ||
-        hasIdAndKey && feature === FEATURES["id-with-unique"]
-      );
-      if (refusal !== null) throw new SubmissionRefused(refusal.message, true);
-      return submission;
-    },
+    read: readSubmission(defaults, quotas),
     check: readSubmission(defaults),
     handlers: new Map([[
       RELAY_HANDLER,
-      relayHandlerWithQuotas({ ...deps, quotas, versions, areAccepted: true }),
+      relayHandlerWithQuotas({ ...deps, quotas, areAccepted: true }),
     ]]),
     began: ({ submitter }) => {
       // If the count fails, the previous one is used.

@@ -147,7 +147,7 @@ export class RosterView {
       delays: {
         ...this.meter.delays,
         // Links count only if both ends note them, so no other node goes in its place.
-        links: this.#options.staysWhenSlow ? {} : this.#links.delays,
+        links: this.staysWhenSlow ? {} : this.#links.delays,
         workers: this.workerLinks.delayAt(nowMs),
         losses: this.#lossesAt(nowMs),
       },
@@ -158,6 +158,10 @@ export class RosterView {
     };
     const contact = peers?.contact ?? { peer: "", key: "" };
     return { ...claimant, ...contact, leaseUntilMs: Infinity, isStandby, notes };
+  }
+
+  get staysWhenSlow(): boolean {
+    return this.#options.staysWhenSlow === true;
   }
 
   /** True while it would give way to the members that have refused it. */
@@ -264,7 +268,7 @@ export class RosterView {
 
   #lossesAt(nowMs: number): Losses {
     const store = this.meter.storeLoss.lossAt(nowMs);
-    const links = this.#options.staysWhenSlow ? [] : this.#links.losses(nowMs);
+    const links = this.staysWhenSlow ? [] : this.#links.losses(nowMs);
     return {
       store: store.lost > 0 ? store : undefined,
       links: links.length > 0 ? Object.fromEntries(links) : undefined,
@@ -367,7 +371,7 @@ export class RosterView {
     const { clock } = this.#options;
     if (this.#others.length > 0) this.meter.start();
     else this.meter.stop();
-    if (this.#options.staysWhenSlow) return void (this.#slowness = new Slowness());
+    if (this.staysWhenSlow) return void (this.#slowness = new Slowness());
     if (!stored?.notes?.delays) return;
     // Its round trips must be as old as the others'. But a break of all shows on them before a second one counts here.
     const { pauses, outages, busy } = this.meter.delays;

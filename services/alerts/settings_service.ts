@@ -43,7 +43,7 @@ import type { Sealing } from "../secrets/encryption.ts";
 const ALERT_SETTINGS: SettingKind<Committed<AlertSettings>> = {
   stored: { id: SETTINGS_ID },
   ...recordsOf(decodeSettings, () => SETTINGS_ID),
-  broadcast: { channel: "alerts/settings", since: "0.4.0" },
+  broadcast: { channel: "alerts/settings" },
   rereadMs: { cluster: 1_000 },
 };
 
@@ -61,8 +61,6 @@ export interface AlertSettingsDeps {
   readonly sealing: Sealing;
   readonly log: Log;
   readonly changed: () => void;
-  /** Rejects for a rule that some node of the cluster is too old for. */
-  readonly checkRule: (rule: AlertRule) => Promise<void>;
 }
 
 /** What became of a change. */
@@ -174,7 +172,6 @@ export class AlertSettingsService {
 
   async putRule(rule: AlertRule): Promise<SettingsOutcome> {
     if (this.isInFile("rule", rule.name)) return IN_THE_FILE;
-    await this.deps.checkRule(rule);
     return await this.#ask({
       kind: "put-rule",
       rule,

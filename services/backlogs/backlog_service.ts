@@ -17,7 +17,6 @@ import { sampleTenants } from "../jobs/find/tenant_sample.ts";
 import type { QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
 import type { JobWaitReason } from "../jobs/requests.ts";
 import type { JobService } from "../jobs/service.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import { type Due, DueJobs, type States } from "./due_jobs.ts";
 import { type BacklogFacts, BEHIND_MS } from "./outlook.ts";
 import { readTraffic, type TrafficOf } from "./traffic.ts";
@@ -31,7 +30,6 @@ interface BacklogDeps {
     QueueSettingsCache,
     "isOrdered" | "isPaused" | "isPausedByOperator" | "pauses" | "settings"
   >;
-  readonly versions: Pick<VersionGate, "allows">;
   /** How many remote workers take such a job. */
   readonly workersFor: (job: JobSpec) => number;
 }
@@ -68,7 +66,7 @@ export class BacklogService {
     query: { readonly queue: string | undefined; readonly namespaces: readonly string[] | null },
   ): Promise<Backlog[]> {
     assertQueueAccess(query, query.queue);
-    const { clock, store, history, versions } = this.deps;
+    const { clock, store, history } = this.deps;
     const isWanted = (queue: string) =>
       query.queue === undefined
         ? covers(query.namespaces, queue) && !queue.startsWith(OWN_PREFIX)
@@ -77,7 +75,7 @@ export class BacklogService {
     const nowMs = clock.wallMs();
     const [due, trafficOf] = await Promise.all([
       this.#due.read({ tallies, nowMs, isWanted }),
-      versions.allows("traffic") ? readTraffic(history, nowMs) : () => null,
+      readTraffic(history, nowMs),
     ]);
     const backlogs: Backlog[] = [];
     await inGroups([...due].filter(([queue]) => isWanted(queue)), async ([queue, one]) => {

@@ -34,11 +34,9 @@ import type { Clock, Timer } from "../../runtime/clock.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
 import { watchForMissingDeadlines } from "./missing_deadlines.ts";
 import { watchForMixedCollect } from "./mixed_collect.ts";
-import { watchForIgnoredOptions } from "./ignored_options.ts";
 
 /** The pause after a write that failed or had to wait, ms. */
 const RETRY_AFTER_MS = 1_000;
@@ -62,12 +60,8 @@ export interface DeclarationWriterDeps {
   readonly declarations: Declarations;
   /** Each schedule of a handler, or why it can't be used now. */
   readonly schedulesOf: (declared: LiveVersion) => readonly (DeclaredSchedule | string)[];
-  /** False while the cluster has older nodes, or nodes whose handlers aren't known yet. */
+  /** False while the cluster has nodes whose handlers aren't known yet. */
   readonly mayWrite: () => boolean;
-  /** False while a node would take a version with job options for another one. */
-  readonly mayStoreOptions: () => boolean;
-  /** Null while every node knows that feature. */
-  readonly refusalOf: VersionGate["refusal"];
   /** True while there are no other nodes. */
   readonly isAlone: () => boolean;
 }
@@ -76,7 +70,6 @@ export interface DeclarationWriterDeps {
 export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
   readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
-  readonly #checkOptions: ReturnType<typeof watchForIgnoredOptions>;
   readonly #checkDeadlines: () => Promise<void>;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
@@ -90,7 +83,6 @@ export class DeclarationWriter {
   constructor(deps: DeclarationWriterDeps) {
     this.#deps = deps;
     this.#checkCollect = watchForMixedCollect(deps.log);
-    this.#checkOptions = watchForIgnoredOptions(deps.log, deps.refusalOf);
     this.#checkDeadlines = watchForMissingDeadlines(deps);
   }
 
@@ -131,7 +123,6 @@ export class DeclarationWriter {
     if (!mayWrite()) return this.#writeIn(RETRY_AFTER_MS);
     const live = [...declarations.live()];
     this.#checkCollect(live);
-    this.#checkOptions(declarations);
     this.#notes = new Map(live.map(ownerKey).map((key) => [key, this.#notes.get(key) ?? {}]));
     for (const one of live) {
       try {
@@ -149,9 +140,6 @@ export class DeclarationWriter {
   /** The stored declaration after this sighting; undefined: there is none, or it can't be written now. */
   async #store(live: LiveDeclaration): Promise<Declaration | undefined> {
     const { declarations, clock, system } = this.#deps;
-    if (live.versions.some(({ options }) => options) && !this.#deps.mayStoreOptions()) {
-      return void this.#writeIn(RETRY_AFTER_MS);
-    }
     const nowMs = clock.wallMs();
     const known = declarations.stored(live);
     const before = known ?? firstDeclaration(live, nowMs);
@@ -222,7 +210,7 @@ export class DeclarationWriter {
       if (owner === undefined) return "taken";
       if (ownerKey(owner) === ownerKey(live)) {
         const stored = revisionOf(there) ?? 0;
-        // A node before 0.10.0 writes the schedule without its handler's `sla.cancelAfter`.
+        // A node before 0.10.0 may have stored the schedule without its handler's `sla.cancelAfter`.
         const isWhole = there.spec.job.sla.cancelAfterMs === spec.job.sla.cancelAfterMs;
         if (stored > revision || stored === revision && isWhole) return "done";
       } else if (declarations.isDeclared(id, there.spec)) return "taken";

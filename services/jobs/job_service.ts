@@ -364,12 +364,11 @@ class Jobs implements JobService {
   }
 
   #applyToAll(request: BulkRequest): Promise<BulkResult> {
-    const { system, clock, versions, receipts } = this.#deps;
+    const { system, clock, receipts } = this.#deps;
     if (request.descendants) return purgeWithDescendants({ system, clock, receipts }, request);
     return applyToAll({
       system,
       clock,
-      versions,
       receipts,
       act: (jobs, warn) => this.#commandEach(jobs, request, warn),
     }, request);

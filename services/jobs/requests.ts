@@ -84,10 +84,6 @@ export interface RerunWish {
   readonly onlyFailed?: true | undefined;
   /** A call of `ctx.submit` with another payload than before makes a job. */
   readonly submitsChanged?: true | undefined;
-  /** From the version gate: a node is older than 0.7.0, and may own the job. */
-  readonly hasOlderNodes?: true | undefined;
-  /** A node would ignore the `maxFailures` of a fan-out that is repaired. */
-  readonly lacksMaxFailures?: true | undefined;
   /** A job takes a rerun with this id only once. */
   readonly id?: string;
   /** Without an id, any earlier rerun from this step counts as this one. */
@@ -134,8 +130,6 @@ export interface BulkRequest extends Omit<RetryOptions, "payload" | "atMs" | "if
   readonly descendants?: boolean;
   /** For `cancel` and `purge`: the jobs that wait for them in upfront flows are cancelled, at any depth. */
   readonly cancelsDependents?: boolean;
-  /** From the version gate: the next request may reach a node that knows no cursor of a further pass. */
-  readonly hasOlderNodes?: true;
   /** Change nothing, and say what would happen. */
   readonly dryRun?: boolean;
   /** Jobs that were submitted or have ended at or after this time are left alone. */

@@ -19,7 +19,6 @@ import { holds } from "../../actors/unique/dedup_rule.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId, isActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import type { CommandOutcome, RetryOptions, Unmet } from "./requests.ts";
 import {
   BUSY_MS_MAX,
@@ -33,16 +32,12 @@ import { uniqueHashOf } from "./submit/unique_ids.ts";
 
 const TAKEN = { general: "another job holds its unique key", isTemporary: true } as const;
 
-export interface UniqueRetryDeps extends SharedKeyDeps {
-  readonly versions?: VersionGate | undefined;
-}
-
 /** The condition to send the retry with, or why it must not be sent. */
 type Clearance = { readonly ifVersion?: number } | CommandOutcome;
 
 /** Does nothing for a job without a unique key. Rejects with `Fault`. */
 export async function retakeUniqueKey(
-  deps: UniqueRetryDeps,
+  deps: SharedKeyDeps,
   id: string,
   terms: RetryOptions,
 ): Promise<Clearance> {
@@ -61,7 +56,7 @@ export async function retakeUniqueKey(
 
 /** For a dry run: foresees the refusals of retries, including those because of a job that it has let pass. */
 export function uniqueKeyForecast(
-  system: Pick<UniqueRetryDeps["system"], "read">,
+  system: Pick<SharedKeyDeps["system"], "read">,
   { onBehalfOf = {}, nowMs }: Pick<RetryOptions, "onBehalfOf"> & { readonly nowMs: number },
 ): (id: string, job: JobState) => Promise<Unmet | undefined> {
   const retried = new Map<string, string>();
@@ -79,7 +74,7 @@ export function uniqueKeyForecast(
 
 /** Undefined: another request was faster, or the key didn't answer. */
 async function tryRetake(
-  deps: UniqueRetryDeps,
+  deps: SharedKeyDeps,
   { id, hash }: { readonly id: string; readonly hash: string },
   { onBehalfOf = {}, ...wish }: RetryOptions,
 ): Promise<Clearance | undefined> {
@@ -94,7 +89,6 @@ async function tryRetake(
   if (uniqueHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, ...TAKEN };
-  if (deps.versions?.allows("unique-retry") === false) return cleared;
   return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;
 }
 
@@ -123,7 +117,7 @@ function whyTaken(
 
 /** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
 async function readmit(
-  { system, clock }: UniqueRetryDeps,
+  { system, clock }: SharedKeyDeps,
   job: Snapshot,
   { hash, key: { exists, read, holder: last } }: {
     readonly hash: string;

@@ -3,9 +3,8 @@ import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { NOW_MS, specOf } from "../../actors/job/testing/samples.ts";
 import { decodeUniqueKey, uniqueKeyBehaviour, uniqueKeyId } from "../../actors/unique/behaviour.ts";
 import { FakeSystem } from "../../gateway/testing/fake_system.ts";
-import { actorId, IdMaker, type NodeName } from "../../runtime/ids.ts";
+import { actorId, IdMaker } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../events/buffered_feed.ts";
-import { VersionGate } from "../versions/version_gate.ts";
 import { submitDeduplicated } from "./submit/deduplicated_submission.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { readSharedKey, RETRY_WAIT_MS } from "./submit/shared_key.ts";
@@ -78,14 +77,4 @@ Deno.test("a team isn't told the id of another team's holder", async () => {
   await submit("blue");
   const refusal = await retakeUniqueKey(deps, id, { onBehalfOf: { namespaces: ["red"] } });
   assert.match(JSON.stringify(refusal), /held by a job in another namespace:/);
-});
-
-Deno.test("beside older nodes, a retry only checks the key", async () => {
-  const { deps, id, submit, stored } = await setup();
-  const versions = new VersionGate(() => [{ node: "b" as NodeName, version: "0.4.0" }]);
-  const retake = () => retakeUniqueKey({ ...deps, versions }, id, {});
-  const before = await stored();
-  assert.deepEqual([await retake(), await stored()], [{ ifVersion: 2 }, before]);
-  const holder = await submit("red");
-  assert.ok(JSON.stringify(await retake()).includes(holder));
 });

@@ -16,7 +16,6 @@ import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
 import { OwnWorkers } from "./own_workers.ts";
 import type { JobService, QueueSettings } from "./service.ts";
@@ -35,7 +34,6 @@ export interface WeightWarningsOptions {
   readonly log: Log;
   readonly nodes: Pick<Nodes, "working">;
   readonly queues: Pick<QueueSettingsCache, "all" | "settings" | "namespaceSlotsOf" | "onChange">;
-  readonly versions: Pick<VersionGate, "refusal">;
   readonly slots: Pick<Slots, "isIdle">;
   readonly registry: Pick<WorkerRegistry, "get" | "all" | "isPaused">;
   readonly isForWorkers: (job: JobKind) => boolean;
@@ -77,34 +75,18 @@ export function warnOfWeights(options: WeightWarningsOptions): void {
 /** Weights that can't be kept, whether the settings or the other nodes come first. */
 class LimitedWeights {
   readonly #warned = new Set<string>();
-  readonly #warnedOfOlderNode = new Set<string>();
 
   constructor(private readonly options: WeightWarningsOptions) {}
 
   look(weighted: readonly QueueSettings[]): void {
     const { nodes, queues, log } = this.options;
     const isAlone = nodes.working().length === 0;
-    if (this.options.versions.refusal("queue-weight")?.kind === "older") {
-      this.#warnOfOlderNode(weighted);
-    }
     for (const queue of weighted.filter(({ name }) => !this.#warned.has(name))) {
       const sharesSlots = queues.namespaceSlotsOf(queue.name).length > 0;
       const warning = limitedWeightWarning(queue, { sharesSlots, isAlone });
       if (warning === undefined) continue;
       this.#warned.add(queue.name);
       log("warn", warning, { event: "queue.weight-limited", queue: queue.name });
-    }
-  }
-
-  #warnOfOlderNode(weighted: readonly QueueSettings[]): void {
-    for (const { name, weight, followsConfiguration } of weighted) {
-      if (followsConfiguration || this.#warnedOfOlderNode.has(name)) continue;
-      this.#warnedOfOlderNode.add(name);
-      const warning =
-        `the queue "${name}" has a stored weight, and a node older than 0.10.0 is in ` +
-        "the cluster. That node ignores the weight, and a change of the queue can erase it. " +
-        `Upgrade or stop that node, and then set the weight again: orrery queue ${name} --weight ${weight}`;
-      this.options.log("warn", warning, { event: "queue.weight-limited", queue: name });
     }
   }
 }

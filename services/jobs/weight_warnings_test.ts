@@ -23,9 +23,7 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
   const [clock, named, others] = [new VirtualClock(), [] as unknown[], [] as unknown[]];
   const log: WeightWarningsOptions["log"] = (_level, _text, fields) =>
     named.push(fields?.["queue"]);
-  let kind = "unknown";
-  const versions = { refusal: () => ({ kind }) };
-  const idle = { versions, nodes: { working: () => others }, slots: { isIdle: true } };
+  const idle = { nodes: { working: () => others }, slots: { isIdle: true } };
   warnOfWeights({ ...idle, clock, log, queues } as unknown as WeightWarningsOptions);
   await clock.pass(60_000);
   assert.deepEqual([...named], ["ordered"]);
@@ -35,8 +33,4 @@ Deno.test("a weight that several nodes can't keep is logged once, whatever comes
   queues.stored.apply({ settings: queueOf("later", { weight: 4, perKey }), version: 1 });
   await clock.pass(60_000);
   assert.deepEqual(named.slice(3), ["later"]);
-  // An older node can erase any stored weight.
-  kind = "older";
-  await clock.pass(60_000);
-  assert.deepEqual(named.slice(4), ["limited", "ordered", "team.paid", "later"]);
 });

@@ -5,8 +5,6 @@ import { FakeJobService } from "../../gateway/testing/fake_jobs.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { NamespacedJobs } from "../access/namespaced/jobs.ts";
 import { defaultQueueSettings } from "../jobs/queue_settings_cache.ts";
-import { withVersionGate } from "../versions/gated_services.ts";
-import { type NodeVersion, VersionGate } from "../versions/version_gate.ts";
 import { PauseService } from "./pause_service.ts";
 import { timedPausesOn } from "../../gateway/testing/setup.ts";
 
@@ -15,13 +13,7 @@ const FORBIDDEN = { reason: "not-permitted" };
 
 function setup() {
   const clock = new VirtualClock();
-  const stored = new FakeJobService(clock);
-  const nodes: NodeVersion[] = [];
-  const plain = { jobs: stored, schedules: {}, flows: {} };
-  const { jobs } = withVersionGate(plain as never, {
-    versions: new VersionGate(() => nodes),
-    clock,
-  });
+  const jobs = new FakeJobService(clock);
   /** `workers`: those that the caller sees, by id, with the namespaces of their keys. */
   const as = (namespaces: string[] | null, workers: Record<string, string[] | null> = {}) =>
     new PauseService({
@@ -34,7 +26,7 @@ function setup() {
     });
   const seenBy = async (namespaces: string[] | null) =>
     (await as(namespaces).list()).map(({ name, namespace }) => `${name} ${namespace}`);
-  return { as, seenBy, stored, nodes };
+  return { as, seenBy, stored: jobs };
 }
 
 Deno.test("a team pauses and resumes only in its namespaces, and sees the pauses that apply to it", async () => {
@@ -83,16 +75,14 @@ Deno.test("the start of an id names a worker only if it is long enough, and fits
   assert.deepEqual(await seenBy(null), ["3f9c01ab77 null", "worker-10 null"]);
 });
 
-Deno.test("a pause is refused beyond the limit and beside a node of 0.4.0, but can be ended", async () => {
-  const { as, stored, nodes } = setup();
+Deno.test("a pause is refused beyond the limit, but can be ended", async () => {
+  const { as, stored } = setup();
   const pauses = Array.from(
     { length: PAUSES_MAX },
     (_, at) => ({ ...MAIL, name: `h${at}`, sinceMs: 0 }),
   );
   stored.queues.set("*", { ...defaultQueueSettings("*"), pauses });
   assert.equal((await as(null).pause(MAIL)).kind, "refused");
-  nodes.push({ node: "a", version: "0.4.0" });
-  await assert.rejects(as(["red"]).pause(MAIL), { reason: "older-nodes" });
   await as(null).resume({ ...MAIL, name: "h0" });
   assert.deepEqual(stored.queues.get("*")?.pauses, pauses.slice(1));
 });

@@ -43,9 +43,6 @@ import { Fault } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { FEATURES } from "../versions/features.ts";
-import { requireFeature } from "../versions/gated_services.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 
 const LOOK_MS_MAX = 1_000;
 /** The least time between two looks, for each pause, ms: after an end, the node lists all waiting tenants again. */
@@ -58,7 +55,7 @@ const ANNOUNCED_MS_MAX = 30_000;
 const KIND: SettingKind<Committed<TimedPause>> = {
   stored: { kind: TIMED_PAUSE_KIND, label: LABEL_TIMED_PAUSE },
   ...recordsOf(decodeTimedPause, idOf),
-  broadcast: { channel: "pause/stored", since: FEATURES["timed-pauses"].since },
+  broadcast: { channel: "pause/stored" },
   rereadMs: { cluster: 5_000 },
   mayVanish: () => true,
 };
@@ -67,7 +64,6 @@ export interface TimedPausesOptions {
   readonly clock: Clock;
   readonly system: Pick<ActorSystem, "ref" | "create">;
   readonly nodes: Nodes;
-  readonly versions: VersionGate;
   /** It is kept current. */
   readonly inForce: TimedPausesInForce;
   /** These pauses have begun or ended. */
@@ -118,7 +114,6 @@ export class TimedPauses {
   /** Pauses the target for so long from now; 0 ends its pause. Resolves when all nodes know. */
   async set(target: TimedTarget, forMs: number): Promise<void> {
     if (forMs === 0 && this.inForce.get(target) === undefined) return;
-    await requireFeature(this.#options, "timed-pauses");
     const untilMs = forMs === 0 ? 0 : Math.ceil(this.#options.clock.wallMs() + forMs);
     await (await this.#store({ ...target, untilMs })).everywhere();
   }
@@ -127,10 +122,10 @@ export class TimedPauses {
   coolDown(
     { jobId, queue, key, scope, untilMs: askedMs }: CooldownRequest,
   ): string | Promise<void> {
-    const { clock, nodes, versions } = this.#options;
+    const { clock, nodes } = this.#options;
     if (scope === "key" && key === null) return "the job has no concurrencyKey";
     const target = cooldownOf(queue, scope === "key" ? key! : undefined);
-    const refusal = versions.refusal("timed-pauses")?.message ?? this.whyNoRoom(target);
+    const refusal = this.whyNoRoom(target);
     if (refusal !== undefined) return refusal;
     if (askedMs <= clock.wallMs()) return Promise.resolve();
     const untilMs = Math.ceil(Math.min(askedMs, clock.wallMs() + COOLDOWN_MS_MAX));

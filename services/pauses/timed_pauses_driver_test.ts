@@ -7,7 +7,6 @@ import { FakeSystem } from "../../gateway/testing/fake_system.ts";
 import { type Members, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { type NodeVersion, VersionGate } from "../versions/version_gate.ts";
 import { PauseService } from "./pause_service.ts";
 import { TimedPauses } from "./timed_pauses_driver.ts";
 
@@ -17,7 +16,6 @@ const MAIL = cooldownOf("mail");
 function setup(nodes = new Nodes("a" as InstanceId)) {
   const clock = new VirtualClock();
   const system = new FakeSystem(clock.wallMs()).host(timedPauseBehaviour);
-  const others: NodeVersion[] = [];
   /** At each notice, whether the queue was paused. */
   const notices: boolean[] = [];
   const inForce = new TimedPausesInForce();
@@ -26,7 +24,6 @@ function setup(nodes = new Nodes("a" as InstanceId)) {
     system,
     inForce,
     nodes,
-    versions: new VersionGate(() => others),
     onChange: () => notices.push(inForce.overQueue("mail") !== undefined),
   });
   const refuse = (forMs: number, more = {}) =>
@@ -38,7 +35,7 @@ function setup(nodes = new Nodes("a" as InstanceId)) {
       untilMs: clock.wallMs() + forMs,
       ...more,
     });
-  return { clock, system, others, notices, inForce, timed, refuse };
+  return { clock, system, notices, inForce, timed, refuse };
 }
 
 Deno.test("the latest end wins, each job is counted, and nothing stays (pause.TP2)", async () => {
@@ -125,8 +122,8 @@ Deno.test("a pause that was ended stays so when the clock goes back", async () =
   assert.deepEqual(notices, [true, false]);
 });
 
-Deno.test("a job gets no cooldown beside an older node, or beyond its own queue's limit", async () => {
-  const { inForce, others, refuse } = setup();
+Deno.test("a job gets no cooldown beyond its own queue's limit", async () => {
+  const { inForce, refuse } = setup();
   for (let at = 0; at < TIMED_PAUSES_MAX; at++) {
     inForce.set({ ...cooldownOf("mail", `k${at}`), sinceMs: 0, untilMs: Infinity, count: 1 }, true);
   }
@@ -134,8 +131,6 @@ Deno.test("a job gets no cooldown beside an older node, or beyond its own queue'
   for (const more of [{}, { scope: "key", key: "k1" }, { scope: "key", key: "k", queue: "b" }]) {
     assert.equal(await refuse(1, more), undefined);
   }
-  others.push({ node: "b", version: "0.6.0" });
-  assert.match(`${refuse(1)}`, /needs version 0.7.0/);
 });
 
 Deno.test("a team sees the timed pauses that apply to it, and changes only its own", async () => {

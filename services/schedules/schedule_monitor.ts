@@ -35,8 +35,6 @@ const PAGE_SIZE = 100;
 const MISSING_MS = { "removed": 60_000, "handler-gone": PROBLEM_AFTER_MS };
 
 export interface ScheduleMonitorDeps extends AheadSearchDeps {
-  /** False while older nodes, which don't know that message, may own schedules. */
-  readonly mayTellAhead: () => boolean;
   /** Null: it is declared. */
   readonly whyUndeclared: (id: string, spec: ScheduleSpec) => Undeclared["cause"] | null;
   /** Tells whether a schedule that was reported with this cause is to be paused. */
@@ -84,7 +82,7 @@ export class ScheduleMonitor {
       if (!this.deps.isOurs()) return;
       await Promise.all([this.#checkRuns(page), ...page.map((one) => this.#checkDeclaration(one))]);
     }
-    if (this.deps.mayTellAhead()) await this.#ahead.step();
+    await this.#ahead.step();
   }
 
   /** Earlier versions stored declared schedules without the label. True: all have it now. */

@@ -2,8 +2,8 @@
  * Encryption: decides how the secrets of alert channels and webhooks are stored, and brings stored ones into that form.
  *
  * Invariants:
- *   encryption.EN1. With a key in the configuration, no new secret is stored unencrypted, unless a node is too old to
- *     read it. If the key can't be read, the secret is refused.
+ *   encryption.EN1. With a key in the configuration, no new secret is stored unencrypted. If the key can't be read,
+ *     the secret is refused.
  *   encryption.EN2. A node goes through the stored secrets once for each content of its keyring, so nodes with different
  *     keys don't take turns at rewriting them.
  *   encryption.EN3. A secret that can't be decrypted is left as it is, and affects no other.
@@ -28,7 +28,6 @@ import {
 } from "../../actors/sealed_secrets.ts";
 import { keyIdOf } from "../../runtime/secrets/sealed_text.ts";
 import { SecretMissingError } from "../../runtime/secrets/secrets_driver.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import { decodeWebhook, LABEL_WEBHOOK, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { WebhookMessage } from "../../actors/webhook/messages.ts";
 import { findPages } from "../../runtime/actor/find_driver.ts";
@@ -39,7 +38,7 @@ import type { Store } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import { Refused, VersionRefused } from "../refused.ts";
+import { Refused } from "../refused.ts";
 
 /** How often the keys are checked for a change, and an unfinished pass is repeated, ms. */
 const CHECK_EVERY_MS = 1_000;
@@ -58,7 +57,6 @@ export interface EncryptionDeps {
   readonly keyring: Keyring;
   /** `none`: there is no key. `decrypt`: the keys are only used to decrypt what is stored. */
   readonly mode: "none" | "encrypt" | "decrypt";
-  readonly versions: VersionGate;
   readonly system: Pick<ActorSystem, "read" | "find" | "ref">;
   readonly store: Pick<Store, "eraseOldData">;
   readonly clock: Pick<Clock, "after">;
@@ -77,14 +75,8 @@ export class Encryption implements Sealing {
   readonly open: Convert = (text, owner) => this.deps.keyring.open(text, owner);
 
   sealer(): Convert | null {
-    const { mode, versions, keyring } = this.deps;
+    const { mode, keyring } = this.deps;
     if (mode !== "encrypt") return null;
-    const refusal = versions.refusal("encryption");
-    if (refusal?.kind === "unknown") throw new VersionRefused(refusal);
-    if (refusal !== null) {
-      this.#pending = true; // It is encrypted when the last old node has gone.
-      return null;
-    }
     return (text, owner) => {
       try {
         return keyring.seal(text, owner);
@@ -121,8 +113,7 @@ export class Encryption implements Sealing {
 
   /** False: it has to be repeated. */
   async #rewriteAll(): Promise<boolean> {
-    const { system, mode, keyring, versions, log } = this.deps;
-    if (mode !== "none" && !versions.allows("encryption")) return false;
+    const { system, keyring, log } = this.deps;
     const seal = this.sealer();
     const wanted = seal === null ? null : keyring.ids()[0];
     let count = 0;

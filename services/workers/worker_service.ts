@@ -2,14 +2,11 @@
  * WorkerService: answers the requests of remote workers on any node, and lists the workers of the cluster.
  * @module
  */
-import { declaresCancelAfter, declaresRequireKey } from "../../actors/job/default_options.ts";
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
 import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
 import { stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
-import type { FeatureName } from "../versions/features.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
 import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
 import type { OpenPoll } from "../../dispatch/workers/polls_driver.ts";
@@ -37,9 +34,7 @@ import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import type { Log } from "../../runtime/telemetry/log.ts";
-import { Refused, VersionRefused } from "../refused.ts";
-import { requireFeature } from "../versions/gated_services.ts";
+import { Refused } from "../refused.ts";
 import { ReportRouter } from "./report_router.ts";
 import { TimedPoll } from "./timed_poll.ts";
 
@@ -91,7 +86,6 @@ interface Applied {
 type Attempts = WorkAnswer["attempts"];
 
 const NONE: readonly never[] = [];
-const NOTHING: WorkAnswer = { attempts: NONE, verdicts: NONE, stop: NONE };
 
 /** A request that was admitted. */
 interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
@@ -126,8 +120,6 @@ export interface WorkerServiceDeps {
   readonly clock: Clock;
   readonly system: Pick<ActorSystem, "readAll" | "journal" | "labelCounts">;
   readonly workers: RemoteWorkers;
-  readonly versions: VersionGate;
-  readonly log?: Log | undefined;
   /** Tells whether nobody runs jobs of this name in this queue. */
   readonly isMissing: (name: string, queue: string) => boolean;
 }
@@ -160,16 +152,7 @@ export class WorkerService {
     // Not async: every request would pay for a second promise.
     try {
       this.#refuseOnStandby(request);
-      const feature = newestFeatureOf(request.worker);
-      const mayPoll = this.#deps.versions.allows(feature);
-      // A worker that was never accepted must not be listed, nor its declaration take effect.
-      if (!mayPoll && this.#isIdleStranger(request)) return Promise.resolve(NOTHING);
-      // An older node that joins later must not cost running attempts their leases.
-      if (mayPoll || hasAttempts(request)) {
-        return this.#answer(this.#begin(request, mayPoll), hooks);
-      }
-      return requireFeature(this.#deps, feature)
-        .then(() => this.#answer(this.#begin(request, true), hooks), refuseWorker);
+      return this.#answer(this.#begin(request), hooks);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -225,12 +208,6 @@ export class WorkerService {
     return { unserved, ...(counts.size > UNSERVED_MAX && { unservedLimit: UNSERVED_MAX }) };
   }
 
-  /** Tells whether this is only the heartbeat of an unknown worker that has no attempts. */
-  #isIdleStranger({ worker, heartbeat, reports, poll }: WorkRequest): boolean {
-    return heartbeat?.held.length === 0 && reports.length === 0 && poll === undefined &&
-      this.#deps.workers.registry.get(worker.id) === undefined;
-  }
-
   #refuseOnStandby({ worker, reports, heartbeat }: WorkRequest): void {
     const { standby, links } = this.#deps.workers;
     const { whyNoWorkers } = standby;
@@ -242,16 +219,15 @@ export class WorkerService {
   }
 
   /** The result doesn't have the reports: a poll that waits must not keep them in memory. */
-  #begin(request: WorkRequest, mayPoll: boolean): Admitted {
+  #begin(request: WorkRequest): Admitted {
     const { links, detours } = this.#deps.workers;
-    const { worker, heartbeat } = request;
+    const { worker, heartbeat, poll } = request;
     const isRunning = hasAttempts(request);
     links.called(worker, request.slowRequest);
     const whyElsewhere = heartbeat === undefined && detours.whyElsewhere(worker.id); // (worker.DT2)
     if (whyElsewhere) throw new Refused("excluded", whyElsewhere);
     this.#admit(request, { isRunning });
     const applied = isRunning ? this.#apply(request) : undefined;
-    const poll = mayPoll ? request.poll : undefined;
     const isTimed = heartbeat === undefined && (isRunning || poll !== undefined);
     return { worker, poll, applied, isTimed };
   }
@@ -419,13 +395,6 @@ export class WorkerService {
   }
 }
 
-/** A library repeats the request and logs this message, so the worker looks alive meanwhile. */
-function refuseWorker(error: unknown): never {
-  if (!(error instanceof VersionRefused) || error.reason !== "older-nodes") throw error;
-  const message = `${error.message}. The worker gets no jobs until then, for any of its handlers`;
-  throw new VersionRefused({ kind: "older", message, version: error.version });
-}
-
 function senderOf({ id, key }: WorkerInfo): Sender {
   return { id, key };
 }
@@ -447,12 +416,4 @@ function kindsOf({ recent }: Pick<WorkerLoad, "recent">): readonly KindCounts[] 
   if (recent === undefined) return [];
   return recent.kinds ??
     [{ name: "", key: null, attempts: recent.attempts, failed: recent.failed }];
-}
-
-/** An older node would hand a list over without `isList`, and a handler that collects would take it for one item. */
-function newestFeatureOf({ handlers, fallback }: WorkerInfo): FeatureName {
-  if (handlers.some(({ options }) => declaresCancelAfter(options))) return "cancel-after";
-  if (handlers.some(({ options }) => declaresRequireKey(options))) return "require-key";
-  if (handlers.some(({ options }) => options?.collect !== undefined)) return "worker-collect";
-  return fallback ? "worker-fallback" : "workers";
 }

@@ -3,7 +3,6 @@
  * @module
  */
 import type { Refused } from "../../services/refused.ts";
-import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import {
   type OpenPoll,
   type WorkAnswer,
@@ -116,7 +115,7 @@ export class WorkerNetwork {
 
   #serviceOf(process: SimProcess): WorkerService {
     const { clock, system, workers } = process;
-    const deps = { clock, system, workers: workers!, versions: OPEN_GATE, isMissing: () => false };
+    const deps = { clock, system, workers: workers!, isMissing: () => false };
     const service = this.#services.get(process) ?? new WorkerService(deps);
     this.#services.set(process, service);
     return service;

@@ -5,7 +5,6 @@
 import { decodeJob, draftOfState, newJob } from "../../actors/job/codec.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
@@ -172,7 +171,7 @@ export class WorkerCluster {
         return void time.after(random.int(1, 50), () => resolve(undefined));
       }
       const { clock, system, life } = process;
-      const deps = { clock, system, workers, versions: OPEN_GATE, isMissing: () => false };
+      const deps = { clock, system, workers, isMissing: () => false };
       const answer = (value: WorkAnswer | undefined) =>
         life.enter(() => {
           const isLost = random.chance(this.#loss);

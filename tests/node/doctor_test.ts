@@ -1,13 +1,7 @@
 /** `orrery doctor` on wrong set-ups: it names each, and says nothing of them where they are right. */
 import assert from "node:assert/strict";
-import { apiKeyBehaviour, draftOfApiKey } from "../../actors/api_key/behaviour.ts";
-import { draftOfJob } from "../../actors/job/codec.ts";
-import { specOf } from "../../actors/job/testing/samples.ts";
-import { draftOfSchedule } from "../../actors/schedule/codec.ts";
-import { DST_AUTO, READING, SCHEDULE_DEFAULTS } from "../../actors/schedule/spec.ts";
 import { freePort } from "../../bench/harness/redis.ts";
 import { examine, type ExamineOptions } from "../../node/doctor/examine.ts";
-import { actorId, shardOf } from "../../runtime/ids.ts";
 import { Engine } from "../../runtime/store/sqlite/engine/engine.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { Authority } from "../support/authority.ts";
@@ -187,55 +181,4 @@ Deno.test("doctor names the queues whose stored settings override the file", asy
   await node.end("SIGTERM");
   const lowered = { a: { concurrency: 1 }, paused: { concurrency: 1 } };
   assert.deepEqual(await named({ queues: lowered }), [`${said} 1`]);
-});
-
-Deno.test("doctor --rollback lists what uses new features, and nothing else", async () => {
-  await using workspace = await Workspace.create();
-  const [path, nowMs] = [workspace.path("orrery.db"), Date.now()];
-  const schedule = (id: string, text: string) => {
-    const rule = { kind: "cron", text } as const;
-    return draftOfSchedule({
-      ...SCHEDULE_DEFAULTS,
-      reading: READING,
-      dst: DST_AUTO,
-      rule,
-      job: specOf(),
-    }, { id, nowMs });
-  };
-  const key = (name: string, revokedAtMs: number | null) => {
-    const terms = { sha256: "0".repeat(64), namespaces: null, expiresMs: null, rate: null };
-    const state = { name, terms: { ...terms, scopes: ["read"] as const }, by: "root" };
-    return { ...draftOfApiKey(state, nowMs), ...apiKeyBehaviour.encode({ ...state, revokedAtMs }) };
-  };
-  const drafts = [
-    key("valid", null),
-    key("revoked", nowMs),
-    draftOfJob(specOf({ submitter: "ann" }), { id: actorId("plain"), nowMs }),
-    draftOfJob(specOf({ expiry: { afterMs: 5 } }), { id: actorId("expiring"), nowMs }),
-    schedule("nightly", "0 2 * * *"),
-    schedule("odd-mondays", "0 2 */2 * MON"),
-  ];
-  const engine = new Engine({ path, shards: 256 });
-  engine.apply(
-    drafts.map((one) => ({ kind: "insert", draft: { ...one, shard: shardOf(one.id, 256) } })),
-  );
-  engine.close();
-  const file = { store: { url: `sqlite:${path}` } };
-  for (
-    const rollback of [true, "0.9.0", "0.8.0", "0.7.0", "0.6.0", "0.5.0", "0.4.0", "0.3.0", "0.2.0"]
-  ) {
-    assert.doesNotMatch(await complaints(file, { rollback }), /rollback/);
-  }
-  assert.match(
-    await complaints(file, { rollback: "0.0.9" }),
-    /must be one of 0.9.0, 0.8.0, 0.7.0, 0.6.0, 0.5.0, 0.4.0, 0.3.0, 0.2.0, 0.1.0/,
-  );
-  const text = await complaints(file, { rollback: "0.1.0" });
-  assert.match(text, /0.1.0 does not support the expiry of jobs/);
-  assert.match(text, /created through the API; move these keys to security.keys/);
-  assert.deepEqual(
-    text.match(/\(\d+\): .*/g),
-    ["(1): expiring", "(1): odd-mondays@schedule", "(1): valid"],
-    text,
-  );
 });

@@ -51,7 +51,7 @@ Deno.test("stored secrets get encrypted, keep working, and their keys can be rot
       "127.0.0.1:0",
     ];
     const all = await Array.fromAsync(
-      examine({ args, env: {}, readFile: readTextFileIfAny }, { rollback: "0.2.0" }),
+      examine({ args, env: {}, readFile: readTextFileIfAny }),
     );
     return all.map(({ level, message }) => `${level} ${message}`).join("\n");
   };

@@ -1,6 +1,5 @@
 /** What `sla.cancelAfter` means beside the other options of jobs, handlers, schedules and flows. */
 import assert from "node:assert/strict";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { deadlineNode, endOf, sla, SPAN_MS } from "../support/deadline_node.ts";
 import { type Json, only } from "../support/protocol_node.ts";
@@ -197,21 +196,4 @@ Deno.test("cancelAfter is refused for items of a list, and as 0", async () => {
   assert.match(await refusal("POST /work", { worker }), rule);
   assert.match(await refusal("POST /job", { name: "quick", sla: { cancelAfter: 0 } }), /cancelAf/);
   await cancelsAt("a", endOf(await add("a", "waits", { collect: false, payload: [1, 2] })));
-});
-
-Deno.test("the doctor names what has cancelAfter before a rollback", async () => {
-  const [job, first] = [{ name: "quick", sla }, { key: "a", job: { name: "waits" } }];
-  const requests: [string, Json][] = [
-    ["POST /job", job],
-    ["PUT /schedule/s", { cron: "0 2 * * *", job }],
-    ["POST /flow", { jobs: [first, { key: "b", job, dependsOn: ["a"] }] }],
-    ["POST /work", { worker: { id: "w", handlers: [{ name: "greet", sla }] } }],
-  ];
-  for (const request of requests) {
-    const node = await deadlineNode();
-    await node.ask(...request);
-    await node.pass(10_000);
-    const findings = await Array.fromAsync(checkRollback(node.world.store, "0.9.0"));
-    assert.match(JSON.stringify(findings), /sla.cancelAfter/, request[0]);
-  }
 });

@@ -11,7 +11,6 @@ import type { BrokerType, Consumer, Incoming } from "../../services/brokers/port
 import { Source } from "../../services/brokers/source.ts";
 import { submitOne } from "../../services/jobs/submit/lists.ts";
 import { Receipts } from "../../services/jobs/submit/receipts.ts";
-import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { type Json, protocolNode } from "../support/protocol_node.ts";
 
 type Node = Awaited<ReturnType<typeof protocolNode>>;
@@ -70,7 +69,7 @@ async function sourceOf(
     waitingMax: 100,
     afterLargeBatch: () => {},
     template: () => made.template,
-    receipts: new Receipts({ system, clock, versions: OPEN_GATE }),
+    receipts: new Receipts({ system, clock }),
     counts: () => jobs.counts(),
     submit: (spec, naming) => submitOne(jobs, { spec, naming }),
     clock: world.clock,

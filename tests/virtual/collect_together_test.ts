@@ -1,14 +1,10 @@
 /** Collected jobs beside the other features: quotas, rates, workflows, purges, copies and rollbacks. */
 import assert from "node:assert/strict";
-import { decodeJob, draftOfJob } from "../../actors/job/codec.ts";
-import { NO_ITEMS } from "../../actors/job/collect/list.ts";
-import { relayJob } from "../../actors/job/submitting/relay.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { copyStore } from "../../node/copy/copy_store.ts";
 import { makeWorld, type TestParts } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { actorId, type InstanceId, shardOf } from "../../runtime/ids.ts";
+import { actorId, type InstanceId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { systemClock as clock } from "../../runtime/system/system_clock.ts";
 import { WINDOW_BOUNDS } from "../../runtime/wakeups/window_events.ts";
@@ -225,31 +221,4 @@ Deno.test("the copy of a store goes on with an open list, and knows its items", 
   assert.deepEqual(await add(numbers(10, 15)), [id]);
   await pass("6m");
   assert.deepEqual(got, [numbers(25)]);
-});
-
-Deno.test("the doctor names open lists and items on their way before a rollback, and no closed list", async () => {
-  const { add, ask, pass, world } = scene();
-  const errors = async () =>
-    (await Array.fromAsync(checkRollback(world.store, "0.8.0")))
-      .flatMap(({ level, message }) => level === "ok" ? [] : [message]);
-  await ask("POST /job", { name: "digest", payload: [1], collect: false, delay: "1d" });
-  await add(numbers(4), { collect: { key: "full", size: 4, ...COLLECT } });
-  assert.deepEqual(await errors(), []);
-  const id = only(await add(numbers(20)));
-  assert.equal(
-    only(await errors()),
-    "0.8.0 does not support collect; stop sending items, and let these jobs start, which closes " +
-      `their lists (orrery run ID starts one early) (1): ${id}`,
-  );
-  await ask(`POST ${pathOf(id)}/run`);
-  await pass("1s");
-  assert.deepEqual(await errors(), []);
-
-  const { spec } = decodeJob((await world.store.load([actorId(id)]))[0]!);
-  const open = NO_ITEMS;
-  const collect = { key: null, waitMs: 0, size: 9, bytesMax: 99, count: 0, open };
-  const made = { id: actorId("relay"), gate: null, nowMs: START_MS };
-  const draft = draftOfJob(relayJob({ ...spec, collect }, made), made);
-  await world.store.apply([{ kind: "insert", draft: { ...draft, shard: shardOf(draft.id, 1) } }]);
-  assert.match(only(await errors()), /stop sending items.*: relay$/);
 });

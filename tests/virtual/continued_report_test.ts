@@ -1,7 +1,6 @@
 /** What a node does with the report `continued`, and what its store keeps of earlier runs. */
 import assert from "node:assert/strict";
 import { journalsOf } from "../../actors/features.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { type Job, type Json, only, protocolNode } from "../support/protocol_node.ts";
 
@@ -133,18 +132,6 @@ Deno.test("a job doesn't continue while it is being cancelled, or with too many 
   const { state, error } = await flooded.job(ID);
   assert.equal(state, "failed");
   assert.match(error!.message, /taken 17 signals that the handler never awaited/);
-});
-
-Deno.test("a job that has continued is in the way of a rollback until it has completed", async () => {
-  const { next, report, world } = await setup();
-  const problems = async () =>
-    (await Array.fromAsync(checkRollback(world.store, "0.3.0")))
-      .filter(({ level }) => level === "error").map(({ message }) => message);
-  assert.deepEqual(await problems(), []);
-  await next(continued(1));
-  assert.match(only(await problems()), /continues as new.*: loop$/);
-  await report({ kind: "completed" });
-  assert.deepEqual(await problems(), []);
 });
 
 Deno.test("a job that ends with unread signals names them in its log", async () => {

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { draftOfChildNews } from "../../actors/job/waits/outbox.ts";
 import type { HandlerContext } from "../../mod.ts";
 import { actorId } from "../../runtime/ids.ts";
-import { FEATURES } from "../../services/versions/features.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
@@ -163,19 +162,17 @@ Deno.test("a child that can't be retried after its undos stays failed, and the a
   assert.equal(await stateOf("u"), "completed");
 });
 
-Deno.test("a repair waits for a child that is being retried, and prevents a rollback meanwhile", async () => {
+Deno.test("a repair waits for a child that is being retried", async () => {
   const node = uploads((ctx) => ctx.attempt > 1 && ctx.sleep("1m"));
-  const preventsRollback = async () =>
-    FEATURES["only-failed"].stored!.job!((await node.world.store.load([actorId("u")]))[0]!);
   await node.upload("u");
   await node.orrery("retry-all --name embed --state failed");
   await node.graphql(`mutation { retryJob(id: "u", fromStep: "embed", onlyFailed: true) { id } }`);
   await node.pass("1s");
   const { completed, active, failed } = (await node.client.job("u").get()).waitingFor![0]!
     .children!;
-  assert.deepEqual([completed, active, failed, await preventsRollback()], [2, 1, 0, true]);
+  assert.deepEqual([completed, active, failed], [2, 1, 0]);
   await node.pass("1m");
-  assert.deepEqual([node.done, await preventsRollback()], [["B", "save"], false]);
+  assert.deepEqual(node.done, ["B", "save"]);
 });
 
 Deno.test("a cancelled child and one that expired before it began run in the repair", async () => {

@@ -1,9 +1,6 @@
 /** The codes of field errors, and the words that released clients look for instead. */
 import assert from "node:assert/strict";
-import { failureProblem } from "../../gateway/http/refusals.ts";
 import { FIELD_CODES, type FieldError } from "../../gateway/schemas/field_errors.ts";
-import { requireFeature } from "../../services/versions/gated_services.ts";
-import { VersionGate } from "../../services/versions/version_gate.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 
 interface Refusal {
@@ -89,47 +86,13 @@ Deno.test("the manual and the libraries have every code", async () => {
   }
 });
 
-/** The refusal of `keepPlace` beside a node of this version; null: it hasn't told its version yet. */
-async function refusalBeside(version: string | null) {
-  const versions = new VersionGate(() => [{ node: "b", version }]);
-  const clock = {
-    wallMs: () => 0,
-    after(_ms: number, run: () => void) {
-      queueMicrotask(run);
-      return { cancel() {} };
-    },
-  };
-  const error = await requireFeature({ versions, clock }, "keep-place").catch((error) => error);
-  return failureProblem(error, { where: "test", unexpected: assert.ifError }).document("/job");
-}
-
-Deno.test("a refusal for the sake of older nodes names the version that they need", async () => {
-  for (const [version, status] of [["0.8.0", 409], [null, 503]] as const) {
-    const refusal = await refusalBeside(version);
-    assert.deepEqual([refusal["status"], refusal["needsVersion"]], [status, "0.9.0"]);
-  }
-});
-
-// Never change these patterns: released programs contain them.
-Deno.test("refusals keep the words that released libraries and command lines look for", async () => {
+Deno.test("refusals keep the words that the previous release's libraries and command line look for", async () => {
   const node = await refusingNode();
   const message = async (line: string, body?: unknown) =>
     only((await node.answer(line, body)).errors).message;
-  // The workers of all three libraries, and TypeScript's counts, name the version that an option needs.
-  assert.match(await message("POST /work", declaring({ later: 1 })), /^unknown field/);
-  assert.match(await message("POST /work", declaring({ retries: 1 })), /^unknown field/);
-  assert.match(await message("GET /jobs/matches?later=1"), /^unknown field/);
-  assert.match(await message("GET /jobs/matches?later=1&later=2"), /^must be given once/);
-  // `orrery import` and Python's client send the item again in another form.
-  assert.match(await message("POST /job", ITEM), /^can't be used with collect/);
   // The command line suggests the nearest value.
   assert.match(await message("GET /jobs?order=old"), /^must be newest or oldest$/);
   assert.match(await message("GET /jobs?state=faild"), /^must be one of \w+(, \w+)+$/);
-  // Celery raises its own error for a large message, and sends a delayed task again without a place.
-  assert.match(await message("POST /job", JOBS["too-large"][1]), /limits\.valueKiB/);
-  for (const version of ["0.8.0", null]) {
-    assert.match(String((await refusalBeside(version))["detail"]), /keepPlace/);
-  }
   // Readers of streams take a 404 that names the path for the answer of a node without streams.
   assert.equal((await node.answer("GET /job/gone/stream")).detail, "there is no job gone");
 });

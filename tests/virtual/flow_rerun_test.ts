@@ -2,10 +2,6 @@
 import assert from "node:assert/strict";
 import type { FlowSummary } from "../../actors/flow/callback.ts";
 import type { HandlerContext } from "../../mod.ts";
-import { actorId } from "../../runtime/ids.ts";
-import { applyToAll } from "../../services/jobs/bulk/bulk.ts";
-import { FEATURES } from "../../services/versions/features.ts";
-import { VersionGate } from "../../services/versions/version_gate.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
 type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
@@ -461,19 +457,6 @@ Deno.test("a failed flow is resumed with the new result of a parent that is run 
   ]);
 });
 
-Deno.test("the doctor finds a job that waits for a rerun, which an older version wouldn't release", async () => {
-  const { run, jobsOf, told, pass, world } = pipeline();
-  const isFound = async () => {
-    const [stored] = await world.store.load([actorId("f/a")]);
-    return FEATURES["rerun-in-order"].stored!["job"]!(stored!);
-  };
-  await run({ jobs: jobsOf(CHAIN, false) });
-  await told("retry-all --flow f --from-start --yes");
-  assert.equal(await isFound(), true);
-  await pass("2m");
-  assert.equal(await isFound(), false);
-});
-
 Deno.test("a released job of an upfront flow waits again while its parent is rerun", async () => {
   for (const [delay, early] of [["90s", "0s"], ["1h", "30m"]] as const) {
     const { run, jobsOf, told, pass, get, ran } = pipeline();
@@ -495,20 +478,6 @@ Deno.test("a single retry in an upfront flow waits for a parent that runs again"
   for (const id of ["source", "b"]) await told(`retry ${id} --from-start`);
   await pass("2m");
   assert.equal((await get("b")).result, "new b");
-});
-
-Deno.test("beside an older node, a retry warns that it can't keep the order", async () => {
-  const { run, jobsOf, pass, world: { system, clock } } = pipeline();
-  await run({ jobs: jobsOf(CHAIN, false) });
-  const versions = new VersionGate(() => [{ node: "old", version: "0.8.0" }]);
-  const [{ warnings }] = await Promise.all([
-    applyToAll({ system, clock, versions, act: () => assert.fail() }, {
-      ...{ command: "retry", filter: { flowId: "f" }, limit: 10 },
-      ...{ fromStart: true, dryRun: true },
-    }),
-    pass("1s"),
-  ]);
-  assert.match(String(warnings), /until all nodes have version 0.9.0/);
 });
 
 Deno.test("a rerun warns of a job that keeps its turn, and so can't wait for its parent", async () => {

@@ -5,7 +5,6 @@ import { ITEM_OPTION_ROWS, type ItemMeaning } from "../../actors/job/collect/opt
 import { listKeyHash } from "../../actors/job/collect/receipts_driver.ts";
 import { SPEC_DEFAULTS, TAGS_MAX } from "../../actors/job/spec.ts";
 import { defineJob, type JobDefinition } from "../../mod.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { needsRoom } from "../../runtime/store/batch.ts";
@@ -490,16 +489,4 @@ Deno.test("a full store takes no item, whatever the length of its list", async (
     store.apply = (batch) => batch.some(needsRoom) ? Promise.reject(full) : apply(batch);
     assert.equal((await until(send("POST /job", item))).status, 503, `after ${count} items`);
   }
-});
-
-Deno.test("the doctor names a declaration with requireKey before a rollback", async () => {
-  const { workerOf, world, pass } = await protocolNode();
-  const obstacles = async (collect: Json) => {
-    await workerOf("w", { handlers: [{ name: "greet", collect }], leaseMs: 60_000 }).work({});
-    await pass(2_000);
-    return (await Array.fromAsync(checkRollback(world.store, "0.9.0")))
-      .flatMap(({ level, message }) => level === "ok" ? [] : message);
-  };
-  assert.match(only(await obstacles({ wait: 1, requireKey: true })), /collect.requireKey/);
-  assert.deepEqual(await obstacles({ wait: 1 }), []);
 });

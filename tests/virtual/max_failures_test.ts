@@ -1,8 +1,5 @@
 /** `maxFailures` of `ctx.callEach`: what counts as a failure, what users see of skipped items, and what it means beside other options. */
 import assert from "node:assert/strict";
-import { checkRollback } from "../../node/doctor/rollback.ts";
-import { actorId } from "../../runtime/ids.ts";
-import { FEATURES } from "../../services/versions/features.ts";
 import { counts, countsOf, fanOutNode, FINAL, REPAIR } from "../support/fan_out_node.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { rerunNode } from "../support/rerun_node.ts";
@@ -270,36 +267,6 @@ Deno.test("a stop runs no undos by itself, and the job is purged with the childr
       (await world.gateway.fetch(new Request(`http://localhost/job/${id}`))).status,
       404,
     );
-  }
-});
-
-Deno.test("a rollback is prevented while the fan-out is open or has skipped items", async () => {
-  const { terms, start, world, child, pass, repair } = fanOutNode("wBc");
-  terms.after = (ctx) => ctx.waitFor("approval");
-  const prevents = async () =>
-    FEATURES["max-failures"].stored!.job!((await world.store.load([actorId("main")]))[0]!);
-  await start();
-  assert.ok(await prevents());
-  await (await child(0)).signal("go");
-  await pass("1s");
-  assert.ok(await prevents());
-  terms.isDown = false;
-  await repair();
-  assert.ok(!await prevents());
-});
-
-Deno.test("the doctor names a completed job until its skipped items have run", async () => {
-  for (const line of [REPAIR, "retry main --from-step item", "retry main --from-start"]) {
-    const { terms, start, world, job, orrery, pass } = fanOutNode("aBc");
-    const findings = async () =>
-      JSON.stringify(await Array.fromAsync(checkRollback(world.store, "0.9.0")));
-    await start();
-    assert.equal((await job.get()).state, "completed");
-    assert.match(await findings(), /a fan-out with maxFailures.*: main/);
-    terms.isDown = false;
-    await orrery(line);
-    await pass("1s");
-    assert.doesNotMatch(await findings(), /maxFailures/, line);
   }
 });
 

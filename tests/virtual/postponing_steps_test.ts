@@ -1,6 +1,5 @@
 /** A step postpones its job while others are running, against one node on a virtual clock. */
 import assert from "node:assert/strict";
-import { readReport } from "../../gateway/workers/work_request.ts";
 import { defineJob } from "../../mod.ts";
 import type { Pauses } from "../../sdk/typescript/client/api_types.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
@@ -60,15 +59,6 @@ Deno.test("a cooldown that comes only with the end, as from a library of 0.7.0, 
     delayMs: 60_000,
   });
   assert.equal(only((await ask<Pauses>("GET /pauses")).pauses).cooldown?.count, 1);
-});
-
-Deno.test("the report of a cooldown is not passed to a supervisor that wouldn't answer it", () => {
-  const read = readReport({ kind: "cooldown", token: "t", pause: "key", delayMs: 1 }, {
-    nowMs: 0,
-    valueBytesMax: 1,
-    areNodesSince: (version) => version === "0.7.0",
-  });
-  assert.equal(read, "cooldown is refused while a node is older than 0.8.0");
 });
 
 Deno.test("an inner step that a postponement cuts off is logged", async () => {

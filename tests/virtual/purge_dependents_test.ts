@@ -1,6 +1,5 @@
 /** What a purge or a cancellation does to the jobs that wait for its own (removal.R1). */
 import assert from "node:assert/strict";
-import { isCursor } from "../../runtime/store/cursor.ts";
 import { fc } from "../../runtime/testing/fast_check.ts";
 import { applyToAll } from "../../services/jobs/bulk/bulk.ts";
 import { job, removalNode } from "../support/removal_node.ts";
@@ -242,17 +241,6 @@ Deno.test("an answer lists 1,000 starts, and counts the others", async () => {
   const { value } = await client.matching({ ids: ["a"], dryRun: true }).progress("purge").next();
   assert.equal(value.starts.length, 1_000);
   assert.match(String(value.warnings), /starts 1001 other jobs/);
-});
-
-Deno.test("beside older nodes, a parent is refused instead of put off, and the cursor is the store's", async () => {
-  const { flow, world: { system, clock } } = removalNode();
-  await flow("f", [job("a", [], LATER), job("b", ["a"])]);
-  const request = { command: "purge", filter: QUEUED, limit: 1, hasOlderNodes: true } as const;
-  const { refused, cursor } = await applyToAll(
-    { system, clock, act: () => assert.fail() },
-    request,
-  );
-  assert.deepEqual([refused, isCursor(cursor!)], [1, true]);
 });
 
 Deno.test("a later batch doesn't purge the dependents that an earlier one has cancelled", async () => {

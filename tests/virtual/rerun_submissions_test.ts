@@ -1,7 +1,6 @@
 /** Which jobs a rerun submits, and which ids its handler gets. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
 /** A job that has submitted one for each of `first`, and returns their ids. */
@@ -91,16 +90,6 @@ Deno.test("the log corrects an id that later calls have proved wrong", async () 
   const { mend, job, log } = await mailing(["b"]);
   assert.deepEqual(await mend(["a", "b"]), ["a"]);
   assert.ok((await log()).includes(`but that job is ${(await job.get()).submitted?.[0]}.`));
-});
-
-Deno.test("the doctor finds a rerun whose jobs 0.6.0 would repeat, until it has completed", async () => {
-  const { job, world, orrery } = await mailing(["b"]);
-  const findings = async () =>
-    JSON.stringify(await Array.fromAsync(checkRollback(world.store, "0.6.0")));
-  await orrery("retry-all --name main --from-step find --spread 1h");
-  assert.match(await findings(), /does not support a rerun that compares submitted jobs/);
-  await job.result();
-  assert.doesNotMatch(await findings(), /does not support/);
 });
 
 Deno.test("calls whose payloads have all changed get the ids of the old jobs", async () => {

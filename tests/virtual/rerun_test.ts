@@ -1,7 +1,6 @@
 /** A job runs again from one of its steps: what stays, what is repeated, and what is refused. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 import { fatal } from "../support/workflow_node.ts";
 
@@ -226,19 +225,6 @@ Deno.test("a flow that is still waiting gets the result of a rerun", async () =>
   await pass("1s");
   await rerun(job, "tax");
   assert.deepEqual(done, ["tax", "tax", "report tax 2", "tax"]);
-});
-
-Deno.test("the doctor finds a job that was rerun, until it has completed", async () => {
-  const { start, rerun, world } = shop();
-  const findings = async () =>
-    JSON.stringify(await Array.fromAsync(checkRollback(world.store, "0.5.0")));
-  const job = await start();
-  assert.doesNotMatch(await findings(), /does not support/);
-  await rerun(job, "tax");
-  assert.match(await findings(), /0.5.0 does not support rerunning a job from a step/);
-  await job.signal("approval");
-  await job.result();
-  assert.doesNotMatch(await findings(), /does not support/);
 });
 
 Deno.test("a name means all its keys and turns, unless one is given", async () => {

@@ -4,7 +4,6 @@ import { decodeSchedule, draftOfSchedule, LABEL_MONITORED } from "../../actors/s
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Schedule } from "../../sdk/typescript/client.ts";
-import { OPEN_GATE, VersionGate } from "../../services/versions/version_gate.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const RULE = {
@@ -253,19 +252,6 @@ Deno.test("pauseUndeclared: a pause by hand outlasts the handler's return", asyn
   assert.equal(await stateAfter(360), "paused");
   await ask("POST /schedule/report/pause");
   await start(DECLARING);
-  assert.equal(await stateAfter(20), "paused");
-});
-
-Deno.test("pauseUndeclared: beside a node of 0.5.0, the schedule is only reported", async () => {
-  const other = { node: "b", version: "0.5.0" };
-  const gate = new VersionGate(() => [other]);
-  OPEN_GATE.allows = (name) => gate.allows(name);
-  using _ = { [Symbol.dispose]: () => void Reflect.deleteProperty(OPEN_GATE, "allows") };
-  const { start, stateAfter, told } = await declaredWith("removed");
-  await start({ name: "report" });
-  assert.equal(await stateAfter(150), "active");
-  assert.deepEqual((await told()).alerts, ["firing"]);
-  other.version = "0.6.0";
   assert.equal(await stateAfter(20), "paused");
 });
 

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const NOW = "2027-01-10T12:00:00Z";
@@ -148,23 +147,6 @@ for (const [kind, run] of Object.entries(RUNS)) {
       );
       assert.deepEqual(jobs.map(({ error }) => error.name), isRun ? [] : ["JobExpired"]);
     }
-  });
-
-  Deno.test(`the doctor names a scheduled ${kind} with maxPostponements before a rollback`, async () => {
-    const { ask, pass, world } = virtualNode(NOW);
-    const inTheWay = async (version: string) =>
-      (await Array.fromAsync(checkRollback(world.store, version)))
-        .flatMap(({ message }) => /maxPostponements; .*?these (\w+)/.exec(message)?.[1] ?? []);
-    await ask("PUT /schedule/report", { cron: NIGHTLY, ...run({ maxPostponements: 1 }) });
-    await ask("PUT /queue/default", { paused: true });
-    await ask("POST /schedule/report/trigger");
-    await pass("1s");
-    const kinds = kind === "flow" ? ["jobs", "flows", "schedules"] : ["jobs", "schedules"];
-    assert.deepEqual([await inTheWay("0.7.0"), await inTheWay("0.8.0")], [kinds, []]);
-    await ask("PUT /queue/default", { paused: false });
-    await ask("DELETE /schedule/report");
-    await pass("1h");
-    assert.deepEqual(await inTheWay("0.7.0"), []);
   });
 
   Deno.test(`the deadlines of a ${kind} count from its backfill, catch-up or trigger`, async () => {

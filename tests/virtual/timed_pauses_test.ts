@@ -1,7 +1,6 @@
 /** Cooldowns, and operators' pauses with an end, against one node on a virtual clock. */
 import assert from "node:assert/strict";
 import { defineJob } from "../../mod.ts";
-import { checkRollback } from "../../node/doctor/rollback.ts";
 import type { Pauses, Queue } from "../../sdk/typescript/client/api_types.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { virtualNode } from "../support/virtual_node.ts";
@@ -153,20 +152,6 @@ Deno.test("the list of pauses counts the cooldowns that it leaves out, and has a
   await pass("1m");
   const { pauses, unlisted } = await ask<Pauses>("POST /tenants/pause", { name: "z" });
   assert.deepEqual([pauses[0]?.name, pauses.length, unlisted], ["z", 201, 10]);
-});
-
-Deno.test("only an operator's pause that has not ended is in the way of a rollback", async () => {
-  // The doctor has the real time, two hours after this node has stopped.
-  const { ask, world } = virtualNode(new Date(Date.now() - 7_200_000).toISOString());
-  const problems = async () =>
-    (await Array.fromAsync(checkRollback(world.store, "0.6.0")))
-      .filter(({ level }) => level === "error").map(({ message }) => message);
-  await ask("PUT /queue/cooling/cooldown", { for: "1d" });
-  await ask("PUT /queue/over", { paused: true, for: "1h" });
-  await ask("PUT /queue/mail", { paused: true, for: "1d" });
-  assert.match(only(await problems()), /^0.6.0 does not support a pause with an end; .* \(1\)/);
-  await ask("PUT /queue/mail", { paused: false });
-  assert.deepEqual(await problems(), []);
 });
 
 Deno.test("holds end neither each other nor a job's cooldown (pause.TP1)", async () => {

@@ -131,7 +131,6 @@ function errorEntry(index: number, problem: Problem) {
     title,
     detail,
     ...(more.errors !== undefined && { errors: problem.errors }),
-    ...(more.members?.needsVersion !== undefined && { needsVersion: more.members.needsVersion }),
     ...(more.members?.takenBy !== undefined && { takenBy: more.members.takenBy }),
     ...(more.members?.repeatable === false && { repeatable: false }),
   };

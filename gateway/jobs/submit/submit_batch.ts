@@ -12,7 +12,6 @@ import { hasSignal } from "../../../actors/unique/spec.ts";
 import { z } from "../../../deps.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
-import type { VersionGate } from "../../../services/versions/version_gate.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { type BodyReader, JSON_TYPES, mediaType } from "../../http/body.ts";
@@ -36,7 +35,6 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 export interface BatchDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly order: BatchOrder;
-  readonly versions: Pick<VersionGate, "allows">;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
   readonly submissions: SubmissionParser;
@@ -113,7 +111,7 @@ export function batchRoute(deps: BatchDeps): Route {
       const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
       const batch = new Batch(deps, { request, caller, traceId, ageOf, token: body.token });
       if (body.serial) {
-        const most = knowsRepetitions(deps, request.raw.headers, body) ? Infinity : 1;
+        const most = knowsRepetitions(request.raw.headers, body) ? Infinity : 1;
         return { outcomes: await batch.submitSerially(body.submissions.slice(0, most)) };
       }
       let refusal: Problem | null = null;
@@ -132,10 +130,9 @@ export function batchRoute(deps: BatchDeps): Route {
   });
 }
 
-/** False: the repetition of a job would pass for a new one, at an older node or behind a proxy that removes headers. */
-function knowsRepetitions({ versions }: BatchDeps, headers: Headers, { token }: Body): boolean {
-  return versions.allows("batch-tokens") &&
-    (token === undefined || headers.has("batch-token") && headers.has("retry-age"));
+/** False: the repetition of a job would pass for a new one, behind a proxy that removes headers. */
+function knowsRepetitions(headers: Headers, { token }: Body): boolean {
+  return token === undefined || headers.has("batch-token") && headers.has("retry-age");
 }
 
 async function readBody(

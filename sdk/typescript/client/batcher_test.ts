@@ -267,7 +267,7 @@ Deno.test("a batch whose answer is lost is sent again, except for calls that are
 
 Deno.test("a conflict that is not about the id is never taken for the job being there", async () => {
   const { client, jobs } = connected();
-  jobs.fault = new Refused("older-nodes", "older nodes can't read this job");
+  jobs.fault = new Refused("worker-conflict", "a conflict of another kind");
   await assert.rejects(client.submit("mail", 1), { status: 409 });
   const [outcome] = await client.submitMany([{ name: "mail", payload: 1 }]);
   assert.equal(outcome?.kind, "refused");

@@ -36,7 +36,7 @@ export interface BulkItem {
 
 /** Why one job of many was refused. */
 export type ItemProblem =
-  & Pick<ProblemDocument, "status" | "title" | "detail" | "errors" | "repeatable" | "needsVersion">
+  & Pick<ProblemDocument, "status" | "title" | "detail" | "errors" | "repeatable">
   /** Of a 409: the id is not that of a job of yours. */
   & { readonly takenBy?: "others" };
 

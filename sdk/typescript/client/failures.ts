@@ -21,8 +21,6 @@ export interface ProblemDocument {
     /** The allowed values, if the field must be one of a few. */
     readonly choices?: readonly string[];
   }[];
-  /** The request needs this version on every node, and a node is older or hasn't told its version yet. */
-  readonly needsVersion?: string;
   /** Of an unknown outcome: repeating the request can't settle it, and may make a second job. */
   readonly repeatable?: false;
   readonly [member: string]: unknown;

@@ -17,10 +17,9 @@ import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { mayHavePastDeadline } from "../find/past_deadline.ts";
-import { canKeepOrder, type FlowOrder, type InOrderDeps, orderOf } from "../in_flow/in_order.ts";
+import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
 import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
-import { FLOW_WARNINGS } from "../in_flow/warnings.ts";
 import { bulkListWarningsOf } from "../list_warnings.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
@@ -90,7 +89,7 @@ export interface ChosenJob extends Pick<Snapshot, "id" | "version"> {
   readonly wave: number;
 }
 
-export interface BulkDeps extends Pick<InOrderDeps, "versions">, Pick<RemovalDeps, "receipts"> {
+export interface BulkDeps extends Pick<RemovalDeps, "receipts"> {
   readonly system: Pick<
     ActorSystem,
     "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal" | "ref" | "sweep"
@@ -106,7 +105,7 @@ export interface BulkDeps extends Pick<InOrderDeps, "versions">, Pick<RemovalDep
 /** Applies the command to up to `limit` jobs. Rejects with `Fault` when the first page fails. */
 export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<BulkResult> {
   const { system, clock } = deps;
-  const passes = new Passes(request.cursor, canKeepOrder(deps));
+  const passes = new Passes(request.cursor);
   const call = new BulkCall(deps, request, passes);
   if (request.ids !== undefined) {
     await call.take(named(system, request), request.ids);
@@ -254,11 +253,7 @@ class BulkCall {
         const followsParent = await lineage.followsParent(id, job!) &&
           (outlook?.resumption?.retry ?? "first") === "first";
         orders.set(id, orderOf(job) ?? (followsParent ? "follows" : undefined));
-        const isUnordered = followsParent && !canKeepOrder(this.deps);
-        warnings.set(id, [
-          ...await this.#retryWarnings.of(id, job!, { followsParent }),
-          ...isUnordered ? [`the flow ${FLOW_WARNINGS.unordered}`] : [],
-        ]);
+        warnings.set(id, await this.#retryWarnings.of(id, job!, { followsParent }));
       }
       if (this.#dryRun) continue;
       sizes.set(id, snapshot.head.length + snapshot.body.length);

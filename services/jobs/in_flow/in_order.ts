@@ -7,7 +7,6 @@ import type { JobState } from "../../../actors/job/state.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { VersionGate } from "../../versions/version_gate.ts";
 import type { CommandOutcome } from "../requests.ts";
 import { flowsToAwait, type FlowWait, holdDependents } from "./upfront_order.ts";
 import { FLOW_WARNINGS } from "./warnings.ts";
@@ -17,16 +16,11 @@ export type FlowOrder = "upfront" | "follows";
 
 export interface InOrderDeps {
   readonly system: Pick<ActorSystem, "read" | "readAll" | "ref">;
-  readonly versions?: VersionGate | undefined;
 }
 
 /** For a job that is retried by itself. */
 export function orderOf(job: JobState | undefined): FlowOrder | undefined {
   return job?.upfront && "upfront";
-}
-
-export function canKeepOrder({ versions }: Pick<InOrderDeps, "versions">): boolean {
-  return versions?.allows("rerun-in-order") ?? true;
 }
 
 /** Rejects with `Fault` only if `retry` does, or before it is called. */
@@ -35,7 +29,7 @@ export async function retryInOrder(
   { id: named, order }: { readonly id: string; readonly order: FlowOrder | undefined },
   retry: (terms: FlowWait) => Promise<CommandOutcome>,
 ): Promise<CommandOutcome> {
-  if (order === undefined || !canKeepOrder(deps)) return await retry({});
+  if (order === undefined) return await retry({});
   if (order === "follows") return await retry({ awaits: "parents" });
   const [{ system }, id] = [deps, actorId(named)];
   const job = ownJob(await system.read(id), {});

@@ -46,9 +46,6 @@ export const FLOW_WARNINGS = {
   callbackAlone:
     "is deleted, so its callback doesn't wait for jobs that run again, and repeats its old summary",
   noDelay: "is deleted, so a job that waits for a parent's rerun then starts without its delay",
-  unordered:
-    "can't make a retried job wait for a parent that runs again until all nodes have version 0.9.0: " +
-    "retry each job when its parents have completed",
   notHeld:
     "may start dependents of this job before it has completed again, because they didn't answer",
 } as const;

@@ -31,8 +31,7 @@ export class Passes {
   /** Digests of the ids of jobs that were taken ahead of pages which are still to come. */
   #ahead = new Set<string>();
 
-  /** `cursorHasAhead`: all nodes can read a retry's cursor that names such jobs. */
-  constructor(cursor: string | undefined, private readonly cursorHasAhead = false) {
+  constructor(cursor: string | undefined) {
     if (cursor?.startsWith("{")) {
       const { position, pass, ahead } = JSON.parse(cursor);
       [this.position, this.#pass, this.#ahead] = [position, pass, new Set(ahead)];
@@ -90,9 +89,7 @@ export class Passes {
   /** For the next call, after {@link advance}. */
   get cursor(): string {
     const { position } = this;
-    const ahead = this.cursorHasAhead && this.#ahead.size > 0
-      ? [...this.#ahead].slice(0, AHEAD_IN_CURSOR_MAX)
-      : undefined;
+    const ahead = this.#ahead.size > 0 ? [...this.#ahead].slice(0, AHEAD_IN_CURSOR_MAX) : undefined;
     const isPlain = position !== undefined && this.isFirst && !this.hasPutOff && !ahead;
     return isPlain ? position : JSON.stringify({ position, pass: this.#pass, ahead });
   }

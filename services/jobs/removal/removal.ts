@@ -133,7 +133,7 @@ export class Removal {
     const page = request.filter.queued && !request.dryRun ? await withChildren(around, jobs) : jobs;
     // The plan would read them one after the other.
     await mapConcurrently(page, (one) => around.dependenciesOn(one), READS_IN_FLIGHT_MAX);
-    const mayPutOff = !request.dryRun && !request.hasOlderNodes && !request.ids && !passes.isLast;
+    const mayPutOff = !request.dryRun && !request.ids && !passes.isLast;
     const watchesKeys = mayPutOff && request.command === "purge";
     const plan = this.#planOf(around, page, watchesKeys && passes.mayHaveFollowers({ isLastPage }));
     const outcomes = new Map<ActorId, Unmet | undefined>();

@@ -22,13 +22,14 @@ import { logInJob } from "../job_log.ts";
 import { readEach } from "../read_each.ts";
 import type { CommandOutcome, RequestedBy, RerunWish, Unmet } from "../requests.ts";
 import { isJobId } from "../submit/job_ids.ts";
-import { retakeUniqueKey, type UniqueRetryDeps } from "../unique_retry.ts";
+import { retakeUniqueKey } from "../unique_retry.ts";
 import { type Cut, cutOf } from "./cut.ts";
 import { readEarlierJobs } from "./earlier_jobs.ts";
 import { type Effect, effectsOf } from "./effects.ts";
 import { entriesOf } from "./entries.ts";
 import { type PlannedRepair, readFailedFanOuts, readRepair, repairableOf } from "./failed_items.ts";
 import { Journal, type Outline, pagesOf } from "./journal.ts";
+import type { SharedKeyDeps } from "../submit/shared_key.ts";
 import { Obstacle, TemporaryObstacle } from "./obstacle.ts";
 import { readPastUndos } from "./past_undos.ts";
 import { isNeeded, type Plan, planOf, tooLarge, WAITS_BYTES_MAX } from "./plan.ts";
@@ -54,7 +55,7 @@ interface Forecast {
   readonly warnings: readonly string[];
 }
 
-export interface RerunDeps extends UniqueRetryDeps {
+export interface RerunDeps extends SharedKeyDeps {
   readonly system: ActorSystem;
   readonly ask: (message: JobMessage) => Promise<CommandOutcome>;
 }
@@ -171,25 +172,13 @@ export async function readRerun(
       ? await readPastUndos(system, { id, job, lines })
       : job.waits?.undos ?? [];
     const earlierJobs = await readEarlierJobs(system, subject);
-    const renewed = renewedTimersOf({ job, lines, cut }, { ...wish, nowMs });
+    const renewed = renewedTimersOf({ job, lines, cut }, nowMs);
     const repairs = new Map<string, PlannedRepair>();
     for (const { id } of onlyFailed ? repairableOf(entries, cut, wish) : []) {
       repairs.set(id, await readRepair(system, { ...subject, nowMs }, failed.get(id)!));
     }
-    if (
-      wish.lacksMaxFailures && [...repairs.values()].some(({ wait }) => wait.fanOut!.maxFailures)
-    ) {
-      throw new TemporaryObstacle(
-        "the fan-out has maxFailures: repeat this when all nodes have version 0.10.0",
-      );
-    }
     const history = { job, wish, lines, entries, undos, earlierJobs, cut, renewed, repairs };
     const plan = planOf(history, { step, turn, id: wish.id, onlyFailed, atMs: nowMs });
-    if (wish.hasOlderNodes && pagesOf(plan.lines).length > 1) {
-      throw new TemporaryObstacle(
-        "the results that stay have more than 2.5 MiB: repeat this when all nodes have version 0.7.0",
-      );
-    }
     return { plan, effects: effectsOf(id, history), warnings: warningsOf(history, plan) };
   } catch (error) {
     if (error instanceof Obstacle) return error.refusal(job.state);

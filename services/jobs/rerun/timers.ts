@@ -10,10 +10,10 @@ import type { JobState } from "../../../actors/job/state.ts";
 import { type EndedWait, NO_WAITS, type OpenWait } from "../../../actors/job/waits/state.ts";
 import type { Cut } from "./cut.ts";
 
-/** By their ids. An older node would never give one its old time back. */
+/** By their ids. */
 export function renewedTimersOf(
   { job, lines, cut }: { job: JobState; lines: readonly HistoryLine[]; cut: Cut },
-  { nowMs, hasOlderNodes }: { readonly nowMs: number; readonly hasOlderNodes?: true | undefined },
+  nowMs: number,
 ): Map<string, OpenWait> {
   const { open, dropped = [] } = job.waits ?? NO_WAITS;
   const all = [...lines.flatMap((line) => "wait" in line ? line.wait : []), ...open];
@@ -25,7 +25,6 @@ export function renewedTimersOf(
     // An older history doesn't tell whether the handler gave a date.
     const mayBeDate = wait.isDate || wait.after === undefined && dueMs !== undefined;
     if (mayBeDate && !wait.renewal && (dueMs ?? wait.untilMs) > nowMs) continue;
-    if (hasOlderNodes && dueMs !== undefined) continue;
     const spanMs = wait.renewal?.spanMs ?? Math.max(0, wait.untilMs - wait.sinceMs);
     const renewal = { spanMs, dueMs, isPending: true } as const;
     renewed.set(id, { ...reopened(wait), untilMs: nowMs + spanMs, dormant: true, renewal });

@@ -16,7 +16,7 @@ import { type CutHistory, hasTakenEffect, type Plan } from "./plan.ts";
 const NAMES_MAX = 20;
 
 export function warningsOf(history: CutHistory, plan: Plan): string[] {
-  const { undos, earlierJobs, wish } = history;
+  const { undos, earlierJobs } = history;
   const ofOtherItems = namesOf(repeatedOfOtherItems(history));
   const losers = namesOf(possibleLosersOf(history, plan.waits));
   const late = namesOf(signalsNowInTime(history));
@@ -44,9 +44,6 @@ export function warningsOf(history: CutHistory, plan: Plan): string[] {
     earlierJobs.some(({ traits }) => traits === undefined) &&
     "jobs that a version before 0.7.0 has submitted are gone, so they are known only by the order " +
       "of the calls. If the rerun changes that order, one job may be repeated and another left out",
-    wish.hasOlderNodes &&
-    "until all nodes have version 0.7.0, submitted jobs are known only by the order of the calls, " +
-      "and a deadline that has passed may win its race: if you can, finish the upgrade first",
   ].flatMap((text) => text || []);
 }
 

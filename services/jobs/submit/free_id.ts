@@ -20,7 +20,7 @@ const PAUSE_MS = 20;
 
 /** Tells whether the id is free now. Rejects with `Fault`. */
 export async function freeId(
-  { system, clock, versions }: SubmissionDeps,
+  { system, clock }: SubmissionDeps,
   id: ActorId,
 ): Promise<boolean> {
   for (let looks = 0; looks < LOOKS_MAX; looks++) {
@@ -31,8 +31,7 @@ export async function freeId(
     if (expireAtMs === PURGED_EXPIRE_AT_MS) {
       if (looks > 0) await delay(PAUSE_MS, { clock });
     } else {
-      const mayBePast = expireAtMs <= clock.wallMs() + CLOCK_SLACK_MS;
-      if (!mayBePast || versions?.allows("id-reuse") === false) return false;
+      if (expireAtMs > clock.wallMs() + CLOCK_SLACK_MS) return false;
       const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, id)
         .ask({ kind: "purge", ifPastRetention: true }); // (submit.F1)
       const isKept = asked.kind === "replied" &&

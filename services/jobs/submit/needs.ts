@@ -8,7 +8,6 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { WritableJobFeed } from "../../events/buffered_feed.ts";
-import type { VersionGate } from "../../versions/version_gate.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { Receipts } from "./receipts.ts";
 
@@ -34,8 +33,6 @@ export interface SubmissionDeps {
   readonly ids: { next(nowMs: number): ActorId; readonly mayRepeat?: boolean };
   readonly feed: WritableJobFeed;
   readonly queues: QueueSettingsCache;
-  /** Absent: the node is alone. */
-  readonly versions?: VersionGate | undefined;
   /** Absent: there is room for whatever comes. */
   readonly quotas?: QuotaAccount | undefined;
   /** Absent: receipts stay for their full time. */

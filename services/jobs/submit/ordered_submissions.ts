@@ -20,13 +20,11 @@ import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
 import type { Place } from "../../../actors/order/page.ts";
 import { isTooEarlyForPlace, keyIdOf } from "../../../actors/order/turns.ts";
-import { OPEN_GATE } from "../../versions/version_gate.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import { type ActorId, isActorId } from "../../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
 import { UnreadableRecord } from "../../../runtime/unreadable.ts";
 import { Refused } from "../../refused.ts";
-import { requireFeature } from "../../versions/gated_services.ts";
 import type { JobNaming, Submission, SubmitAnswer, SubmitOutcome } from "../service.ts";
 import { Collector } from "./collector.ts";
 import { LateJoins } from "./late_joins.ts";
@@ -88,10 +86,9 @@ export class OrderedSubmissions {
   }
 
   async #work(key: ActorId, waiting: Request[]): Promise<void> {
-    const [{ deps: { clock, versions = OPEN_GATE } }] = waiting as [Request];
+    const [{ deps: { clock } }] = waiting as [Request];
     this.#waiting.set(key, waiting);
     try {
-      await requireFeature({ clock, versions }, "ordered-keys");
       while (waiting.length > 0) {
         const items = waiting.splice(0, leadingItemsOf(waiting));
         if (items.length > 0) await this.#collect(items);

@@ -29,7 +29,6 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { FIND_ANY_MAX, FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
 import { passiveIndexing } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import type { VersionGate } from "../../versions/version_gate.ts";
 import { mapConcurrently } from "../concurrently.ts";
 
 const MARK = receiptId("purged", "lists");
@@ -39,7 +38,6 @@ const PURGE_WAIT_MS = 5_000;
 export interface ReceiptsDeps {
   readonly system: Pick<ActorSystem, "create" | "find" | "read" | "ref">;
   readonly clock: Clock;
-  readonly versions: Pick<VersionGate, "allows">;
 }
 
 /** One per node. If the store fails, receipts only stay for their full time, so only `mayBePurged` rejects. */
@@ -55,9 +53,9 @@ export class Receipts {
 
   /** These jobs have been purged. Most are no lists. */
   async purged(jobIds: readonly ActorId[]): Promise<void> {
-    const { clock, versions } = this.deps;
+    const { clock } = this.deps;
     const lists = jobIds.filter((id) => listHashOf(id) !== undefined);
-    if (lists.length === 0 || !versions.allows("purged-receipts")) return; // (collect.RC1)
+    if (lists.length === 0) return;
     for (let at = 0; at < lists.length; at += FIND_ANY_MAX) {
       const some = lists.slice(at, at + FIND_ANY_MAX);
       this.#purges = this.#purges.then(() => this.#forget(some)).catch(reportIfBug);
