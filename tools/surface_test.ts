@@ -1,74 +1,29 @@
 /**
- * Checks that this version has everything of the earlier releases that users' programs rely on. When a version is released,
- * `deno run -A tests/surface/surface.ts` records its additions.
+ * Checks that this version has everything of the previous release that users' programs rely on. When a version is released,
+ * `deno run -A tests/surface/surface.ts` records it.
  */
 import assert from "node:assert/strict";
-import { releasesSince } from "../tests/support/live_releases.ts";
-import { readAllKept, readKept } from "../tests/surface/kept.ts";
+import { PREVIOUS_RELEASE } from "../runtime/version_order.ts";
+import { readKept } from "../tests/surface/kept.ts";
 import { lost, newlyRequired, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
 
-/** Accepted changes, with the reason why no program of an earlier release breaks. */
-const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {
-  routes: [
-    // Schedules that start flows, which the first version could not create, have no job.
-    /\/schedule.* › job: may now be nothing$/,
-    /\/schedule.* › jobId: may now be null$/,
-    /^POST \/job › 201 .* › (job: may now be nothing|jobId: may now be null)$/,
-    // Rules that mean an interval follow real time; stored ones keep the earlier reading.
-    / › dst › (gap|overlap) › =: is gone$/,
-    // Only the description changed: these were never the defaults of an update, or of every handler and API key.
-    / › (priority|queue) › =: is gone$/,
-    // Only the description changed: the same text is sent as before.
-    / › \(query \w+\): was (string|"true"|"false").*, is (integer|boolean)/,
-    /^GET \/openapi.json › 200 › application\/json: (was string, is|may now be) object$/,
-    // Only the description changed: without it, the provider is not asked for another account.
-    /^GET \/sign-in › \(query afresh\) › =: is gone$/,
-  ],
-  imports: [
-    // These objects had fields of any name and now have the API's own, which the test of the routes guards.
-    /^gateway\/client.ts › (Schedules|Flows|Queues|Keys|NodeHandlers) › type › \w+ › (\d|=> › <1>) › \*: is gone$/,
-    /^gateway\/client.ts › \w+ › type › (test › => › <1>|(jobs|matching|list) › 1|events › 1 › filter) › \*: is gone$/,
-    /^gateway\/client.ts › .* › (retry|sla) › \*: is gone$/,
-    // These follow from the handlers now, and without handlers accept what they did; see handler_types_test.ts.
-    /^gateway\/client.ts › (Schedules|Flows) › .*: (was object, is|may now be) (Schedule|Flow)Request$/,
-    /^mod.ts › (HandlerContext|defineJob) › .* › submit › \(?[123]\)?: /,
-    /^mod.ts › JobDefinition › type › name: (was string, is|may now be) anything$/,
-    /^mod.ts › defineJob › value › =>: (was JobDefinition, is|may now be) DefinedJob$/,
-    // It takes `CallOptions` as before, and one further field that is optional.
-    /^gateway\/client.ts › JobHandle › type › purge › 1: (was CallOptions, is nothing \||may now be) object$/,
-    // Only in a call; tests/support/name_uses.ts shows that fakes and `Parameters` still get `StepOptions`.
-    / › HandlerContext › type › step › 3: may now be object$/,
-    // It is `any`, which can be read as before; see tests/support/name_uses.ts.
-    / › (\w+Options › type|waitFor › 2) › key: (was \w+, is|may now be) anything/,
-    // That function is also a rule, so it can be read and passed on as before; see tests/support/collect_uses.ts.
-    / › (JobDefinition|TestNode\w*) › type › .*collect: may now be function$/,
-  ],
-  configuration: [
-    // Null: the default folder, unless there is one called `handlers`.
-    /handlers › dir › =: was "examples\/handlers", is null$/,
-    // A node that is alone works as before; others can now join it.
-    /node › peer › =: was null, is "auto"$/,
-    // Only in the new object form; a calendar can still be a path.
-    /calendars › \* › file: is new, and must be given$/,
-  ],
-};
+/** Intended breaks. Each has its step in the changelog. */
+const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {};
 
 for (const [kind, read] of Object.entries(SURFACE)) {
   Deno.test(`nothing is gone of what users hold on to: ${kind}`, async () => {
     const changed = CHANGED[kind] ?? [];
     const now = await read();
-    const lines = (await readAllKept(kind)).flatMap((then) => lost(then, now));
+    const lines = lost(await readKept(PREVIOUS_RELEASE, kind), now);
     assert.deepEqual(lines.filter((line) => !changed.some((one) => one.test(line))), []);
     for (const one of changed) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
   });
 }
 
-Deno.test("new fields of answers are optional, because a node of 0.6.0 or later may answer", async () => {
+Deno.test("new fields of answers are optional, because a node of the previous release may answer", async () => {
   const now = await SURFACE["routes"]!();
-  for (const version of releasesSince("0.6.0")) {
-    assert.deepEqual(newlyRequired(await readKept(version, "routes"), now), [], version);
-  }
+  assert.deepEqual(newlyRequired(await readKept(PREVIOUS_RELEASE, "routes"), now), []);
   const job = { id: "string", run: "integer", note: "string | nothing" };
   assert.deepEqual(newlyRequired({ job: { id: "string" } }, { job }), ["job › run"]);
 });

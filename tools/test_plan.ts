@@ -141,7 +141,6 @@ const LONG_ONES: readonly string[] = [
   "tests/upgrades/stored_test.ts",
   "tests/upgrades/stored_earlier_test.ts",
   "tests/upgrades/rolling_test.ts",
-  "tests/upgrades/rolling_earlier_test.ts",
   "tests/sdk/conformance/conformance_test.ts",
   "tests/sdk/reference/reference_test.ts",
   "tests/databases/mongodb_guarantees_test.ts",

@@ -13,18 +13,17 @@ import { createWorker } from "../../sdk/typescript/worker.ts";
 import { examine } from "../../node/doctor/examine.ts";
 import type { NodeView } from "../../services/jobs/service.ts";
 import { VERSION } from "../../runtime/version.ts";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
 import { Client } from "../support/client.ts";
 import { ClusterRig, type RigNode, takenForDead } from "../support/cluster_rig.ts";
 import { assertDelivered, type DeliveryReport, ledgerJob } from "../support/delivery.ts";
 import { eventually, HANGS_AFTER_MS } from "../support/eventually.ts";
 import { PersistentLoad } from "../support/persistent_load.ts";
-import { folderOfRelease, type Release, RELEASES } from "../support/previous_release.ts";
+import { folderOfRelease } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { ask, DECLINED_HANDLER, mixedTraffic, reach } from "./mixed_traffic.ts";
 
 export interface UpgradeOptions {
-  /** Absent: the latest release. */
-  readonly from?: Release;
   readonly names: readonly string[];
   /** The nodes that begin with this version. */
   readonly upgraded: readonly string[];
@@ -37,50 +36,22 @@ export interface UpgradeOptions {
 export const THERE_AND_BACK = { names: [..."abc"], upgraded: [], turns: [..."abcabc"] };
 
 const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
-const hasWorkers = (version: Release) => version !== "0.1.0" && version !== "0.2.0";
 /** Events of the log that mean that a node didn't understand another. */
 const MISUNDERSTOOD =
   /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
-
-interface NewFeature {
-  readonly request: [line: string, json: unknown];
-  readonly title: string;
-}
-
-const BURST: NewFeature = {
-  request: ["PUT /queue/even", { rate: { limit: 10, per: "second", burst: 1 } }],
-  title: "a rate limit with a burst",
-};
-
-/** For each release, a request that uses a later feature, and a part of that feature's title. Null: it reads all. */
-const NEW_SINCE: Readonly<Record<Release, NewFeature | null>> = {
-  "0.1.0": { request: ["POST /job", { name: "echo", expires: "1h" }], title: "expiry" },
-  "0.2.0": { request: ["POST /queues/pause", {}], title: "pausing all queues" },
-  "0.3.0": BURST,
-  "0.4.0": BURST,
-  "0.5.0": null,
-  "0.6.0": null,
-  "0.7.0": null,
-  "0.8.0": null,
-  "0.9.0": null,
-};
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */
 export async function upgrade(
   options: UpgradeOptions,
 ): Promise<DeliveryReport & { readonly seconds: number }> {
-  const { from = RELEASES[0]! } = options;
-  const [previous, upgraded] = [await folderOfRelease(from), new Set(options.upgraded)];
+  const [previous, upgraded] = [await folderOfRelease(PREVIOUS_RELEASE), new Set(options.upgraded)];
   await using receiver = Receiver.start();
   await using rig = await ClusterRig.start([], {
     handlers: ["ledger", "guessing"],
-    config: configOf(receiver, from),
+    config: configOf(receiver),
     key: ADMIN_KEY,
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
   });
-  // Version 0.1.0 doesn't know `grace`.
-  const ledger = await Deno.readTextFile(rig.workspace.path("handlers/ledger.ts"));
-  await rig.workspace.writeHandler("ledger", ledger.replace(/grace: .*/, ""));
   await rig.workspace.writeHandler("declined", DECLINED_HANDLER);
   const { client } = await rig.add(options.names[0]!);
   // Before the others start: a running node learns of a webhook up to two seconds later.
@@ -97,10 +68,7 @@ export async function upgrade(
     const pair = [true, false].flatMap((isNew) =>
       rig.nodes.find((node) => upgraded.has(node.name) === isNew) ?? []
     );
-    if (pair.length === 2) {
-      await assertGateRefuses(pair, from);
-      await cross(pair, { rig, receiver, turn, version: from });
-    }
+    if (pair.length === 2) await cross(pair, { rig, receiver, turn });
     const node = rig.nodes.find((one) => one.name === name) as RigNode;
     const changeLargeJobs = await largeJobs(rig, node, `large${turn}`);
     assert.equal((await node.process.end()).code, 0);
@@ -121,17 +89,11 @@ export async function upgrade(
   const sources = { args, env: {}, readFile: () => undefined };
   // A busy machine can make a node slow for a while, which the doctor reports too.
   const findings = await eventually(async () => {
-    const all = await Array.fromAsync(examine(sources, { rollback: from }));
+    const all = await Array.fromAsync(examine(sources, { rollback: true }));
     return all.some(({ message }) => message.includes("is far slower than")) ? undefined : all;
   }, { what: "a slow node to take part again", everyMs: 2_000 });
   assert.deepEqual(findings.filter(({ level }) => level === "error"), [], "the way back is open");
   if (upgraded.size === options.names.length) await assertWarningsListed(rig);
-  const feature = NEW_SINCE[from];
-  if (feature !== null && upgraded.size === options.names.length) {
-    await ask(rig.nodes[0]!.client, ...feature.request);
-    const after = await Array.fromAsync(examine(sources, { rollback: from }));
-    assert.ok(after.some(({ message }) => message.includes(feature.title)));
-  }
   const all = [...ended, ...rig.nodes];
   const lines = all.flatMap(({ process }) => process.lines);
   assert.deepEqual(lines.filter(({ event, code }) => MISUNDERSTOOD.test(`${event} ${code}`)), []);
@@ -141,9 +103,9 @@ export async function upgrade(
   return { ...report, seconds };
 }
 
-function configOf(receiver: Receiver, from: Release): Readonly<Record<string, unknown>> {
+function configOf(receiver: Receiver): Readonly<Record<string, unknown>> {
   const hash = (key: string) => createHash("sha256").update(key).digest("hex");
-  const scopes = ["read", "write", ...hasWorkers(from) ? ["work"] : []];
+  const scopes = ["read", "write", "work"];
   return {
     timings: { drainTimeout: "1s" },
     security: {
@@ -161,30 +123,10 @@ function configOf(receiver: Receiver, from: Release): Readonly<Record<string, un
   };
 }
 
-/** The new node refuses a feature that the old one can't read, and names both. */
-async function assertGateRefuses(
-  [fresh, old]: readonly RigNode[],
-  version: Release,
-): Promise<void> {
-  const feature = NEW_SINCE[version];
-  if (feature === null) return;
-  const { request: [line, json], title } = feature;
-  const [method = "", path = ""] = line.split(" ");
-  const { status, body } = await eventually(async () => {
-    const answer = await fresh!.client.send<{ detail: string }>(path, { method, json });
-    return answer.status === 503 ? undefined : answer;
-  }, { what: line });
-  assert.equal(status, 409, JSON.stringify(body));
-  for (const part of [title, `${old!.name} (${version})`]) {
-    assert.ok(body.detail.includes(part), body.detail);
-  }
-}
-
 /** Mixed traffic between a new node and an old one, in both directions; then what only the new one lists. */
 async function cross(
   pair: readonly RigNode[],
-  { rig, receiver, turn, version }: {
-    readonly version: Release;
+  { rig, receiver, turn }: {
     readonly rig: ClusterRig;
     readonly receiver: Receiver;
     readonly turn: number;
@@ -197,28 +139,28 @@ async function cross(
     const [id = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `seen-${name}${turn}`, count: 1 });
     // Each node is asked by the client of the other version.
     const create: typeof createClient = at === 0
-      ? (await import(`${await folderOfRelease(version)}gateway/client.ts`)).createClient
+      ? (await import(`${await folderOfRelease(PREVIOUS_RELEASE)}gateway/client.ts`)).createClient
       : createClient;
     const api = create({ url: process.url, key: ADMIN_KEY });
     const job = await api.submit("echo", id, { id, queue: "team", delay: "500ms" });
     assert.equal(await job.result({ signal: AbortSignal.timeout(HANGS_AFTER_MS) }), id);
-    if (turn > 0 || !hasWorkers(version)) return;
+    if (turn > 0) return;
     const [parent = ""] = await rig.idsOf(pair[1 - at]!, { prefix: `parent-${name}`, count: 1 });
     await assertWorkerSubmits(process.url, parent);
   }));
   for (const list of ["failures", "history", "queues", "keys", "handlers", "backlogs", "pauses"]) {
     await ask(pair[0]!.client, `GET /${list}`);
   }
-  if (version === "0.4.0") await assertBulkActionsCross(pair, `bulk${turn}`);
+  await assertBulkActionsCross(pair, `bulk${turn}`);
   const nodes = (await ask(pair[0]!.client, "GET /cluster"))["nodes"] as NodeView[];
   // A process that has left stays listed for a while.
   const versions = pair.map(({ name }) =>
     nodes.find(({ id, state }) => id === name && state !== "left" && state !== "dead")?.version
   );
-  assert.deepEqual(versions, [VERSION, version]);
+  assert.deepEqual(versions, [VERSION, PREVIOUS_RELEASE]);
 }
 
-/** A new node acts on the jobs of both versions, and refuses what an old one would ignore. */
+/** A new node acts on the jobs of both versions. */
 async function assertBulkActionsCross(
   [fresh, old]: readonly RigNode[],
   queue: string,
@@ -236,8 +178,6 @@ async function assertBulkActionsCross(
       refused: 0,
     });
   }
-  await assert.rejects(api.matching({ queue, spread: "1m" }).apply("retry"), { status: 409 });
-  assert.equal((await fresh!.client.send("/tenants/pause", { json: { name: "a" } })).status, 409);
   assert.equal((await ask(old!.client, "POST /jobs/cancel", { queue }))["done"], 6);
 }
 
@@ -286,7 +226,7 @@ async function assertWarningsListed(rig: ClusterRig): Promise<void> {
   assert.ok(lines.some(({ event }) => event === "handlers.replay-warning"));
 }
 
-/** Large jobs of `node`, which the versions count under different tallies. Returns what changes them. */
+/** Large jobs of `node`, which have their own tallies. Returns what changes them. */
 async function largeJobs(rig: ClusterRig, node: RigNode, queue: string) {
   const ids = await rig.idsOf(node, { prefix: queue, count: 3 });
   const job = { name: "echo", queue, payload: "x".repeat(2_000), delay: "1h" };

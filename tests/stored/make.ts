@@ -6,6 +6,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { Client } from "../support/client.ts";
 import { folderOfRelease, type Release } from "../support/previous_release.ts";
 import { Receiver } from "../support/receiver.ts";
 import { writeRecording } from "../support/recordings.ts";
@@ -16,7 +17,7 @@ import { fill, readAll, tellHook } from "./world.ts";
 async function make(version: Release, kind: StoreKind): Promise<StoredWorld> {
   await using receiver = Receiver.start();
   await using store = await STORES[kind].start();
-  await using workspace = await workspaceFor(version, receiver);
+  await using workspace = await workspaceFor(version, { receiver, isRelease: true });
   const source = await folderOfRelease(version);
   const { node, client } = await workspace.serve({ source, store: store.url });
   const additions = additionsOf(version);
@@ -33,6 +34,7 @@ async function make(version: Release, kind: StoreKind): Promise<StoredWorld> {
   let key: string | undefined;
   // The oldest goes last, because it makes the API key that further requests would need.
   for (const one of additions.toReversed()) key = await one.finish(client, version) ?? key;
+  for (const one of additions) await one.withKey?.(new Client(() => node.url, key));
   await node.end("SIGKILL");
   for (const one of additions) await one.afterKill?.(store);
   return { texts: await store.dump(), answers, told, ...(key && { key }) };

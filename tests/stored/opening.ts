@@ -138,7 +138,7 @@ export async function assertOpens(
   { url, version, postgres }: Pick<Opened, "version" | "postgres"> & { readonly url: string },
 ): Promise<void> {
   await using receiver = Receiver.start();
-  await using workspace = await workspaceFor(version, receiver);
+  await using workspace = await workspaceFor(version, { receiver });
   const node = await workspace.start({ store: url });
   const client = new Client(() => node.url, key);
   const additions = additionsOf(version);

@@ -7,6 +7,7 @@ import type { Release } from "../support/previous_release.ts";
 import type { Receiver } from "../support/receiver.ts";
 import { readRecording } from "../support/recordings.ts";
 import { Workspace } from "../support/workspace.ts";
+import { SINCE_0_1_5 } from "./since_0_1_5.ts";
 import { SINCE_0_2 } from "./since_0_2.ts";
 import { SINCE_0_3 } from "./since_0_3.ts";
 import { SINCE_0_4 } from "./since_0_4.ts";
@@ -15,6 +16,7 @@ import { SINCE_0_6 } from "./since_0_6.ts";
 import { SINCE_0_7 } from "./since_0_7.ts";
 import { SINCE_0_8 } from "./since_0_8.ts";
 import { SINCE_0_9 } from "./since_0_9.ts";
+import { SINCE_0_10 } from "./since_0_10.ts";
 import type { StoreKind, Texts } from "./stores.ts";
 import { type Addition, type Answers, configOf, type Message } from "./world.ts";
 
@@ -35,7 +37,18 @@ export function kindsOf(version: Release): StoreKind[] {
 
 /** What its stores have besides the data of `world.ts`, the oldest first. */
 export function additionsOf(version: Release): Addition[] {
-  return [SINCE_0_2, SINCE_0_3, SINCE_0_4, SINCE_0_5, SINCE_0_6, SINCE_0_7, SINCE_0_8, SINCE_0_9]
+  return [
+    SINCE_0_1_5,
+    SINCE_0_2,
+    SINCE_0_3,
+    SINCE_0_4,
+    SINCE_0_5,
+    SINCE_0_6,
+    SINCE_0_7,
+    SINCE_0_8,
+    SINCE_0_9,
+    SINCE_0_10,
+  ]
     .filter(({ since }) => !isOlder(version, since));
 }
 
@@ -48,12 +61,19 @@ export async function worldOf(version: Release, kind: StoreKind): Promise<Stored
   return await readRecording(fileOf(version, kind));
 }
 
-/** A workspace with the handlers and configuration of a release's stores. */
-export async function workspaceFor(version: Release, receiver: Receiver): Promise<Workspace> {
+/** A workspace with the handlers and configuration of a release's stores, for this version or for that release. */
+export async function workspaceFor(
+  version: Release,
+  { receiver, isRelease = false }: { readonly receiver: Receiver; readonly isRelease?: boolean },
+): Promise<Workspace> {
   const additions = additionsOf(version);
   const workspace = await Workspace.create({
     handlers: ["flaky", "stepwise", "talkative"],
-    config: Object.assign({}, configOf(receiver.url), ...additions.map(({ config }) => config)),
+    config: Object.assign(
+      {},
+      configOf(receiver.url),
+      ...additions.flatMap(({ config, releaseConfig }) => [config, isRelease && releaseConfig]),
+    ),
   });
   for (const [name, text] of additions.flatMap(({ files }) => Object.entries(files))) {
     await Deno.writeTextFile(workspace.path(name), text, { mode: 0o600 });

@@ -320,10 +320,8 @@ async function assertGoesOn(opened: Opened): Promise<void> {
 export const SINCE_0_8: Addition = {
   since: "0.8.0",
   files: { "handlers/repairs.ts": HANDLERS },
-  config: {
-    jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
-    namespaces: { archive: { storageMiB: 1, strictStorage: true } },
-  },
+  config: { namespaces: { archive: { storageMiB: 1, strictStorage: true } } },
+  releaseConfig: { jobs: { freshIdempotencyKeys: true, strictSignalKeys: true } },
   read: [
     ...[...FAN_OUTS, "paying", "signing", "voting", "insisting"]
       .flatMap((id) => [`/job/${id}`, `/job/${id}/timeline`]),

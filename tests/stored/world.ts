@@ -29,11 +29,15 @@ export interface Addition {
   readonly files: Readonly<Record<string, string>>;
   /** Further sections of `cluster.json`. */
   readonly config?: Readonly<Record<string, unknown>>;
+  /** Sections that only the release which wrote the store has, because they are this version's behaviour. */
+  readonly releaseConfig?: Readonly<Record<string, unknown>>;
   /** Paths to read whose answers stay the same. */
   readonly read: readonly string[];
   fill(client: Client, store: Pick<Opened, "postgres">): Promise<void>;
   /** Stores what must come after the answers were read. May return the secret of an API key. */
   finish(client: Client, version: Release): Promise<string | undefined>;
+  /** Stores what needs that key. */
+  withKey?(client: Client): Promise<void>;
   /** Stores what a running node would consume. */
   afterKill?(store: Pick<Opened, "postgres">): Promise<void>;
   assertGoesOn(opened: Opened): Promise<void>;

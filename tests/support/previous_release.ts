@@ -7,6 +7,7 @@ import { bundleRelease } from "./release_bundle.ts";
 
 /** The commit of each released version, the latest first. */
 export const COMMITS = {
+  "0.10.0": "ffd7592a",
   "0.9.0": "2ef98fb9",
   "0.8.0": "45522953",
   "0.7.0": "a8e027d4",
@@ -15,6 +16,8 @@ export const COMMITS = {
   "0.4.0": "462a343b",
   "0.3.0": "3ccafdcf",
   "0.2.0": "9041338e",
+  // It calls itself 0.1.0, but has a format of its own. This number only orders it.
+  "0.1.5": "ba3f5575",
   "0.1.0": "09baf3a",
 } as const;
 

@@ -3,8 +3,6 @@
  * its number.
  * @module
  */
-import { existsSync } from "node:fs";
-import { RELEASES } from "../support/previous_release.ts";
 import { readRecording, writeRecording } from "../support/recordings.ts";
 import { partsOf, type Shape } from "./shape.ts";
 
@@ -47,13 +45,6 @@ export async function keep(version: string, kind: string, shape: Shape): Promise
   };
   const kept: Kept = { shape: write(shape), shared };
   await writeRecording(fileOf(version, kind), kept);
-}
-
-/** The shapes of a kind in all releases that have it. */
-export async function readAllKept(kind: string): Promise<Shape[]> {
-  const versions = RELEASES.filter((version) => existsSync(fileOf(version, kind)));
-  if (versions.length === 0) throw new Error(`no release has recorded its ${kind}`);
-  return await Promise.all(versions.map((version) => readKept(version, kind)));
 }
 
 export async function readKept(version: string, kind: string): Promise<Shape> {

@@ -1,10 +1,11 @@
 /**
- * A rolling upgrade with a release's own clients and workers, in every language and on every store that a cluster can
+ * A rolling upgrade with the previous release's own clients and workers, in every language and on every store that a cluster can
  * use: first the nodes are replaced under load, and then the workers, while workflows wait. On Redis, workers of this
- * version hold jobs meanwhile, until one node has been rolled back, and jobs of many kinds wait through all of it.
+ * version hold jobs meanwhile, until one node has been rolled back.
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../runtime/version.ts";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
 import { Balancer } from "../sdk/conformance/balancer.ts";
 import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
 import type { Program } from "../sdk/conformance/program.ts";
@@ -12,10 +13,7 @@ import { AWKWARD, say, Scene, step, UNTIL_STOPPED, value } from "../sdk/conforma
 import { STORES } from "../stored/stores.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { isTestedInFull, releasesSince, startsRelease } from "../support/live_releases.ts";
-import { folderOfRelease, type Release } from "../support/previous_release.ts";
-import { LeftJobs } from "./left_jobs.ts";
-import { leftScripts } from "./left_scripts.ts";
+import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
 
 /** No attempt is lost because the machine is slow. */
 const LEASE_MS = 3_600_000;
@@ -76,24 +74,6 @@ class Application implements AsyncDisposable {
     });
     this.#workflows.push(id);
     await this.#waitsFor(id, "first");
-  }
-
-  /** Leaves jobs waiting. The returned function checks how they go on with the new worker. */
-  async leaveScripts(version: Release): Promise<() => Promise<void>> {
-    const scripts = Object.entries(leftScripts(this.#old, version));
-    for (const [label, { actions }] of scripts) {
-      await this.#waitsFor(await this.#submit(label, "script", { do: actions }), "go");
-    }
-    return async () => {
-      for (const [label, { signals, said, submitted }] of scripts) {
-        const id = this.#idOf(label);
-        for (const name of signals) await this.#signal(id, name);
-        assert.equal((await this.#old.ends(id)).submitted.length, submitted, id);
-        await this.#workers.at(-1)!.says(id, said[1].at(-1)!);
-        const texts = this.#workers.map((worker) => worker.said(id).map(({ text }) => text));
-        assert.deepEqual({ id, texts }, { id, texts: said });
-      }
-    };
   }
 
   /** Submits jobs and awaits their results, until `change` has ended. */
@@ -200,11 +180,8 @@ async function buildAll(previous: string): Promise<Built[]> {
   });
 }
 
-async function upgrade(
-  version: Release,
-  { kind, built }: { readonly kind: keyof typeof STORES; readonly built: readonly Built[] },
-): Promise<void> {
-  const [previous, upgraded] = [await folderOfRelease(version), new Set<string>()];
+async function upgrade(kind: keyof typeof STORES, built: readonly Built[]): Promise<void> {
+  const [previous, upgraded] = [await folderOfRelease(PREVIOUS_RELEASE), new Set<string>()];
   await using rig = await ClusterRig.on(await STORES[kind].start(), ["a", "b"], {
     sourceOf: (name) => upgraded.has(name) ? undefined : previous,
   });
@@ -235,11 +212,6 @@ async function upgrade(
     ),
   );
   await inAll((one) => one.start());
-  const leftJobs = kind === "redis" ? new LeftJobs(rig, version) : undefined;
-  await leftJobs?.leave();
-  const scriptChecks = await Promise.all(
-    (kind === "redis" ? applications : []).map((one) => one.leaveScripts(version)),
-  );
   await inAll((one) => one.advanceWorkflows());
   for (const node of rig.nodes) {
     const replaced = replace(node);
@@ -248,28 +220,19 @@ async function upgrade(
   }
   await inAll((one) => one.upgradeWorker());
   await inAll((one) => one.assertWorkflowsEnd());
-  await Promise.all(scriptChecks.map((check) => check()));
-  await leftJobs?.assertGoOn();
-  if (holders.length > 0) await replace(rig.nodes[0]!, version);
+  if (holders.length > 0) await replace(rig.nodes[0]!, PREVIOUS_RELEASE);
   await Promise.all(holders.map((check) => check()));
 }
 
-/** Earlier releases had no workers. */
-const OLDEST = "0.3.0";
-
-for (const version of releasesSince(OLDEST)) {
-  Deno.test(`clients and workers of ${version} go on through a rolling upgrade`, {
-    ignore: !await startsRelease(version, OLDEST),
-  }, async (test) => {
-    const built = await buildAll(await folderOfRelease(version));
-    for (const kind of ["redis", "postgres", "mongodb"] as const) {
-      // The libraries don't see the store, and users upgrade nodes from recent releases.
-      if (!isTestedInFull(version) && kind !== "redis") continue;
-      await test.step({
-        name: `on ${kind}`,
-        ignore: !STORES[kind].isInstalled,
-        fn: () => upgrade(version, { kind, built }),
-      });
-    }
-  });
-}
+Deno.test(`clients and workers of ${PREVIOUS_RELEASE} go on through a rolling upgrade`, {
+  ignore: !await hasRelease(PREVIOUS_RELEASE),
+}, async (test) => {
+  const built = await buildAll(await folderOfRelease(PREVIOUS_RELEASE));
+  for (const kind of ["redis", "postgres", "mongodb"] as const) {
+    await test.step({
+      name: `on ${kind}`,
+      ignore: !STORES[kind].isInstalled,
+      fn: () => upgrade(kind, built),
+    });
+  }
+});

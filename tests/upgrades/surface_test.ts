@@ -1,7 +1,8 @@
-/** What programs in Python, Go and SQL called in earlier releases is still there. tools/surface_test.ts has the rest. */
+/** What programs in Python, Go and SQL called in the previous release is still there. tools/surface_test.ts has the rest. */
 import assert from "node:assert/strict";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
 import { isInstalled } from "../../tools/programs.ts";
-import { readAllKept } from "../surface/kept.ts";
+import { readKept } from "../surface/kept.ts";
 import { lost } from "../surface/shape.ts";
 import { OTHER_LANGUAGES } from "../surface/surface.ts";
 
@@ -11,7 +12,7 @@ for (const [kind, { read, needs }] of Object.entries(OTHER_LANGUAGES)) {
     { ignore: !isInstalled(needs) },
     async () => {
       const now = await read();
-      assert.deepEqual((await readAllKept(kind)).flatMap((then) => lost(then, now)), []);
+      assert.deepEqual(lost(await readKept(PREVIOUS_RELEASE, kind), now), []);
     },
   );
 }

@@ -1,0 +1,123 @@
+/**
+ * LeftJobs: leaves a job of each kind waiting on a release, and checks how they go on after the upgrade.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
+import { REPLAY_MISMATCH } from "../../../actors/job/attempt/error.ts";
+import { ask } from "../../scenarios/mixed_traffic.ts";
+import { type Client, FINAL_STATES, type JobView } from "../../support/client.ts";
+import { eventually } from "../../support/eventually.ts";
+import type { Workspace } from "../../support/workspace.ts";
+import { LEFT_KINDS, type LeftKind } from "./kinds.ts";
+
+interface LeftJob extends LeftKind {
+  /** Also the name of its handler. */
+  readonly id: string;
+}
+
+const isHeld = ({ error, state }: JobView) =>
+  error?.name === REPLAY_MISMATCH && !FINAL_STATES.has(state) && state !== "pending" &&
+  state !== "running";
+
+export class LeftJobs {
+  readonly #jobs: readonly LeftJob[];
+
+  constructor(private readonly client: Client, { isTypeScript = true } = {}) {
+    this.#jobs = Object.entries(LEFT_KINDS)
+      .filter(([, kind]) => isTypeScript || !kind.isTypeScript)
+      .map(([name, kind]) => ({ ...kind, id: `left.${name}` }));
+  }
+
+  /** On the release. */
+  async leave(): Promise<void> {
+    await ask(this.client, "PUT /queue/later", { paused: true });
+    for (const { id } of this.#jobs) await ask(this.client, "POST /job", { id, name: id });
+    for (const { id, waitsFor = "go" } of this.#jobs) {
+      await this.client.until(id, (job) => {
+        assert.notEqual(job.state, "failed", `${id}: ${job.error?.message}`);
+        const { waitingFor } = job as { waitingFor?: { name: string }[] | null };
+        return job.state === "scheduled" && waitingFor?.[0]?.name.startsWith(waitsFor) === true;
+      }, { what: `waits for ${waitsFor}` });
+    }
+  }
+
+  /** Checks the effects on the release, and forgets them. */
+  async assertLeft(workspace: Workspace): Promise<void> {
+    await this.#assertAll(workspace, ({ before }) => ["scheduled", ...before]);
+    await Deno.remove(workspace.path("ledger"));
+  }
+
+  /** With unchanged code, each job ends or is held before any effect. Those that need no old worker then end too. */
+  async assertGoOn(workspace: Workspace): Promise<void> {
+    await workspace.open("paid");
+    await ask(this.client, "PUT /queue/later", { paused: false });
+    for (const { id, wakes = ["signal/go"] } of this.#jobs) {
+      for (const path of wakes) {
+        await ask(this.client, `POST /job/${id}/${path}`, path === "run" ? undefined : path);
+      }
+    }
+    for (const { id } of this.#jobs) {
+      const job = await this.#settle(id);
+      if (isHeld(job)) assert.match(job.error!.message, /docs\/upgrades\.md#/, id);
+    }
+    await this.#assertEnded(workspace, []);
+    await this.#finish("accept");
+    await this.#assertEnded(workspace, ["accept"]);
+    await workspace.open("rewritten");
+    await this.#finish("rewrite");
+    await this.#assertEnded(workspace, ["accept", "rewrite"]);
+  }
+
+  /** Once only a worker of the release has the handlers. */
+  async assertOldWorkerFinishes(workspace: Workspace): Promise<void> {
+    await this.#finish("old-worker");
+    await this.#assertEnded(workspace, ["accept", "rewrite", "old-worker"]);
+  }
+
+  async #finish(way: LeftKind["way"]): Promise<void> {
+    for (const { id } of this.#jobs.filter((job) => job.way === way)) {
+      await this.client.send(`/job/${id}/retry`);
+      if (!isHeld(await this.#settle(id)) || way === "old-worker") continue;
+      await ask(this.client, `POST /job/${id}/retry`, { acceptChange: true });
+      await this.#settle(id);
+    }
+  }
+
+  #settle(id: string): Promise<JobView> {
+    return this.client.until(id, (job) => FINAL_STATES.has(job.state) || isHeld(job), {
+      what: "ends or is held",
+    });
+  }
+
+  #assertEnded(workspace: Workspace, ways: readonly LeftKind["way"][]): Promise<void> {
+    return this.#assertAll(
+      workspace,
+      ({ way, ends = "completed", after }) =>
+        way === undefined || ways.includes(way) ? [ends, ...after] : ["held"],
+    );
+  }
+
+  /** `expected`: a job's state, followed by its effects. Those of submitted jobs and undos come after its end. */
+  async #assertAll(
+    workspace: Workspace,
+    expected: (job: LeftJob) => readonly string[],
+  ): Promise<void> {
+    const wanted = this.#jobs.map((job) => [job.id, ...expected(job)].join("; "));
+    let found: string[] = [];
+    await eventually(async () => {
+      const ledger = await workspace.ledger();
+      found = await Array.fromAsync(this.#jobs, async ({ id, isUnordered }) => {
+        const job = await this.client.job(id);
+        const effects = ledger.filter((line) => line.startsWith(`${id} `))
+          .map((line) => line.slice(id.length + 1));
+        if (isUnordered) effects.sort();
+        return [id, isHeld(job) ? "held" : job.state, ...effects].join("; ");
+      });
+      return isDeepStrictEqual(found, wanted) || undefined;
+    }, {
+      what: () =>
+        found.flatMap((one, at) => one === wanted[at] ? [] : `\n${wanted[at]}, not\n${one}`).join(),
+    });
+  }
+}
