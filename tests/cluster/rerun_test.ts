@@ -6,7 +6,6 @@ import type { createWorker } from "../../sdk/typescript/worker.ts";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
 
 const keyOf = (name: string, scopes: string[], namespaces?: string[]) => ({
   name,
@@ -24,12 +23,9 @@ const KEYS = [
 const LARGE = '"ä'.repeat(70_000);
 
 Deno.test(
-  "a rerun reaches the job's owner with a large history, and needs nothing of the worker's library",
-  { ignore: !await hasRedis() || !await hasRelease("0.5.0") },
+  "a rerun reaches the job's owner with a large history",
+  { ignore: !await hasRedis() },
   async () => {
-    const old: { createWorker: typeof createWorker } = await import(
-      `${await folderOfRelease("0.5.0")}sdk/typescript/worker.ts`
-    );
     const config = { security: { keys: KEYS } };
     await using rig = await ClusterRig.start(["a", "b"], { config, key: "boss" });
     await rig.untilBalanced();
@@ -49,7 +45,7 @@ Deno.test(
     const refunded = Promise.withResolvers<void>();
     const refund = () => (done.push("refund"), refunded.resolve());
     const handlers = [{ name: "order", strict: true, run }, { name: "refund", run: refund }];
-    const worker = old.createWorker({ url, key: "boss", handlers });
+    const worker = createWorker({ url, key: "boss", handlers });
     await worker.start();
     try {
       const job = await as("shop").submit("order", null, { id, queue: "shop.orders" });

@@ -19,7 +19,6 @@ import { STORES } from "../stored/stores.ts";
 import { eventually } from "../support/eventually.ts";
 import { HAS_MONGODB, MongoProcess } from "../support/mongo_process.ts";
 import { HAS_POSTGRES, PostgresProcess } from "../support/postgres_process.ts";
-import { isTested, isTestedInFull } from "../support/live_releases.ts";
 import { RELEASES } from "../support/previous_release.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { LONG } from "../support/test_length.ts";
@@ -122,7 +121,7 @@ Deno.test("orrery copy-store", {
   const newChain =
     () => [postgres.newStoreUrl(), `${mongo.url}${++chains}`, `${redis.url}/${chains}`];
 
-  for (const version of RELEASES.filter((one) => isTested(one))) {
+  for (const version of LONG ? RELEASES : [RELEASES[0]!, RELEASES.at(-1)!]) {
     await test.step(`data of ${version} goes from SQLite to PostgreSQL, MongoDB and Redis`, async () => {
       const world = await worldOf(version, "sqlite");
       await using workspace = await Workspace.create({ config: { shards: 4 } });
@@ -136,7 +135,7 @@ Deno.test("orrery copy-store", {
       assert.ok(reports[0]!.journalLines > 0);
       assert.deepEqual(reports.slice(1), [reports[0], reports[0]]);
       // The first two have been sources since.
-      for (const url of isTestedInFull(version) ? stores : stores.slice(-1)) {
+      for (const url of LONG || version === RELEASES[0] ? stores : stores.slice(-1)) {
         await assertOpens(world, { url, version });
       }
     });

@@ -50,7 +50,7 @@ Deno.test("the Go code", ignoredWithout("go"), async (test) => {
       "bench/workers/go/postgres",
       "examples/go",
       "tests/surface/go",
-      "tests/upgrades/programs_of_0_5",
+      "tests/upgrades/left",
     ]
   ) {
     await test.step(`go vet of ${folder}`, async () => {
