@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
-import type { createWorker } from "../../sdk/typescript/worker.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
 import { hashOfKey } from "../../services/keys/key_ring.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
