@@ -23,7 +23,7 @@ DATABASES = {
 ORRERY = {
     "URL": os.environ.get("ORRERY_URL", "http://127.0.0.1:8080"),
     "CONCURRENCY": 4,
-    "DEFAULTS": "0.10",
+    "TIMEOUT": "10m",
 }
 
 TASKS: dict[str, Any] = {"default": {"BACKEND": "orrery.django.backend.OrreryBackend"}}

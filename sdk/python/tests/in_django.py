@@ -77,45 +77,24 @@ def test_the_fixture_is_the_projects_and_gets_a_job_on_commit(orrery_node: TestN
 def store(text: str) -> None: ...
 
 
-def test_a_transaction_of_another_database_is_announced(
+def test_a_job_waits_for_the_commits_of_all_databases(
     orrery_node: TestNode, caplog: pytest.LogCaptureFixture
 ) -> None:
-    store.delay_on_commit("without a transaction")
-    with transaction.atomic(), transaction.atomic(using="orders"):
-        store.delay_on_commit("in both")
-    assert not caplog.text
     with transaction.atomic(using="orders"):
-        store.delay_on_commit("a")
-        store.apply_async_on_commit(["b"])
-        assert len(orrery_node.submitted()) == 4
-    assert caplog.text.count('a transaction of the database "orders"') == 1
-    assert "ON_COMMIT" in caplog.text
-
-
-def test_a_job_can_wait_for_the_commits_of_all_databases(
-    orrery_node: TestNode, caplog: pytest.LogCaptureFixture
-) -> None:
-    for setting in ({"ON_COMMIT": "all"}, {"DEFAULTS": "0.9"}):
-        with override_settings(ORRERY=setting):
-            with transaction.atomic(using="orders"):
-                read.delay_on_commit()
-                with transaction.atomic():
-                    read.delay_on_commit()
-                transaction.set_rollback(True, using="orders")
-            with transaction.atomic():
-                with transaction.atomic(using="orders"):
-                    store.delay_on_commit("in both")
-                orrery_node.assert_not_submitted(read)
-                before = len(orrery_node.submitted())
-            assert len(orrery_node.submitted()) == before + 1
-            store.delay_on_commit("without a transaction")
-            with pytest.raises(orrery.UnsendableError), transaction.atomic(using="orders"):
-                store.options(priority=10).delay_on_commit("")
-    assert (len(orrery_node.submitted()), caplog.text) == (4, "")
-    declined = override_settings(ORRERY={"DEFAULTS": "0.9", "ON_COMMIT": "default"})
-    with declined, transaction.atomic(using="orders"):
         read.delay_on_commit()
-        orrery_node.assert_submitted(read)
+        with transaction.atomic():
+            read.delay_on_commit()
+        transaction.set_rollback(True, using="orders")
+    with transaction.atomic():
+        with transaction.atomic(using="orders"):
+            store.delay_on_commit("in both")
+        orrery_node.assert_not_submitted(read)
+        before = len(orrery_node.submitted())
+    assert len(orrery_node.submitted()) == before + 1
+    store.delay_on_commit("without a transaction")
+    with pytest.raises(orrery.UnsendableError), transaction.atomic(using="orders"):
+        store.options(priority=10).delay_on_commit("")
+    assert (len(orrery_node.submitted()), caplog.text) == (2, "")
 
 
 def test_a_projects_mock_of_on_commit_gets_the_submission(orrery_node: TestNode) -> None:
@@ -229,8 +208,16 @@ def test_the_settings_that_keep_celerys_behaviour(orrery_node: TestNode) -> None
             call_command("check")
 
 
+@pytest.mark.parametrize("wrong", [{"STRICT": False}, {"DEFAULTS": "0.9"}, {"ON_COMMIT": "all"}])
+def test_a_removed_setting_is_refused_with_the_upgrade_page(wrong: dict[str, Any]) -> None:
+    with override_settings(ORRERY={"STRICT": True, "DEFAULTS": "0.10"}):
+        call_command("check")
+    with override_settings(ORRERY=wrong), pytest.raises(CommandError, match=r"docs/upgrades\.md"):
+        call_command("check")
+
+
 def test_defaults_that_are_a_number_are_explained() -> None:
-    hint = r"If you wrote 0\.10, put it in quotes"
+    hint = r"in quotes: as a number, it is 0\.1"
     with override_settings(ORRERY={"DEFAULTS": 0.10}), pytest.raises(CommandError, match=hint):
         call_command("check")
 
@@ -300,22 +287,12 @@ def test_the_write_of_a_failed_try_counts_when_a_later_try_completes() -> None:
         node.client.submit(create, None)
 
 
-def test_with_the_setting_a_refusal_is_raised_after_the_commit(
-    orrery_node: TestNode, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("ORRERY_COMPAT", "0.4")
-    unique = store.options(unique={"key": "a"})
-    unique.delay("first")
-    with pytest.raises(orrery.RefusedError, match="409"), transaction.atomic():
-        unique.delay_on_commit("second")
-
-
 def test_the_replay_command_fails_if_a_job_would_stray(
     orrery_node: TestNode, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def exit_code(*flags: str) -> int:
         with pytest.raises(CommandError) as failure:
-            call_command("orrery_replay", "--strict", *flags)
+            call_command("orrery_replay", *flags)
         return failure.value.returncode
 
     @orrery.handler(read_async.name)

@@ -61,11 +61,6 @@ def test_signals_behind_an_unknown_one_can_be_sent_again_in_order() -> None:
     ]
 
 
-def test_a_node_that_is_too_old_for_a_signal_is_named() -> None:
-    error, _, _ = play(Calls(1).submit(SIGNAL), answer(400, {"detail": "signal: unknown field"}))
-    assert "needs version 0.10.0" in str(error)
-
-
 def test_a_conflict_that_is_not_about_the_id_is_a_refusal() -> None:
     error, _, _ = play(Calls(2).submit({"name": "a"}), answer(409, {"status": 409}))
     assert error.status == 409

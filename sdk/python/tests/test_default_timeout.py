@@ -11,12 +11,12 @@ from orrery.testing import TestNode
 @pytest.mark.parametrize(
     ("of_node", "of_handler", "of_job", "restarts"),
     [
-        ({"defaults": "0.9"}, {}, {}, True),
+        ({"defaults": "0.10"}, {}, {}, True),
         ({"timeout": "10m", "steps_restart_timeout": True}, {}, {}, True),
-        ({"defaults": "0.8"}, {}, {}, False),
-        ({"defaults": "0.9", "steps_restart_timeout": False}, {}, {}, False),
-        ({"defaults": "0.9"}, {"timeout": "10m"}, {}, False),
-        ({"defaults": "0.9"}, {}, {"timeout": "10m"}, False),
+        ({"timeout": "10m"}, {}, {}, False),
+        ({"defaults": "0.10", "steps_restart_timeout": False}, {}, {}, False),
+        ({"defaults": "0.10"}, {"timeout": "10m"}, {}, False),
+        ({"defaults": "0.10"}, {}, {"timeout": "10m"}, False),
     ],
 )
 def test_a_stored_step_restarts_only_the_default_timeout(
@@ -38,7 +38,7 @@ def test_the_log_names_a_step_whose_timeout_exceeds_its_attempts(timeout: str, l
         for name in ("one", "two"):
             ctx.step(name, lambda: None, timeout=timeout)
 
-    with TestNode(defaults="0.9") as node:
+    with TestNode(defaults="0.10") as node:
         job = node.client.submit(two_steps, None)
         job.result()
         assert str(job.logs()).count("ends it sooner") == lines

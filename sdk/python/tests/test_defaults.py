@@ -1,4 +1,4 @@
-"""`defaults` stands for ordinary options, and explicit ones win."""
+"""The default timeout, and what jobs inherit without any setting."""
 
 import asyncio
 import os
@@ -13,14 +13,6 @@ import pytest
 import orrery
 from orrery.testing import TestNode
 
-OPTIONS = (
-    "strict",
-    "inherit_concurrency_key",
-    "inherit_retry",
-    "fresh_idempotency_keys",
-    "strict_signal_keys",
-)
-
 
 def timeouts_of(**options: Any) -> list[str | None]:
     handlers: list[orrery.Handler[Any, Any]] = [
@@ -32,23 +24,22 @@ def timeouts_of(**options: Any) -> list[str | None]:
 
 
 def test_a_worker_declares_the_default_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert timeouts_of(defaults="0.8") == ["600000ms", "1h", None]
-    assert timeouts_of(defaults="0.9") == ["600000ms", "1h", None]
-    assert timeouts_of(defaults="0.8", timeout="1s") == ["1000ms", "1h", None]
-    assert timeouts_of(defaults="0.8", timeout="none") == [None, "1h", None]
+    assert timeouts_of(defaults="0.10") == ["600000ms", "1h", None]
+    assert timeouts_of(defaults="0.10", timeout="1s") == ["1000ms", "1h", None]
+    assert timeouts_of(defaults="0.10", timeout="none") == [None, "1h", None]
     # The worker of `orrery.celery` passes no `defaults`, and its tasks must get no timeout.
-    monkeypatch.setenv("ORRERY_DEFAULTS", "0.8")
+    monkeypatch.setenv("ORRERY_DEFAULTS", "0.10")
     assert timeouts_of() == [None, "1h", None]
 
 
-@pytest.mark.parametrize("name", ["latest", "", 0.8, ["0.8"]])
+@pytest.mark.parametrize("name", ["latest", "", "0.8", "0.9", ["0.10"]])
 def test_unknown_defaults_are_refused(name: object) -> None:
-    with pytest.raises(ValueError, match="defaults must be the text"):
+    with pytest.raises(ValueError, match=r"must be .0\.10. or be left out: see docs/upgrades"):
         timeouts_of(defaults=name)
 
 
 def test_defaults_that_are_a_number_are_explained() -> None:
-    with pytest.raises(ValueError, match=r"If you wrote 0\.10, put it in quotes"):
+    with pytest.raises(ValueError, match=r"in quotes: as a number, it is 0\.1"):
         timeouts_of(defaults=0.10)
 
 
@@ -71,36 +62,12 @@ def child(ctx: orrery.Context, payload: None) -> Any:
 
 @orrery.handler
 def parent(ctx: orrery.Context, payload: None) -> Any:
-    return [*ctx.call(child, None, retry={"base": "1s"}), ctx.idempotency_key]
+    return ctx.call(child, None, retry={"base": "1s"})
 
 
-@orrery.handler
-def loop(ctx: orrery.Context, payload: None) -> None:
-    for _ in range(2):
-        ctx.step("same", lambda: 1)
-
-
-@orrery.handler
-def approval(ctx: orrery.Context, payload: None) -> None:
-    ctx.wait_for("go", key="mail")
-
-
-def options_in_effect(**options: Any) -> set[str]:
-    with TestNode(raise_failures=False, **options) as node:
-        client = node.client
-        tenant, attempts, key = client.submit(parent, None, id="p", concurrency_key="a").result()
-        looping, waiting = client.submit(loop, None), client.submit(approval, None)
-        waiting.signal("go", True)
-        node.run()
-        stopped, waits = (job.get().state != "completed" for job in (looping, waiting))
-    effects = (stopped, tenant == "a", attempts == 7, key != "p", waits)
-    return {name for name, is_on in zip(OPTIONS, effects, strict=True) if is_on}
-
-
-@pytest.mark.parametrize("option", OPTIONS)
-def test_a_test_node_has_each_option_unless_it_is_declined(option: str) -> None:
-    assert options_in_effect(**{option: True}) == {option}
-    assert options_in_effect(defaults="0.8", **{option: False}) == set(OPTIONS) - {option}
+def test_a_child_inherits_its_parents_key_and_its_handlers_retry_rules() -> None:
+    with TestNode() as node:
+        assert node.client.submit(parent, None, concurrency_key="a").result() == ["a", 7]
 
 
 @orrery.handler(retry={"attempts": 1})
@@ -108,26 +75,14 @@ async def hangs(ctx: orrery.AsyncContext, payload: None) -> None:
     await asyncio.Event().wait()
 
 
-@pytest.mark.parametrize(
-    ("handler", "of_node", "of_job", "named"),
-    [
-        (loop, {"defaults": "0.8"}, {}, ["`strict` by default"]),
-        (loop, {"strict": True}, {}, []),
-        (hangs, {"timeout": "10ms"}, {}, ["default `timeout`"]),
-        (hangs, {"defaults": "0.8"}, {"timeout": "10ms"}, []),
-    ],
-)
-def test_an_error_names_the_default_behind_it(
-    handler: orrery.Handler[Any, Any], of_node: Any, of_job: Any, named: list[str]
-) -> None:
-    with TestNode(**of_node) as node:
-        job = node.client.submit(handler, None, **of_job)
-        with pytest.raises((orrery.ReplayMismatchError, TimeoutError)) as raised:
+@pytest.mark.parametrize("of_job", [{}, {"timeout": "10ms"}])
+def test_an_error_names_the_default_timeout_behind_it(of_job: Any) -> None:
+    with TestNode(timeout="10ms") as node:
+        job = node.client.submit(hangs, None, **of_job)
+        with pytest.raises(TimeoutError) as raised:
             node.run()
         for text in (str(raised.value), job.get().raw["error"]["message"]):
-            assert [
-                one for one in ("`strict` by default", "default `timeout`") if one in text
-            ] == named
+            assert ("default `timeout`" in text) == (not of_job)
 
 
 @pytest.mark.parametrize(

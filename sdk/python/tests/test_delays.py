@@ -99,31 +99,10 @@ def test_with_a_fallback_any_header_postpones_and_counts(header: Any, seconds: i
     assert starts[1:] == [starts[0] + timedelta(seconds=seconds)]
 
 
-@pytest.mark.parametrize("when", [timedelta(0), "0", datetime(2001, 1, 1, tzinfo=UTC), "soon"])
-@pytest.mark.parametrize("compat", ["", "0.7", "0.8", "0.7,0.8", "0.9"])
-def test_a_time_that_has_passed_stays_only_with_compat_0_8(
-    monkeypatch: pytest.MonkeyPatch, compat: str, when: Any
-) -> None:
-    monkeypatch.setenv("ORRERY_COMPAT", compat)
-    starts: list[datetime] = []
-
-    @orrery.handler
-    def refused(ctx: orrery.Context, payload: None) -> None:
-        starts.append(node.now)
-        if len(starts) == 1:
-            ctx.postpone(when, fallback="1h")
-
-    with TestNode() as node:
-        node.client.submit(refused, None)
-        node.advance("1m")
-    assert len(starts) == (2 if "0.8" in compat and when != "soon" else 1)
-
-
-@pytest.mark.parametrize("defaults", [None, "0.8", "0.9", "0.10"])
 @pytest.mark.parametrize("is_chosen", [None, True, False])
 @pytest.mark.parametrize("in_steps", [False, True])
 def test_a_job_that_counts_its_refusals_fails_or_is_announced(
-    defaults: str | None, is_chosen: bool | None, in_steps: bool
+    is_chosen: bool | None, in_steps: bool
 ) -> None:
     refusals: list[int] = []
 
@@ -136,15 +115,13 @@ def test_a_job_that_counts_its_refusals_fails_or_is_announced(
             ctx.checkpoint(len(refusals))
         ctx.postpone("10s")
 
-    options: dict[str, Any] = {"defaults": defaults, "progress_resets_postponements": is_chosen}
-    with TestNode(raise_failures=False, **options) as node:
+    with TestNode(raise_failures=False, progress_resets_postponements=is_chosen) as node:
         job = node.client.submit(refused, None)
         node.advance("2m")
         error, log = job.get().error, job.logs()
-    resets = defaults == "0.9" if is_chosen is None else is_chosen
-    is_announced = resets and not (is_chosen and in_steps)
+    is_announced = bool(is_chosen) and not in_steps
     assert ["postponed 4 times" in line for line in log] == [True] * is_announced
-    assert (error is None) == resets
+    assert (error is None) == bool(is_chosen)
     if error is not None:
         assert "raise the limit" in error["message"]
         assert ("progress_resets_postponements" in error["message"]) == in_steps

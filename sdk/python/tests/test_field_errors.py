@@ -1,4 +1,4 @@
-"""The codes of field errors, and the messages of nodes that give none."""
+"""The codes of field errors."""
 
 import uuid
 
@@ -14,10 +14,10 @@ def test_a_refusal_lists_its_fields_with_their_codes() -> None:
     ]
 
 
-def test_a_message_counts_only_without_a_code() -> None:
+def test_only_the_code_counts() -> None:
     def is_item(**error: str) -> bool:
         return needs_item_id(str(uuid.uuid4()), {"errors": [{"path": "id", **error}]})
 
     assert is_item(code="not-for-items", message="other words")
-    assert is_item(message="can't be used with collect")
+    assert not is_item(message="can't be used with collect")
     assert not is_item(code="invalid", message="can't be used with collect")

@@ -1,4 +1,4 @@
-"""The test node's counterparts of `jobs.freshIdempotencyKeys` and `jobs.strictSignalKeys`."""
+"""The idempotency keys and the signals of the test node's jobs."""
 
 from typing import Any
 
@@ -8,8 +8,7 @@ import orrery
 from orrery.testing import TestNode
 
 
-@pytest.mark.parametrize(("is_on", "different"), [(False, 2), (True, 4)])
-def test_a_reused_id_gets_new_keys(is_on: bool, different: int) -> None:
+def test_a_reused_id_gets_new_keys() -> None:
     keys: list[str] = []
 
     @orrery.handler
@@ -17,31 +16,26 @@ def test_a_reused_id_gets_new_keys(is_on: bool, different: int) -> None:
         keys.append(ctx.idempotency_key)
         keys.append(ctx.step("pay", lambda: ctx.current_step().idempotency_key))
 
-    with TestNode(fresh_idempotency_keys=is_on) as node:
+    with TestNode() as node:
         for _ in range(2):
             node.client.submit(pay, None, id="account-7", retention={"completed": "0s"})
             node.run()
-    assert (len(keys), len(set(keys))) == (4, different)
+    assert (len(keys), len(set(keys))) == (4, 4)
 
 
-@pytest.mark.parametrize(
-    ("is_on", "result", "warning"), [(False, 1, "names no key"), (True, 2, "no wait takes")]
-)
-def test_a_signal_without_a_key(
-    is_on: bool, result: int, warning: str, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_signal_without_a_key_ends_no_wait_with_one(caplog: pytest.LogCaptureFixture) -> None:
     @orrery.handler
     def agent(ctx: orrery.Context, _: None) -> Any:
         return ctx.wait_for("ok", key="a")
 
-    with TestNode(strict_signal_keys=is_on) as node:
+    with TestNode() as node:
         job = node.client.submit(agent, None)
         node.run()
         job.signal("ok", 1)
         job.signal("ok", 2, key="a")
-        assert job.result() == result
-        assert warning in caplog.text
-        assert str(list(job.logs())).count(warning) == 1
+        assert job.result() == 2
+        assert "no wait takes" in caplog.text
+        assert str(list(job.logs())).count("no wait takes") == 1
 
 
 def test_signals_in_reverse_order_get_no_warning(caplog: pytest.LogCaptureFixture) -> None:
@@ -49,7 +43,7 @@ def test_signals_in_reverse_order_get_no_warning(caplog: pytest.LogCaptureFixtur
     def agent(ctx: orrery.Context, _: None) -> Any:
         return [ctx.wait_for("ok", key=key) for key in range(3)]
 
-    with TestNode(strict_signal_keys=True) as node:
+    with TestNode() as node:
         job = node.client.submit(agent, None)
         node.run()
         for key in (2, 1, 0):
@@ -86,7 +80,7 @@ def test_an_unread_signal_keeps_its_key_in_the_next_run() -> None:
         ctx.sleep("1h")
         return ctx.continue_as_new(True)
 
-    with TestNode(strict_signal_keys=True) as node:
+    with TestNode() as node:
         job = node.client.submit(agent, False)
         job.signal("ok", 2, key="b")
         node.advance("2h")

@@ -42,9 +42,7 @@ def handler_of(code: str) -> orrery.Handler[Any, Any]:
         yield "because"
 
     if "@orrery.handler" not in code:
-        head = (
-            f"@orrery.handler(strict=True)\n{'async ' * ('await ' in code)}def example(ctx, _):\n"
-        )
+        head = f"@orrery.handler\n{'async ' * ('await ' in code)}def example(ctx, _):\n"
         code = head + textwrap.indent(code, "    ")
     scope: dict[str, Any] = {
         **{"orrery": orrery, "asyncio": asyncio, "ThreadPoolExecutor": ThreadPoolExecutor},
@@ -75,7 +73,7 @@ def runs_of(code: str, failing: str | None, is_approved: bool) -> Counter[str]:
 
     payload = ["ann", "bob"] if "list[str]" in code else "why?" if "question" in code else 7
     payload = "d-1" if "serial" in code else payload
-    with pytest.MonkeyPatch.context() as patch, TestNode(defaults="0.10") as node:
+    with pytest.MonkeyPatch.context() as patch, TestNode() as node:
         for module in (sync_context, async_context):
             patch.setattr(module, "call_function", call)
         job = node.client.submit(handler_of(code), payload)

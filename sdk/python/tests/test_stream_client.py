@@ -181,8 +181,7 @@ def test_a_long_outage_is_logged_once(
     ("problem", "message", "status"),
     [
         ({"status": 404, "detail": "there is no job a/b"}, "there is no job a/b$", 404),
-        ({"status": 404, "detail": "there is no job a/b/stream"}, "upgrade it to 0.9.0", 502),
-        ({"status": 404, "type": "urn:orrery:problem:no-such-route"}, "upgrade it", 502),
+        ({"status": 404, "type": "urn:orrery:problem:no-such-route"}, "404 $", 502),
         ({"status": 403, "detail": "the key lacks a scope"}, "lacks a scope", 502),
         ({"status": 400, "detail": "the id is malformed"}, "malformed", 400),
         ({"status": 200}, "no stream of events", 502),

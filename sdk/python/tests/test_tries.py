@@ -178,12 +178,12 @@ def test_calls_are_undone_in_line_with_steps() -> None:
     assert run(handle)[1] == ["C", "b", "A"]
 
 
-def test_a_strict_test_node_raises_a_mismatch() -> None:
+def test_a_test_node_raises_a_mismatch() -> None:
     @orrery.handler
     def twice(ctx: orrery.Context, _: None) -> list[str]:
         return [ctx.step("send", str, x) for x in "ab"]
 
-    with TestNode(eager=True, strict=True) as node, pytest.raises(orrery.ReplayMismatchError):
+    with TestNode(eager=True) as node, pytest.raises(orrery.ReplayMismatchError):
         node.client.submit(twice, None)
 
 

@@ -21,10 +21,10 @@ from orrery._protocol.outbox import Report, Verdict
 class Job:
     """Stands in for a node with one job, and for the worker's session."""
 
-    def __init__(self, function: Callable[..., Any], strict: bool = False) -> None:
+    def __init__(self, function: Callable[..., Any]) -> None:
         self.lock = threading.RLock()
         self.history: list[dict[str, Any]] = []
-        self._handler = orrery.handler("test", strict=strict)(function)
+        self._handler = orrery.handler("test")(function)
         self._open: dict[str, dict[str, Any]] = {}
         self._end: Future[dict[str, Any]] = Future()
 
@@ -259,92 +259,16 @@ def test_an_error_does_not_overtake_a_result_that_is_being_stored() -> None:
     assert SlowJob(run).run()["result"] == "1"
 
 
-@pytest.mark.parametrize("is_async", [False, True])
-def test_what_older_nodes_lack_postpones_the_job_before_any_work(is_async: bool) -> None:
-    runs: list[str] = []
-
-    def in_def(ctx: orrery.Context, payload: None) -> None:
-        with suppress(BaseException):
-            ctx.step("book", runs.append, "book", undo="unbook")
-        ctx.step("next", runs.append, "next")
-
-    async def with_asyncio(ctx: orrery.AsyncContext, payload: None) -> None:
-        with suppress(BaseException):
-            await ctx.step("book", runs.append, "book", retry={})
-        await ctx.step("next", runs.append, "next")
-
-    postponed = {"kind": "postponed", "delayMs": 10_000}
-    assert (Job(with_asyncio if is_async else in_def).run(), runs) == (postponed, [])
-    assert Job(lambda ctx, _: ctx.continue_as_new(1)).run() == postponed
-
-
 def test_a_fan_out_that_an_older_library_found_empty_stays_empty() -> None:
-    rows: list[int] = []
-
     def run(ctx: orrery.Context, payload: None) -> None:
         for _ in range(2):
-            ctx.call_each("child", rows)
+            ctx.call_each("child", [1])
             ctx.sleep("1d")
 
     job = Job(run)
-    end = job.run()
-    assert (end["awaited"], "revision" in end) == (["sleep:1:sleep"], False)
-    job.finish("sleep:1:sleep")
-    rows.append(1)
-    assert job.run(empty_below=0, revision=2)["awaited"] == ["each:2:child"]
-
-
-@pytest.mark.parametrize(
-    "needs_more",
-    [
-        lambda ctx: ctx.step("walk", lambda: ctx.current_step().cursor),
-        lambda ctx: ctx.call("book", undo="unbook"),
-        lambda ctx: ctx.step("outer", lambda: 1, key=1),
-    ],
-    ids=["a cursor", "the undo of a call", "a mismatch"],
-)
-def test_what_the_second_revision_lacks_postpones_the_job(needs_more: Any) -> None:
-    def run(ctx: orrery.Context, payload: None) -> None:
-        ctx.step("outer", lambda: ctx.step("inner", lambda: 1, key=1), key=1)
-        needs_more(ctx)
-
-    job = Job(run)
-    assert job.run(revision=2) == {"kind": "postponed", "delayMs": 10_000}
-    assert ["nested" in line for line in job.history] == [False, False]
-
-
-def test_a_strict_handlers_inner_step_waits_for_the_third_revision() -> None:
-    job = Job(lambda ctx, _: ctx.step("outer", lambda: ctx.step("inner", int)), strict=True)
-    assert (job.run(revision=2)["kind"], job.history) == ("postponed", [])
-    assert (job.run(revision=3)["kind"], job.history[0]["nested"]) == ("completed", True)
-
-
-@pytest.mark.parametrize(("not_begun", "warns"), [("sleep:1:sleep", 0), ("sleep:2:sleep", 1)])
-def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_sign_of_changed_code(
-    not_begun: str, warns: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    warnings: list[str] = []
-    monkeypatch.setattr(Attempt, "warn", lambda _, text: warnings.append(text))
-    ended = [{"id": "sleep:1:old", "position": 0}]
-    waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 0, "notBegun": [not_begun]}
-    Job(lambda ctx, _: ctx.sleep("1h")).run(waits=waits)
-    assert sum("is new, although" in text for text in warnings) == warns
-
-
-@pytest.mark.parametrize(("not_begun", "end"), [(["sleep:1:sleep"], "waiting"), ([], "postponed")])
-def test_a_wait_that_an_outdated_suspension_did_not_begin_is_no_next_round(
-    not_begun: list[str], end: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def run(ctx: orrery.Context, payload: None) -> None:
-        assert ctx.last_checkpoint == 1
-        ctx.sleep("1h", name="old")
-        ctx.sleep("1h")
-
-    monkeypatch.setattr(Attempt, "warn", lambda *_: None)
-    ended = [{"id": "sleep:1:old", "position": 0}, {"id": "sleep:1:beside", "position": 1}]
-    waits = {"ended": ended, "open": [], "signals": 0, "resumeAt": 1, "notBegun": not_begun}
-    note = '{"position":1,"besideWait":true,"hasWork":true}'
-    assert Job(run).run(waits=waits, checkpoint="1", checkpointNote=note)["kind"] == end
+    job.history.append({"id": "sleep:1:sleep"})
+    end = job.run(empty_below=0)
+    assert (end["awaited"], end["revision"]) == (["each:2:child"], 2)
 
 
 def test_a_step_beside_an_error_that_is_still_leaving_its_thread_is_no_reaction(
@@ -368,6 +292,6 @@ def test_a_step_beside_an_error_that_is_still_leaving_its_thread_is_no_reaction(
         failing.result()
 
     monkeypatch.setattr(StepErrors, "note_raised", slowly)
-    job = Job(run, strict=True)
-    end = job.run(revision=3)
+    job = Job(run)
+    end = job.run()
     assert (end["error"]["name"], end.get("retryable", True)) == ("ZeroDivisionError", True)

@@ -22,6 +22,7 @@ from orrery._worker.connection import Connection, Endpoint
 PATIENCE_SECONDS = 120
 # A worker drops an answer that took half a lease, and this node hands out each attempt once.
 LEASE = "1h"
+OF_EVERY_ATTEMPT = {"attempt": 1, "maxAttempts": 1, "revision": 7, "valueBytesMax": 2 << 20}
 
 
 class Node(ThreadingHTTPServer):
@@ -42,7 +43,7 @@ class Node(ThreadingHTTPServer):
         with self.lock:
             self.due += [
                 {"token": f"{name}-{at}", "jobId": str(at), "name": name, "payload": "null"}
-                | {"attempt": 1}
+                | OF_EVERY_ATTEMPT
                 for at in range(count)
             ]
 
@@ -67,7 +68,7 @@ class Request(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         length = int(self.headers["content-length"])
-        if length > 3 << 20:
+        if length > 7 << 20:
             return  # The connection closes while the worker is still sending.
         answer = self.server.answer(json.loads(self.rfile.read(length)))
         body = json.dumps(answer).encode()
@@ -199,8 +200,7 @@ def test_a_paused_worker_sends_heartbeats(node: Node) -> None:
     assert not any("poll" in one for one in node.requests)
 
 
-@pytest.mark.parametrize("revision", [3, 4])
-def test_steps_in_a_row_cost_no_further_report(node: Node, revision: int) -> None:
+def test_steps_in_a_row_cost_no_further_report(node: Node) -> None:
     @orrery.handler
     def walk(ctx: orrery.Context, payload: None) -> None:
         ctx.step("a", int)
@@ -208,15 +208,15 @@ def test_steps_in_a_row_cost_no_further_report(node: Node, revision: int) -> Non
         ctx.status("walked")
 
     with node.lock:
-        data = {"token": "t", "jobId": "j", "name": "walk", "payload": "null", "attempt": 1}
-        node.due.append(data | {"revision": revision})
+        data = {"token": "t", "jobId": "j", "name": "walk", "payload": "null"}
+        node.due.append(data | OF_EVERY_ATTEMPT)
     with orrery.Worker([walk], url=node.url, lease=LEASE):
         assert eventually(lambda: any(one["kind"] == "completed" for one in node.reports))
     own = (request for request in node.requests if "heartbeat" not in request)
     reports = [one for request in own for one in request.get("reports", ())]
-    status = ["status"] * (revision == 4)
-    assert [one["kind"] for one in reports] == ["step", "undo", "step", *status, "completed"]
-    assert ("runMs" in reports[0]) == ("concurrencyKey" in reports[1]["request"]) == bool(status)
+    assert [one["kind"] for one in reports] == ["step", "undo", "step", "status", "completed"]
+    assert "runMs" in reports[0]
+    assert "concurrencyKey" in reports[1]["request"]
 
 
 def test_a_heartbeat_that_overtakes_the_verdict_of_an_end_takes_no_event_away(node: Node) -> None:

@@ -36,9 +36,9 @@ serving = contextlib.contextmanager(serve)
 def idle(ctx: orrery.Context, payload: None) -> None: ...
 
 
-def run_until(node: Node, is_done: Callable[[], object], **options: Any) -> None:
+def run_until(node: Node, is_done: Callable[[], object]) -> None:
     """`run` needs the main thread."""
-    worker = orrery.Worker([idle], url=node.url, lease=LEASE, **options)
+    worker = orrery.Worker([idle], url=node.url, lease=LEASE)
     has_ended = threading.Event()
 
     def stop() -> None:
@@ -57,7 +57,7 @@ def run_until(node: Node, is_done: Callable[[], object], **options: Any) -> None
 def test_a_refusal_by_a_late_node_ends_run(status: int) -> None:
     refused = pytest.raises(orrery.RefusedError, match=str(status))
     with serving(LateNode(503, status)) as node, refused:
-        run_until(node, lambda: False, exit_when_refused=True)
+        run_until(node, lambda: False)
 
 
 @pytest.mark.parametrize("statuses", [(409,), (409, 409, 200), (200,)])
@@ -72,24 +72,13 @@ def test_a_worker_says_that_it_runs_only_once_a_node_has_accepted_it(
     assert caplog.text.count("The worker runs idle") == is_accepted
 
 
-def test_without_the_option_run_names_it_and_outlasts_that_refusal(
-    caplog: pytest.LogCaptureFixture,
-) -> None:
-    with serving(LateNode(503, 401, 401, 200)) as node:
-        node.add("idle", 1)
-        run_until(node, lambda: node.reports)
-        assert node.reports
-    [error] = [one.message for one in caplog.records if one.levelname == "ERROR"]
-    assert "exit_when_refused" in error
-
-
 @pytest.mark.parametrize("statuses", [(503, 404, 404, 200), (200, 401, 401, 200)])
 def test_run_outlasts_a_proxy_without_nodes_and_a_refusal_after_its_start(
     statuses: tuple[int, ...],
 ) -> None:
     with serving(LateNode(*statuses)) as node:
         node.add("idle", 1)
-        run_until(node, lambda: node.reports, exit_when_refused=True)
+        run_until(node, lambda: node.reports)
         assert node.reports
 
 
@@ -102,6 +91,18 @@ def test_a_worker_in_the_background_logs_that_refusal_and_goes_on(
             assert eventually(lambda: node.reports)
     [error] = [one.message for one in caplog.records if one.levelname == "ERROR"]
     assert "401" in error
+
+
+@pytest.mark.parametrize("revision", [{"revision": 6}, {}])
+def test_a_node_that_is_too_old_ends_run_and_gets_its_job_back(revision: dict[str, int]) -> None:
+    with serving(Node()) as node:
+        node.add("idle", 1)
+        del node.due[0]["revision"]
+        node.due[0] |= revision
+        with pytest.raises(orrery.OrreryError, match=r"Upgrade all nodes first: see docs/upgrades"):
+            run_until(node, lambda: node.reports)
+    last = [one["heartbeat"] for one in node.requests if "heartbeat" in one][-1]
+    assert (node.reports, last["held"]) == ([], [])
 
 
 @pytest.fixture
@@ -173,19 +174,9 @@ def test_a_default_client_beside_a_worker_with_another_url_is_announced(
     assert caplog.text.count("orrery.configure") == warnings
 
 
-@pytest.mark.parametrize(
-    ("option", "defaults"),
-    [
-        ("reserve_step_keywords", "0.9"),
-        ("steps_restart_timeout", "0.9"),
-        ("exit_when_refused", "0.9"),
-    ],
-)
 @pytest.mark.parametrize("is_declined", [False, True])
-def test_a_flag_can_decline_an_option_of_the_defaults(
-    option: str, defaults: str, is_declined: bool
-) -> None:
+def test_a_flag_can_decline_an_option_of_the_defaults(is_declined: bool) -> None:
     add_worker_arguments(parser := argparse.ArgumentParser())
-    flags = ["--defaults", defaults, *[f"--no-{option.replace('_', '-')}"] * is_declined]
+    flags = ["--defaults", "0.10", *["--no-steps-restart-timeout"] * is_declined]
     worker = orrery.Worker([idle], **worker_options(parser.parse_args(flags)))
-    assert getattr(worker._defaults, option) is not is_declined
+    assert worker._defaults.steps_restart_timeout is not is_declined

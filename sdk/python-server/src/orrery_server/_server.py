@@ -22,8 +22,8 @@ _STOP_SECONDS_MAX = 5
 class Server:
     """Within `with`, a node on a free port, with an empty store in a temporary folder.
 
-    `config` is its `cluster.json`. Of the `ORRERY_…` variables, which may name a real store, it
-    gets only `ORRERY_COMPAT`.
+    `config` is its `cluster.json`. It gets none of the `ORRERY_…` variables, which may name a
+    real store.
     """
 
     url: str
@@ -36,11 +36,7 @@ class Server:
         return self._log.read_text("utf-8", "replace")
 
     def __enter__(self) -> Server:
-        env = {
-            name: value
-            for name, value in os.environ.items()
-            if name == "ORRERY_COMPAT" or not name.startswith("ORRERY_")
-        }
+        env = {name: value for name, value in os.environ.items() if not name.startswith("ORRERY_")}
         with contextlib.ExitStack() as stack:
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="orrery-")))
             (folder / "cluster.json").write_text(self._config)

@@ -12,10 +12,10 @@ from typing import Any
 
 from ._client.default_client import configure, configured
 from ._client.failover import WorkerUrls
-from ._compat import behaves_as
 from ._errors import OrreryError
 from ._tasks.discovery import discover, load_middleware
 from ._trial.report import ReplayReport
+from ._upgrades import UPGRADE_PAGE
 from ._worker.spawning import is_fork_unsafe
 from ._worker.worker import Worker
 
@@ -47,8 +47,8 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": "append",
         "help": "such as shop.jobs.Audit; can be repeated",
     },
-    "defaults": {"metavar": "NAME", "help": "0.10: uses the options recommended for new projects"},
-    "strict": {"action": "store_const", "const": True, "help": "handlers are strict by default"},
+    "defaults": {"metavar": "NAME", "help": "0.10: a default timeout of 10m, which steps restart"},
+    "strict": {"action": "store_const", "const": True, "help": "has no effect"},
     "steps_restart_timeout": {
         "action": argparse.BooleanOptionalAction,
         "help": "each stored step restarts the default timeout",
@@ -56,14 +56,6 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     "drop_late_results": {
         "action": argparse.BooleanOptionalAction,
         "help": "drops what a step that has emitted returns after it was told to stop",
-    },
-    "reserve_step_keywords": {
-        "action": argparse.BooleanOptionalAction,
-        "help": "a step keeps its key and timeout, even if its function has **kwargs",
-    },
-    "exit_when_refused": {
-        "action": argparse.BooleanOptionalAction,
-        "help": "exits if a node that starts later refuses the worker",
     },
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
     "name": {"help": "the application's name in the list of workers"},
@@ -117,7 +109,7 @@ def report_text(report: ReplayReport, as_json: bool) -> str:
 def worker_options(namespace: argparse.Namespace, is_whole_program: bool = True) -> dict[str, Any]:
     """The arguments of `Worker` that were given. Only a whole program is safe to run again."""
     options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
-    if is_whole_program and is_fork_unsafe() and not behaves_as("0.4"):
+    if is_whole_program and is_fork_unsafe():
         options.setdefault("start_method", "spawn")
     if "url" in options:
         options["url"] = _urls(options["url"])
@@ -181,7 +173,12 @@ def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str] | None) -> 
         default="info",
         help="unless the modules set up logging (default: info)",
     )
-    return parser.parse_args(arguments)
+    namespace, unknown = parser.parse_known_args(arguments)
+    if unknown:
+        parser.error(
+            f"unrecognized arguments: {' '.join(unknown)}. After an upgrade, see {UPGRADE_PAGE}"
+        )
+    return namespace
 
 
 def _worker(parser: argparse.ArgumentParser, namespace: argparse.Namespace) -> Worker:

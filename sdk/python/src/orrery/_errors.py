@@ -32,7 +32,7 @@ class FieldError(NamedTuple):
     message: str
     """For people; its words may change."""
     code: Literal["unknown-field", "too-large", "taken", "not-for-items", "invalid"] | None = None
-    """For programs. Nodes before 0.10.0 give none."""
+    """For programs."""
 
 
 def field_errors(problem: Mapping[str, Any]) -> list[FieldError]:
@@ -40,10 +40,6 @@ def field_errors(problem: Mapping[str, Any]) -> list[FieldError]:
         FieldError(one.get("path", ""), one.get("message", ""), one.get("code"))
         for one in problem.get("errors", ())
     ]
-
-
-def is_unknown_field(error: FieldError) -> bool:
-    return error.code == "unknown-field" if error.code else "unknown field" in error.message
 
 
 class RefusedError(OrreryError):
@@ -143,7 +139,7 @@ class ReplayMismatchError(JobError):
     """
 
     change: str | None = None
-    """What `job.retry(accept_change=True)` accepts, such as `step:pay`. A broken rule has none."""
+    """What `job.retry(accept_change=True)` accepts, such as `step:pay`. Most rules have none."""
 
 
 class ReportRefusedError(JobError):

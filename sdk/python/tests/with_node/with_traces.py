@@ -45,7 +45,7 @@ async def look_async() -> Any:
     return look()
 
 
-@orrery.handler(strict=True)
+@orrery.handler
 def have_children(ctx: orrery.Context, _: None) -> Any:
     seen = [ctx.call(look, {}), *(one.result() for one in ctx.call_each(look, [{}]))]
     ids = [

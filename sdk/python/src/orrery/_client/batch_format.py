@@ -8,7 +8,7 @@ from typing import Any
 from .._protocol.http import Response
 
 UNSUPPORTED_SECONDS = 60
-"""How long a route that the node doesn't have is left alone: the node may be upgraded."""
+"""How long the route is left alone after a refusal, such as that of a proxy which blocks it."""
 CALLS_MAX = 500
 BYTES_MAX = 900_000
 CALL_BYTES_MAX = 256_000

@@ -40,7 +40,6 @@ from .item_ids import item_id, needs_item_id
 from .resent_signals import warn_of_resent_signal
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
-from .signal_advice import with_signal_advice
 from .signal_stops import BEHIND_STOP, SignalStops
 
 logger = logging.getLogger("orrery")
@@ -316,12 +315,9 @@ class Calls:
                 is_harmful_late,
             )
         except RefusedError as error:
-            if "signal" in request:
-                detail = with_signal_advice(str(error.problem.get("detail") or ""))
-                error.problem = {**error.problem, "detail": detail} if detail else error.problem
-                raise
             if (
                 compares
+                and "signal" not in request
                 and error.doubtful
                 and error.status == 409
                 and "takenBy" not in error.problem
@@ -464,12 +460,9 @@ class Calls:
             # A second cancellation could meet another job of the key.
             response, _ = yield from self._send(method, path, None, repeatable=method == "GET")
         except RefusedError as error:
-            if error.status not in (404, 405) or "has no API" in str(error):
-                raise
-            if "uniqueKey" in error.problem:
+            if error.status == 404 and "uniqueKey" in error.problem:
                 return None
-            detail = "this node can't find jobs by their unique key: upgrade it to 0.6.0 or later"
-            raise RefusedError(error.status, {**error.problem, "detail": detail}) from None
+            raise
         return read_shown_job(response.body)
 
     def revoke(self, job_id: str) -> Call[Job]:

@@ -20,8 +20,7 @@ def item_id(generated: str) -> str:
 
 def needs_item_id(generated: str, problem: Mapping[str, Any] | None) -> bool:
     """Whether an item was refused for the form of the id that the client gave it."""
+    errors = field_errors(problem or {})
     return "-" in generated and any(
-        code == "not-for-items" if code else "with collect" in message
-        for path, message, code in field_errors(problem or {})
-        if path == "id"
+        (one.path, one.code) == ("id", "not-for-items") for one in errors
     )

@@ -1,8 +1,7 @@
 """Makes the first attempts of a list's unique, debounced and throttled jobs in few requests.
 
 The node treats a `serial` batch like calls of `POST /job` one after another, and stops where one
-may be repeated. Each job then goes on as its own call of `submit` would. Nodes before 0.7.0 refuse
-such a batch, and get the jobs one by one.
+may be repeated. Each job then goes on as its own call of `submit` would.
 """
 
 import time
@@ -76,11 +75,6 @@ class SerialBatches:
             return [whole] * (1 if result.status in (429, 503) else jobs)
         if responses := responses_of(result):
             return [FirstAttempt(one, began, whole.ended) for one in responses]
-        if result.status != 400 or _names_serial(result):
+        if result.status != 400:
             self._alone_until = time.monotonic() + UNSUPPORTED_SECONDS
         return [None] * jobs
-
-
-def _names_serial(refusal: Response) -> bool:
-    errors = refusal.body.get("errors") if isinstance(refusal.body, dict) else None
-    return any(isinstance(one, dict) and one.get("path") == "serial" for one in errors or ())

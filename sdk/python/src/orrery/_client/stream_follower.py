@@ -20,7 +20,8 @@ SILENT_SECONDS_MAX = 35.0
 """A node sends a heartbeat every 15 s. Proxies such as Nginx give up on us after 60 s."""
 _PAUSE_SECONDS_MAX = 10
 _FAILURES_TO_WARN = 7
-_OLD_NODE = "this node has no streams: upgrade it to 0.9.0 or later"
+NO_SUCH_ROUTE = "urn:orrery:problem:no-such-route"
+"""The url is wrong, or that of a node without an API."""
 
 
 class StreamSource(Protocol):
@@ -50,7 +51,6 @@ class Follower:
         self.source = source
         self.job_id = job_id
         self.is_over = False
-        self.has_old_node = False
         self.attempts: int | None = attempts
         """How many connections may fail. One that follows has no limit after a node's answer."""
         self._path = f"{job_path(job_id)}/stream" + ("" if follows else "?follow=false")
@@ -76,12 +76,7 @@ class Follower:
         elif response.ok:
             detail = "the response is no stream of events: is the url that of a node?"
             raise RefusedError(status, {"status": status, "detail": detail})
-        elif "has no API" in str(response.body):
-            raise response.refusal()
-        elif status == 404 and self._is_of_old_node(response.body):
-            self.has_old_node = True
-            raise RefusedError(status, {**response.body, "detail": _OLD_NODE})
-        elif status == 404:
+        elif status == 404 and response.body.get("type") != NO_SUCH_ROUTE:
             detail = f"there is no job {self.job_id}"
             raise RefusedError(status, {**response.body, "detail": detail})
         else:
@@ -108,11 +103,6 @@ class Follower:
                 logger.warning("The stream of job %s keeps reconnecting: %s", self.job_id, error)
         asked, self._asked_seconds = self._asked_seconds, 0
         return min(_PAUSE_SECONDS_MAX, max(asked, backoff(self._failures)))
-
-    def _is_of_old_node(self, problem: Mapping[str, object]) -> bool:
-        """It doesn't know the path, or takes its end for a part of the job's id."""
-        rest = str(problem.get("detail")).replace(self.job_id, "", 1)
-        return str(problem.get("type")).endswith(":no-such-route") or "/stream" in rest
 
 
 def is_passing(error: RefusedError | UnreachableError) -> bool:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, Protocol
 
 from .._errors import RefusedError, UnreachableError, UnsendableError
 from .stream_events import Frame
-from .stream_follower import Follower, frames, frames_async, is_passing
+from .stream_follower import NO_SUCH_ROUTE, Follower, frames, frames_async, is_passing
 
 logger = logging.getLogger("orrery")
 
@@ -93,7 +93,7 @@ def _status_after(follower: Follower, error: RefusedError | UnreachableError) ->
     """An `EventSource` gives up for good on any status but 200, so a passing fault gets that."""
     if isinstance(error, UnreachableError) or is_passing(error):
         return 200
-    if error.status in (400, 404) and not follower.has_old_node:
+    if error.status in (400, 404) and error.problem.get("type") != NO_SUCH_ROUTE:
         return error.status
     logger.error("The stream of job %s can't be passed on: %s", follower.job_id, error)
     return 502

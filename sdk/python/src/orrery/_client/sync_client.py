@@ -19,6 +19,7 @@ from .._protocol.options import JobChanges, NewJob, SubmitOptions, job_request, 
 from .._protocol.per_process import PerProcess
 from .._protocol.task_results import read_any_result
 from .._protocol.tls import client_tls
+from .._upgrades import refuse_compat_variable
 from .._values.durations import Duration
 from .batcher import Batcher
 from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path, refuse_to_wait
@@ -54,6 +55,7 @@ class Client:
         ca_file: str | None = None,
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
+        refuse_compat_variable()
         self._transport = transport_to(url, key, client_tls(ca_file, ssl_context))
         self._streams: StreamSource = self._transport
         self._calls = Calls(attempts, self._transport)

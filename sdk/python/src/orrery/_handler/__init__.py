@@ -4,7 +4,7 @@ Begin with `invoke`, which calls a `definition.Handler` for an `attempt.Attempt`
 a request: reports go to an `AttemptHost`, which is a worker, a trial replay or a test node.
 
 A job that waits or is retried keeps no stack. Its handler is called from the top again, with the
-stored steps and waits in `Attempt.data`. That is a replay. For a strict handler, it goes like this:
+stored steps and waits in `Attempt.data`. That is a replay, and it goes like this:
 
 1. `ctx.step` in `context` calls `Steps.use` in `replay.steps`. A step is identified by its name,
    which includes its key, and by its turn, which counts the uses of that name. `replay.rules`
@@ -27,8 +27,4 @@ stored steps and waits in `Attempt.data`. That is a replay. For a strict handler
 7. If the handler raises, `replay.step_errors` decides which failed steps a retry runs again. An
    error that the handler has dealt with stays, so that the retry takes the same branch. The
    attempt ends when the steps in `replay.running_steps` are stored.
-
-A handler that isn't strict takes the same path, but the guard only requires what followed a stored
-error, and warns of the rest. `guesses` infers what its checkpoints have skipped. Both kinds get
-their copies of errors from `guesses.error_copies`.
 """

@@ -11,9 +11,8 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Future
 from contextvars import Context, ContextVar
 from types import FrameType
-from typing import Any, Literal, NoReturn, Protocol
+from typing import Any, Literal, Protocol
 
-from .._compat import Version, asks_for, behaves_as
 from .._errors import (
     ContinueRefusedError,
     InvalidPayloadError,
@@ -34,7 +33,6 @@ from .._values.sets import keep_hash_order
 from .atomic_blocks import AtomicBlocks
 from .defaults import NO_DEFAULTS, Defaults
 from .definition import Handler
-from .guesses.warnings import REPLAY_WARNING
 from .hooks import NO_HOOKS, Hooks
 from .lists import with_list
 from .replay.checkpoints import Checkpoints
@@ -43,7 +41,8 @@ from .replay.step_errors import StepErrors
 from .replay.step_runs import StepRuns
 from .replay.steps import Steps
 from .replay.submit_calls import SubmitCalls
-from .replay.waits import REVISION, Waits
+from .replay.waits import Waits
+from .replay.warnings import REPLAY_WARNING
 from .step_history import Step, current_step
 from .wait_calls import payload_text
 
@@ -53,7 +52,6 @@ current_attempt: ContextVar[Attempt | None] = ContextVar("orrery_attempt", defau
 
 SHUTDOWN_GRACE_SECONDS_MAX = 2.5
 PAST_DEADLINE = "cancelled, because its cancel_after has run out"
-_UPGRADE_DELAY_MS = 10_000
 
 
 def _ignore(_: object) -> None:
@@ -85,8 +83,6 @@ class Attempt:
         hooks: Hooks = NO_HOOKS,
         defaults: Defaults = NO_DEFAULTS,
     ) -> None:
-        self.is_strict = defaults.strict if handler.strict is None else handler.strict
-        self.reserves_step_keywords = defaults.reserve_step_keywords
         self.drops_late_results = defaults.drop_late_results
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
@@ -95,6 +91,7 @@ class Attempt:
         self.handler = handler
         self.hooks = hooks if handler._hooks is None else hooks.plus(handler._hooks)
         self.data = with_list(handler, data)
+        self._has_history = "steps" in data or "waits" in data
         self.token: str = data["token"]
         self.deadline = math.inf
         """When it times out or, after it was told to stop, when its grace period ends."""
@@ -138,13 +135,6 @@ class Attempt:
         """It has returned or raised. A postponement in a step doesn't end it."""
         self.is_postponed = False
         """It is leaving for that."""
-        self.revision: int = data.get("revision", 1)
-        self.is_revised = self.revision >= REVISION
-        """All nodes know the protocol's second revision."""
-        self.has_revision_3 = self.revision >= 3
-        """They hold a job at a mismatch, and know cursors and the undo of calls."""
-        self.has_revision_4 = self.revision >= 4
-        """They know the starts and durations of steps, and a job's status."""
         self.is_mismatched = False
         """That is why it is leaving."""
         self.is_spent = False
@@ -154,8 +144,6 @@ class Attempt:
         """The highest position that the handler has got."""
         self.replayed_position = -math.inf
         """Likewise among the results that earlier attempts have stored."""
-        self.own_position = -math.inf
-        """That of the latest result which the handler has got in its own thread."""
         self._checkpoints: Checkpoints | None = None
         self._waits: Waits | None = None
         self._session = session
@@ -234,7 +222,7 @@ class Attempt:
     @property
     def is_catching_up(self) -> bool:
         """Like `is_repeating`, but also in a retry that has yet to pass what is stored."""
-        if current_step.get() is not None or not ("steps" in self.data or "waits" in self.data):
+        if current_step.get() is not None or not self._has_history:
             return False
         with self.lock:
             return self.is_replaying or self.guard.is_catching_up
@@ -270,10 +258,6 @@ class Attempt:
             return True
         return self.stop_report is not None and self.stop_report["kind"] in ("waiting", "postponed")
 
-    def behaves_as(self, version: Version) -> bool:
-        """By `ORRERY_COMPAT`. No release before 0.5.0 had strict handlers."""
-        return (version == "0.5" or not self.is_strict) and behaves_as(version)
-
     def is_before(self, mark: Literal["resumeAt", "emptyBelow"]) -> bool:
         """Whether the stored waits have this position, and the handler has not yet got there."""
         position: int | None = self.data["waits"].get(mark) if "waits" in self.data else None
@@ -285,8 +269,6 @@ class Attempt:
             self.given_position = max(self.given_position, position)
             if position <= self.waits.stored_length - 1:
                 self.replayed_position = max(self.replayed_position, position)
-            if not self.is_in_other_thread:
-                self.own_position = max(self.own_position, position)
 
     def begin(self) -> Any:
         """Returns the payload for the handler."""
@@ -294,7 +276,7 @@ class Attempt:
             self.raise_if_stopped()
             self.has_begun = True
         self._called_at = time.monotonic()
-        if not self.is_revised or self.is_before("emptyBelow"):
+        if self.is_before("emptyBelow"):
             keep_hash_order()
         try:
             return self.handler.read_payload(parse(self.data["payload"]))
@@ -303,7 +285,7 @@ class Attempt:
 
     def note_end(self, thrown: BaseException | None) -> Work | None:
         """The handler returns or raises. Returns that as work, if the guard must let it pass."""
-        if self._steps is None and not (self.is_strict or self.is_trial):
+        if self._steps is None and not self._has_history:
             return None
         with self.lock:
             self.is_spent = self.step_errors.is_spent(thrown)
@@ -314,7 +296,6 @@ class Attempt:
 
     def note_work(self) -> None:
         """The guard has let a new step or a report of waits pass. A trial ends here."""
-        self.guard.has_new_work = True
         if self.is_trial:
             self.leave({"kind": "waiting"})
 
@@ -324,15 +305,8 @@ class Attempt:
     def note_waiting(self, only_for_backoffs: bool) -> None:
         """The job is about to be suspended for its waits."""
         self.restore_status()
-        if self.handler.is_async:  # Otherwise a thread may not have come to its step yet.
-            self.warn_of_unreached(is_complete=False)
         if self._calls is not None and not only_for_backoffs:
             self._calls.explain_delay()
-        self._warn_of_submission()
-
-    def _warn_of_submission(self) -> None:
-        if self._calls is not None:
-            self.checkpoints.warn_of_submission()
 
     def returned(self, result: object) -> None:
         self.result, self.has_handler_ended = result, True
@@ -348,11 +322,8 @@ class Attempt:
             report = {"kind": "continued", "payload": self._next_payload}
             if result is not None:
                 self._refuse_to_continue("the handler then returned a result: return only the call")
-            elif not self.is_revised:
-                self.postpone_until_upgrade("ctx.continue_as_new", "0.4.0")
         else:
             self._add_run_time(report)
-        self.warn_of_unreached(is_complete=True)
         if self._waits is None:
             self.is_over = True
             return self._end_after_calls(report)
@@ -370,14 +341,12 @@ class Attempt:
         if self.is_suspended:
             return self._end({})
         listed = self.handler.listed_names(error)
-        report = failure_report(error, self.is_revised, listed)
+        report = failure_report(error, listed)
         self._add_run_time(report)
         with self.lock:
             self.is_over = True
             if self._waits is not None:
                 self._waits.on_change()
-            self.warn_of_unreached(is_complete=False)
-            self._warn_of_submission()
             if self.stop_report is None and self.leaving is None:
                 self.error = error
                 self._judge(error, report)
@@ -398,25 +367,18 @@ class Attempt:
     def postpone(self, due: dict[str, int], pause: str | None = None) -> None:
         with self.lock:
             report = {"kind": "postponed", **due}
-            if pause is not None and self.revision >= 5:
+            if pause is not None:
                 report["pause"] = pause
                 self._cool_down(report)
-            elif pause is not None:
-                self.explain(
-                    "only this job is postponed: "
-                    f"pausing its {pause} needs version 0.7.0 on all nodes"
-                )
-            self.warn_of_unreached(is_complete=False)
-            self._warn_of_submission()
             if self.stop_report is None and self.leaving is None:
                 self._judge(None, report)
                 own = () if (step := current_step.get()) is None else [*step.outwards()]
                 running = () if self._steps is None else self._steps.unfinished
                 others = [one for one in running if one not in own]
-                if others and not self.behaves_as("0.5"):
+                if others:
                     self.is_over = self.is_postponed = True
                     self.leave(report)
-                    if own and not asks_for("0.7"):
+                    if own:
                         # The other steps get as much time as after this one's error.
                         self.step_errors.note_error()
                     # A `TaskGroup` or a pool of threads keeps the handler from ending before them.
@@ -426,7 +388,7 @@ class Attempt:
                 self.stop(report)
 
     def _cool_down(self, postponement: dict[str, Any]) -> None:
-        """A node of 0.7.0 refuses this report, and begins the cooldown at the attempt's end."""
+        """The cooldown begins at once, although running steps may delay the attempt's end."""
         is_overridden = self.stop_report is not None and self.stop_report["kind"] != "postponed"
         if not (self._ended or self.is_trial or is_overridden):
             self._session.report(Report(self.token, postponement | {"kind": "cooldown"}))
@@ -442,13 +404,6 @@ class Attempt:
         """A node doesn't count the time 0 against `max_postponements`."""
         self.leave({"kind": "postponed", "untilMs": 0})
 
-    def postpone_until_upgrade(self, what: str, version: str) -> None:
-        if self.leaving is None:
-            self.explain(
-                f"{what} needs version {version} on all nodes, so the job waits for their upgrade"
-            )
-        self.leave({"kind": "postponed", "delayMs": _UPGRADE_DELAY_MS})
-
     def mismatch(
         self, message: str, change: str | None = None, cause: BaseException | None = None
     ) -> None:
@@ -457,25 +412,20 @@ class Attempt:
             if self.leaving is not None or self.stop_report is not None:
                 return
             self.is_mismatched = True
-            if not self.has_revision_3:  # An older node would fail the job, and undo its steps.
-                self.explain(f"ReplayMismatchError: {message}")
-                return self.postpone_until_upgrade("holding a job", "0.5.0")
             self.error = error = ReplayMismatchError(message, retryable=False)
             error.change, error.__cause__ = change, cause
             self.leave(failure_report(error))
 
-    def enforce(self, broken_rule: str | None, within: Step | None) -> None:
+    def enforce(
+        self, broken_rule: str | None, within: Step | None, change: str | None = None
+    ) -> None:
         """Unwinds the calling code if it breaks a rule, or if its step has done so before."""
         if broken_rule is not None:
-            self.mismatch(broken_rule)
+            self.mismatch(broken_rule, change)
         if broken_rule is not None or (within is not None and within.is_abandoned):
-            self.abandon(within)
-
-    def abandon(self, within: Step | None) -> NoReturn:
-        """Unwinds code that can't go on, with the steps around it. The attempt is leaving."""
-        for step in () if within is None else within.outwards():
-            step.is_abandoned = True
-        raise asyncio.CancelledError if self.handler.is_async else Suspended
+            for step in () if within is None else within.outwards():
+                step.is_abandoned = True
+            raise asyncio.CancelledError if self.handler.is_async else Suspended
 
     def suspend(self, report: dict[str, Any]) -> None:
         """Unwinds the handler without an error that it could handle, and ends with `report`."""
@@ -617,15 +567,12 @@ class Attempt:
             if not is_repeated:
                 self._repeated_status = None
                 self.notify(self._status_fields | {"value": text})
-            elif (
-                self.data.get("restoresStatus") or self._has_just_resumed()
-            ) and self.has_revision_4:
+            elif self.data.get("restoresStatus") or self._has_just_resumed():
                 self._repeated_status = text
 
     def note_status_at_error(self) -> None:
         """The handler gets the error of a step or child. A later status may only report that."""
-        if self.revision >= 5:
-            self._status_fields.setdefault("beforeError", self._last_status)
+        self._status_fields.setdefault("beforeError", self._last_status)
 
     def _has_just_resumed(self) -> bool:
         """It is beyond where its job was suspended, and no attempt has stored a step since."""
@@ -652,15 +599,8 @@ class Attempt:
                 self.explain(line)
 
     def warn(self, text: str) -> None:
-        """Says in the job's log, once, that a result rests on a guess."""
+        """Says in the job's log, once, that this replay may differ from the first run."""
         self.explain_once(REPLAY_WARNING + text)
-
-    def warn_of_unreached(self, is_complete: bool) -> None:
-        """The handler ends the attempt. A strict one would have been held."""
-        if not self.is_strict and ("steps" in self.data or "waits" in self.data):
-            with self.lock:
-                if not (self.stop_report or self.leaving or self.refusal()):
-                    self.guard.warn_of_unreached(is_complete)
 
     def ask(self, fields: dict[str, Any]) -> Future[Verdict]:
         """Sends a report for the handler. Pass its verdict to `check`."""
@@ -711,11 +651,11 @@ class Attempt:
         return self.refuse(WaitRefusedError(message, retryable=retryable))
 
     def _add_run_time(self, report: dict[str, Any]) -> None:
-        if self.has_begun and self.has_revision_3:
+        if self.has_begun:
             report["runMs"] = round((time.monotonic() - self._called_at) * 1000)
 
     def _judge(self, thrown: BaseException | None, report: dict[str, Any]) -> None:
-        if self.is_revised and not self._is_judged and self._steps is not None:
+        if not self._is_judged and self._steps is not None:
             self._is_judged = True
             self._steps.judge(thrown, report)
 
@@ -733,7 +673,7 @@ class Attempt:
         if (refusal := self.refusal()) is not None:
             if self.stop_report is None and self.leaving is None:
                 self.error = refusal
-            return failure_report(refusal, self.is_revised)
+            return failure_report(refusal)
         if report["kind"] == "failed" or self.stop_report or self.leaving:
             return report
         if self._calls or "steps" in self.data:
@@ -761,7 +701,7 @@ class Attempt:
             if self._steps is None or kind in ("completed", "continued", "stale"):
                 return self._end_now(report)
             running = self._steps.unfinished
-            takes_all = self.is_mismatched or not (self.stop_report or self.behaves_as("0.5"))
+            takes_all = self.is_mismatched or self.stop_report is None
             awaited = [step for step in running if step.undo or takes_all]
             running.note_wait(awaited)
             if awaited and takes_all and not self.is_mismatched:

@@ -7,6 +7,7 @@ from typing import Any, Generic, Literal, TypeVar, Unpack, overload
 
 from .._protocol.options import DeclaredCollect, JobDefaults, Retry
 from .._protocol.task_settings import Delivery
+from .._upgrades import check_strict
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
@@ -104,7 +105,7 @@ def handler(
         grace: the time to clean up after an attempt was told to stop. Default: 5 s.
         schedule: when it runs by itself, such as `{"cron": "0 2 * * *"}`. In a list of
             several, each has an `id`. It takes the options of jobs too, except `queue`.
-        strict: its replays follow fixed rules and never guess. Default: as the worker says.
+        strict: has no effect, and can only be `True`: every handler is strict.
         delivery: of jobs without their own.
         collect: such as `{"wait": "5m", "size": 100}`. Each submission is then one item, and the
             function gets a list of them.
@@ -113,13 +114,13 @@ def handler(
     """
     if callable(name) and collect is not None:
         raise TypeError("handler(function) takes no options: write handler(collect=…)(function)")
+    check_strict(strict)
     declared = declared_of(
         queue=queue,
         retry=retry,
         timeout=timeout,
         grace=grace,
         schedule=schedule,
-        strict=strict,
         delivery=delivery,
         collect=collect,
         **(defaults if callable(name) else checked_defaults(defaults, "handler")),

@@ -1,11 +1,10 @@
-"""The ordinary options that the argument `defaults` stands for. A released table never changes."""
+"""The options that a worker or a test node gives to all of its handlers."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any
 
-from .._compat import number_hint
-from .._protocol.task_settings import OnCommit
+from .._upgrades import UPGRADE_PAGE
 from .._values.durations import Duration, milliseconds
 
 NO_TIMEOUT = "none"
@@ -14,26 +13,10 @@ NO_TIMEOUT = "none"
 
 @dataclass(frozen=True)
 class Defaults:
-    """A worker uses the first six, and a Django project `on_commit`.
-
-    The others are a node's, which the test node stands in for.
-    """
-
-    strict: bool = False
     timeout: Duration = NO_TIMEOUT
     steps_restart_timeout: bool = False
     drop_late_results: bool | None = None
     """With `None`, such results are stored with a warning."""
-    reserve_step_keywords: bool = False
-    exit_when_refused: bool = False
-    on_commit: OnCommit | None = None
-    inherit_concurrency_key: bool = False
-    inherit_retry: bool = False
-    fresh_idempotency_keys: bool = False
-    strict_signal_keys: bool = False
-    progress_resets_postponements: bool = False
-    guesses_progress: bool = False
-    """No option of its own: `progress_resets_postponements` is on only because of a table."""
 
     def with_timeout(self, declaration: Mapping[str, Any]) -> dict[str, Any]:
         """Returns a handler's declaration with the timeout that applies to it, if any does."""
@@ -45,49 +28,12 @@ class Defaults:
         return filled
 
 
-TABLES = {
-    "0.8": Defaults(
-        strict=True,
-        timeout="10m",
-        inherit_concurrency_key=True,
-        inherit_retry=True,
-        fresh_idempotency_keys=True,
-        strict_signal_keys=True,
-    ),
-    "0.9": Defaults(
-        strict=True,
-        timeout="10m",
-        steps_restart_timeout=True,
-        reserve_step_keywords=True,
-        exit_when_refused=True,
-        on_commit="all",
-        inherit_concurrency_key=True,
-        inherit_retry=True,
-        fresh_idempotency_keys=True,
-        strict_signal_keys=True,
-        progress_resets_postponements=True,
-    ),
-    "0.10": Defaults(
-        strict=True,
-        timeout="10m",
-        steps_restart_timeout=True,
-        exit_when_refused=True,
-        on_commit="all",
-        inherit_concurrency_key=True,
-        inherit_retry=True,
-        fresh_idempotency_keys=True,
-        strict_signal_keys=True,
-    ),
-}
 NO_DEFAULTS = Defaults()
 
 
 def default_timeout_advice(steps_restart_it: bool) -> str:
     """Follows the message of a timeout that is the default one."""
-    advice = (
-        ". That is the default `timeout` here (docs/new-project.md):"
-        ' give the handler a longer one, or "none"'
-    )
+    advice = '. That is the default `timeout` here: give the handler a longer one, or "none"'
     restart = ". With `steps_restart_timeout`, each stored step would restart it"
     steps = (
         ". Or make each part of the work a step: a step's result restarts this timeout, but a"
@@ -96,15 +42,29 @@ def default_timeout_advice(steps_restart_it: bool) -> str:
     return advice + (steps if steps_restart_it else restart)
 
 
-def defaults_of(name: str | None, **explicit: Any) -> Defaults:
-    """Returns the table `name`, overridden by the options that aren't `None`."""
-    if name not in (None, *TABLES):
-        names = " or ".join(f'"{one}"' for one in TABLES)
-        raise ValueError(f"defaults must be the text {names}, not {name!r}{number_hint(name)}")
-    given = {option: value for option, value in explicit.items() if value is not None}
-    options = replace(NO_DEFAULTS if name is None else TABLES[name], **given)
-    if options.progress_resets_postponements and "progress_resets_postponements" not in given:
-        options = replace(options, guesses_progress=True)
-    if options.timeout != NO_TIMEOUT and milliseconds(options.timeout, "timeout") <= 0:
-        raise ValueError(f'timeout must be above zero, or "none", not {options.timeout}')
-    return options
+def defaults_rule(name: object) -> str | None:
+    """What the argument `defaults` must be, if it is wrong."""
+    if name in (None, "0.10"):
+        return None
+    if name in (0.1, "0.1"):  # What YAML, TOML and Python make of 0.10 without quotes.
+        return '"0.10", in quotes: as a number, it is 0.1'
+    return f'"0.10" or be left out: see {UPGRADE_PAGE}'
+
+
+def defaults_of(
+    name: str | None,
+    *,
+    timeout: Duration | None,
+    steps_restart_timeout: bool | None,
+    drop_late_results: bool | None,
+) -> Defaults:
+    """The name `"0.10"` stands for ten minutes that steps restart. The other arguments win."""
+    if rule := defaults_rule(name):
+        raise ValueError(f"defaults is {name!r}, but must be {rule}")
+    if timeout is None:
+        timeout = NO_TIMEOUT if name is None else "10m"
+    if steps_restart_timeout is None:
+        steps_restart_timeout = name is not None
+    if timeout != NO_TIMEOUT and milliseconds(timeout, "timeout") <= 0:
+        raise ValueError(f'timeout must be above zero, or "none", not {timeout}')
+    return Defaults(timeout, steps_restart_timeout, drop_late_results)

@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Generic, TypeVar
 
-from .._compat import behaves_as
 from .._errors import UnsendableError
 from .._protocol.options import JobDefaults, for_api
 from .._protocol.task_results import read_any_result
@@ -63,8 +62,6 @@ class Handler(Generic[P, R]):
         if isinstance(declared.get("expires"), datetime):
             raise ValueError(f"{self.name}: expires is for all its jobs, so give it a duration")
         self.declaration = for_api({"name": self.name, **declared})
-        self.strict: bool | None = self.declaration.pop("strict", None)
-        """`None`: as its worker says."""
         self._delivery: str | None = self.declaration.pop("delivery", None)
         self._has_retries = allows_retries(declared.get("retry"))
         if self._delivery is not None:
@@ -112,10 +109,6 @@ class Handler(Generic[P, R]):
             return None if self._has_retries or allows_retries(retry) else "at-most-once"
         return self._delivery
 
-    def _delivery_by_name(self) -> str | None:
-        """That of a job whose submitter knows only the handler's name."""
-        return None if self._is_task and behaves_as("0.5") else self._delivery_for()
-
     def _announced(self, timezone: str | None) -> dict[str, Any]:
         """Its declaration for a worker whose schedules have this time zone by default."""
 
@@ -124,7 +117,7 @@ class Handler(Generic[P, R]):
             delivery = self._delivery_for(one.get("retry"))
             return {**declared_of(timezone=zone, delivery=delivery), **one}
 
-        declaration = self.declaration | declared_of(delivery=self._delivery_by_name())
+        declaration = self.declaration | declared_of(delivery=self._delivery_for())
         schedule = declaration.get("schedule")
         if isinstance(schedule, Mapping):
             return {**declaration, "schedule": completed(schedule)}

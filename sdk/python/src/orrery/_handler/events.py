@@ -86,7 +86,7 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
         value = error = _error_of(attempt, verdict)
         if not is_stored:
             state = "unknown"
-        elif state is None:  # A node of 0.3.0 doesn't tell.
+        elif state is None:  # The node may have taken the end without telling what came of it.
             is_final = ctx.is_last_attempt or attempt.end_report.get("retryable") is False
             state = "failed" if is_final else "retrying"
         level, message, listeners = {
@@ -97,8 +97,6 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
         ended = "failed"
         if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
             ended, message = "stopped", "and the job is held until its code fits its history"
-        if kind == "timeout" and not attempt.has_revision_3 and _lists_overruns(attempt):
-            message += " (retry rules know AttemptTimeoutError only on nodes of 0.5.0 or later)"
         if kind == "timeout" and "hasDefaultTimeout" in attempt.data:
             advice = default_timeout_advice("mayRestartTimeout" in attempt.data)
             message += f". It has timed out{advice}"
@@ -108,10 +106,6 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
         message = f"Job %s (%s) {ended} in attempt %d, {message}"
         logger.log(level, message, *facts, exc_info=error, extra=job)
     tell(listeners, value)
-
-
-def _lists_overruns(attempt: Attempt) -> bool:
-    return "AttemptTimeoutError" in str(attempt.handler.declaration.get("retry"))
 
 
 def _error_of(attempt: Attempt, verdict: Verdict) -> BaseException:

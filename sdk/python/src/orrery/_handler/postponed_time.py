@@ -3,7 +3,6 @@
 import time
 from datetime import datetime
 
-from .._compat import asks_for
 from .._errors import UnsendableError
 from .._values.durations import Duration, milliseconds, parse_retry_after, with_time_zone
 from .wait_calls import DELAY_MS_MAX
@@ -18,8 +17,7 @@ def postponed_time(when: Duration | datetime, fallback: Duration | None) -> dict
     except UnsendableError:
         return _read(fallback)
     delay_ms = due["delayMs"] if "delayMs" in due else due["untilMs"] - time.time() * 1000
-    is_usable = delay_ms <= DELAY_MS_MAX and (delay_ms > 0 or asks_for("0.8"))
-    return due if is_usable else _read(fallback)
+    return due if 0 < delay_ms <= DELAY_MS_MAX else _read(fallback)
 
 
 def _read(when: Duration | datetime) -> dict[str, int]:

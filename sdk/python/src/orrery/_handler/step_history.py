@@ -115,7 +115,7 @@ class Step:
     has_ended_try: bool = False
     """Its latest try has returned or raised."""
     order: dict[str, Any] = field(default_factory=dict)
-    """What the handler had received when it called this, if the nodes record that."""
+    """What the handler had received when it called this."""
     has_inner_error: bool = False
     status: str | None = None
     """The last one that was set inside it."""
@@ -208,10 +208,6 @@ class StepHistory:
     def is_behind(self, use: tuple[str, int]) -> bool:
         """Whether it was called, or lies inside a step that won't run again."""
         return use[1] <= self._turns.get(use[0], 0) or use in self._skipped
-
-    def has_next_use(self, step: Step) -> bool:
-        use = step.name, step.turn + 1
-        return use in self.last_tries and use not in self._skipped
 
     def next_turn(self, name: str) -> int:
         turn = self._turns.get(name, 0) + 1

@@ -50,12 +50,11 @@ class StepWith:
 
 
 def name_and_options(
-    name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any], reserved: list[str]
+    name: str | StepWith, function: Callable[..., Any], kwargs: dict[str, Any]
 ) -> tuple[str, dict[str, Any]]:
-    """Leaves in `kwargs` what is for the function. The `reserved` keywords never are."""
+    """Leaves in `kwargs` what is for the function."""
     if not isinstance(name, StepWith):
-        own = {key: kwargs.pop(key) for key in reserved}
-        return name, own | take_options(function, kwargs)
+        return name, take_options(function, kwargs)
     options = {key: value for key, value in vars(name).items() if value is not None}
     return options.pop("name", ""), options
 

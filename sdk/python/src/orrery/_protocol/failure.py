@@ -8,7 +8,6 @@ from datetime import datetime
 from types import FrameType, TracebackType
 from typing import Any
 
-from .._compat import behaves_as
 from .._errors import AttemptTimeoutError, ChildError, JobError, ReplayMismatchError
 from .._values.durations import milliseconds, parse_retry_after
 
@@ -27,17 +26,14 @@ _DELAY_MS_MAX = 3_653 * 86_400_000
 _DETAILS = ("status", "status_code", "errno", "sqlstate", "returncode")
 
 
-def failure_report(
-    error: BaseException, with_bases: bool = False, also: Sequence[str] = ()
-) -> dict[str, Any]:
-    """Nodes of 0.3.0 don't know the base classes of an error. It counts as the names in `also`.
+def failure_report(error: BaseException, also: Sequence[str] = ()) -> dict[str, Any]:
+    """Retry rules match the error's base classes, and the names in `also`.
 
     For the decision about a retry, an exception group counts as each of its members.
     """
     report: dict[str, Any] = {"kind": "failed", "error": describe(error)}
     errors = _with_members(error)
-    if with_bases:
-        report["error"]["bases"] = [*also, *_bases(errors)][:_BASES_MAX]
+    report["error"]["bases"] = [*also, *_bases(errors)][:_BASES_MAX]
     if any(attribute(one, "retryable") is False for one in errors):
         report["retryable"] = False
     if delays := [ms for one in errors if (ms := _retry_after_ms(one)) is not None]:
@@ -51,8 +47,7 @@ def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> Timeou
     for frame in reversed(list(frames)):
         stack = TracebackType(stack, frame, frame.f_lasti, frame.f_lineno or 0)
     limit = "" if timeout_ms is None else f" of {timeout_ms / 1000:g} s"
-    kind = TimeoutError if behaves_as("0.4") else AttemptTimeoutError
-    error = kind(f"the attempt ran longer than its timeout{limit}")
+    error = AttemptTimeoutError(f"the attempt ran longer than its timeout{limit}")
     return error.with_traceback(stack)
 
 

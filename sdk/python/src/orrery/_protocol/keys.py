@@ -15,7 +15,7 @@ BACKOFF_SUFFIX = " (retry)"
 PATCH_MARKER = "patched"
 """The name of the steps that `ctx.patched` stores."""
 SUBMITTED_MARKER = "submitted before checkpoint"
-"""The name of those that store the calls of `ctx.submit` before a checkpoint."""
+"""The name of those in which releases up to 0.10.0 stored calls of `ctx.submit`."""
 _WITH_KEY = re.compile(r"(.*?) \[key (.*)\]", re.DOTALL)
 
 

@@ -9,12 +9,11 @@ from typing import Any, Final, Literal, Protocol, TypedDict
 from .._errors import UnsendableError
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._values.json_text import to_text
-from .._values.parsing import parse
 from . import stand_in
 from .failure import error_name
 from .metadata import Metadata, metadata_for
 from .task_settings import Delivery
-from .trace_context import untraced, with_trace
+from .trace_context import with_trace
 
 
 class Named(Protocol):
@@ -288,23 +287,11 @@ def with_caller(request: dict[str, Any]) -> dict[str, Any]:
     return with_trace(request)
 
 
-def child_text(request: Mapping[str, Any], revision: int) -> str:
+def child_text(request: Mapping[str, Any]) -> str:
     """The request of a job that an attempt submits or calls."""
     if request.get("signal") is not None:
         raise UnsendableError(
             "signal: only a client can signal the job of a key. Send the signal with a client"
             " inside a step, and pass the step's idempotency key: see docs/python/actors.md"
         )
-    if revision < 3 and "metadata" in request:
-        raise UnsendableError("a job's metadata needs version 0.5.0 on all nodes")
-    return for_revision(
-        to_text(request if revision >= 3 else untraced(request), "an option"), revision
-    )
-
-
-def for_revision(request: str, revision: int) -> str:
-    """Nodes before the fourth revision pass no keys on, and refuse the wish for none."""
-    if revision >= 4 or '"concurrencyKey":null' not in request:
-        return request
-    fields = parse(request)
-    return to_text({key: value for key, value in fields.items() if value is not None}, "an option")
+    return to_text(request, "an option")

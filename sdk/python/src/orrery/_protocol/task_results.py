@@ -11,7 +11,7 @@ from .._values.crossing import read, why_refused, write_exactly
 from .._values.problems import Misfit, Problem, Unwritable, name_of
 from .._values.shapes import ANY, Shape
 from .._values.writing import encode, to_data
-from .value_limit import BYTES_MAX, why_result_too_large
+from .value_limit import BYTES_MAX, why_too_large
 
 logger = logging.getLogger("orrery")
 
@@ -22,7 +22,7 @@ _WRAPPERS = ({"$result", "$types"}, {"$result", "$unsent"})
 
 
 def write_task_result(
-    result: object, shape: Shape, task: str, bytes_max: int | None = BYTES_MAX
+    result: object, shape: Shape, task: str, bytes_max: int = BYTES_MAX
 ) -> object:
     """`bytes_max` is the attempt's `valueBytesMax`."""
     if result is None and shape is ANY:
@@ -65,9 +65,9 @@ def _written(result: object, shape: Shape) -> tuple[object, object]:
         return data, note or "json"
 
 
-def _within_limits(data: object, bytes_max: int | None) -> object:
+def _within_limits(data: object, bytes_max: int) -> object:
     text = encode(data)
-    if why := why_result_too_large(text, bytes_max):
+    if why := why_too_large(text, bytes_max):
         raise Unwritable(f"{why}. Store it elsewhere, and return where it is")
     if text.count("[") + text.count("{") > _DEPTH_MAX and _depth(data) > _DEPTH_MAX:
         raise Unwritable(f"is nested more than {_DEPTH_MAX} levels deep")

@@ -10,7 +10,6 @@ ArgumentChecks = Literal["raise", "warn"]
 Delivery = Literal["at-least-once", "at-most-once"]
 Calls = Literal["orrery", "celery"]
 CanvasRules = Literal["orrery", "celery"]
-OnCommit = Literal["default", "all"]
 
 CHOICES: dict[str, tuple[str, ...]] = {
     "ids": get_args(Ids),
@@ -18,7 +17,6 @@ CHOICES: dict[str, tuple[str, ...]] = {
     "delivery": get_args(Delivery),
     "calls": get_args(Calls),
     "canvas": get_args(CanvasRules),
-    "on_commit": get_args(OnCommit),
 }
 
 
@@ -45,7 +43,6 @@ class _Settings:
     delivery: Delivery = "at-least-once"
     calls: Calls = "orrery"
     canvas: CanvasRules = "orrery"
-    on_commit: OnCommit = "default"
     on_submit: Sequence[SubmitHook] = ()
 
 
@@ -59,7 +56,6 @@ def configure_tasks(
     delivery: Delivery | None = None,
     calls: Calls | None = None,
     canvas: CanvasRules | None = None,
-    on_commit: OnCommit | None = None,
     on_submit: Sequence[SubmitHook] | None = None,
 ) -> None:
     """Changes the settings that are given. Call it in the application and in its workers.
@@ -72,8 +68,6 @@ def configure_tasks(
         calls: with `celery`, `.delay` returns an `AsyncResult`, and both `revoke` and `expires`
             also drop a retry.
         canvas: with `celery`, groups, chains and chords keep Celery's oddities too, or raise.
-        on_commit: with `all`, `delay_on_commit` waits for every database of Django that is in a
-            transaction, and not only for `default`.
         on_submit: functions that are called before each job of a task is sent.
     """
     if on_submit is not None:
@@ -84,7 +78,6 @@ def configure_tasks(
         "delivery": delivery,
         "calls": calls,
         "canvas": canvas,
-        "on_commit": on_commit,
     }
     vars(task_settings).update(
         {name: checked_choice(name, value) for name, value in given.items() if value is not None}

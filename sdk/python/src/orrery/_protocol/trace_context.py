@@ -8,7 +8,6 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from .._errors import field_errors
 from .._values.json_text import to_bytes
 from .metadata import BYTES_MAX
 
@@ -50,6 +49,5 @@ def untraced(request: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def may_refuse_trace(problem: Mapping[str, Any]) -> bool:
-    """Nodes before 0.5.0 don't know the field, and a request may fit only without it."""
-    paths = (error.path for error in field_errors(problem))
-    return problem.get("status") == 413 or any("traceContext" in path for path in paths)
+    """A request may fit only without it."""
+    return problem.get("status") == 413

@@ -11,7 +11,6 @@ from collections.abc import Callable, Container, Mapping, Sequence
 from inspect import Parameter, Signature
 from typing import Any
 
-from .._compat import behaves_as
 from .._errors import UnsendableError
 from .._protocol.task_settings import task_settings
 from .._values.annotations import shape_in, shape_of, signature_of
@@ -274,8 +273,6 @@ def _unchecked(value: object, shape: Shape) -> tuple[Any, Any]:
         data, note = write_exactly(value, ANY)
         return data, note or "json"
     except Problem:
-        if behaves_as("0.5"):
-            return to_data(value), "json"
         if (written := write_with_field_notes(value, shape)) is not None:
             return written
         data = to_data(value)

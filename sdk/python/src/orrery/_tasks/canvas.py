@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, Self, TypeVar, Unpack, cast
 
-from .._compat import asks_for
 from .celery_delivery import Start, handed_down
 from .celery_nesting import follows_celery, joined
 from .celery_options import (
@@ -262,10 +261,9 @@ class Chain(Canvas[T]):
                 " out"
             )
         *first, last = (self._as_part(one) for one in self.tasks if not _is_empty_chain(one))
-        may_share = self._kind == "chord" or follows_celery() or not asks_for("0.6")
         for part in first:
             output = part._add(plan, replace(place, is_followed=True))
-            shared = place.options if may_share and part._kind == "group" else {}
+            shared = place.options if part._kind == "group" else {}
             later = {name: one for name, one in shared.items() if name not in ("countdown", "eta")}
             place = replace(place, after=output, options=later, is_error_callback=False)
         return last._add(plan, place)

@@ -1,8 +1,7 @@
 """Compresses the payload of a task if it is too large for a job otherwise.
 
-Its `$types` is then text, which workers up to 0.4.0 refuse, so they can't misread it.
-`$data` has all arguments. Beside it is a copy of the small ones, by which searches find the job.
-Workers of 0.5.0 ignore that copy.
+Its `$types` is then text, and `$data` has all arguments. Beside it is a copy of the small ones, by
+which searches find the job.
 """
 
 import base64
@@ -33,7 +32,7 @@ def compressed(payload: object) -> object:
     if not PAYLOAD_BYTES_MAX < len(data) <= _EXPANDED_BYTES_MAX:
         return payload
     packed = {NOTES: _FORMAT, _DATA: base64.b64encode(zlib.compress(data)).decode()}
-    # What older nodes take without the copy, they must take with it.
+    # What fits the lowest limit without the copy must fit with it.
     room = PAYLOAD_BYTES_MAX - len(to_bytes(packed))
     room = _COPY_BYTES_MAX if room < 0 else min(room, _COPY_BYTES_MAX)
     fields = payload.items() if isinstance(payload, dict) else ()

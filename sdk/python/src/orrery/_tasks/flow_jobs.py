@@ -11,7 +11,6 @@ from datetime import UTC, datetime
 from typing import Any
 
 from .._client.sync_client import Client
-from .._compat import asks_for
 from .._errors import JobNotCompletedError, OrreryError, RefusedError
 from .._job import Job
 from .._protocol.ids import ID_PATTERN, new_id
@@ -83,33 +82,27 @@ class FlowJob:
             return False
         if terminate and not follows_celery():
             member = _connected(self._key, nodes)
-            is_whole = asks_for("0.6") or len(member) == len(nodes)
-            # From its end, so that no cancellation starts an error callback.
-            if is_whole or not all(map(self._stop, reversed(member))):
+            if len(member) == len(nodes):
                 self._client.request("DELETE", f"/flow/{self._flow_id}")
+            else:
+                # From its end, so that no cancellation starts an error callback.
+                for node in reversed(member):
+                    self._stop(node)
             return True
         if any(edge["onFailure"] == "ignore" for edge in own["dependsOn"]):
             raise OrreryError(
                 "in Celery, a chord's revoked body still calls its error callbacks, which it can't"
                 " here: revoke the header instead, which is the result's parent"
             )
-        if (state := self._revoke_alone(self._key)) == "waiting":
-            raise OrreryError(
-                f"job {self._flow_id}/{self._key} waits for others, and can't be revoked alone"
-                " until all nodes have version 0.7.0: revoke the job before it, or run:"
-                f" orrery flow cancel {self._flow_id}"
-            )
-        return state == "cancelled"
+        return self._revoke_alone(self._key) == "cancelled"
 
-    def _stop(self, node: Any) -> bool:
-        """False: a node is too old for that."""
+    def _stop(self, node: Any) -> None:
         state: str = node["state"]
         if state == "waiting":
             state = self._revoke_alone(node["key"])
         if state == "active":
             with _if_possible():
                 self._client.job(f"{self._flow_id}/{node['key']}").cancel()
-        return state != "waiting"
 
     def _revoke_alone(self, key: str) -> str:
         """Returns the job's state in its flow."""

@@ -4,7 +4,7 @@ The payload lacks them, and its field `$input` says where they come from: `resul
 list of such, and `error` is a source, each as `{"job": KEY, "name": TASK}`. With neither, the task
 only needs its parents to have completed. `count` is the number of these arguments.
 
-`$types` moves into `$input`, and is text, which workers up to 0.5.0 refuse, so they can't run it.
+`$types` moves into `$input`, and is text.
 """
 
 from __future__ import annotations

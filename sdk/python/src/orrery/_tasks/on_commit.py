@@ -9,13 +9,11 @@ from functools import partial
 from typing import Any
 
 from .._client.default_client import default_client
-from .._compat import behaves_as, compat_hint
 from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._handler.definition import Handler
 from .._protocol.http import check_header
 from .._protocol.options import job_request
-from .._protocol.task_settings import task_settings
-from .._protocol.value_limit import BYTES_MAX, why_too_large
+from .._protocol.value_limit import BYTES_MAX, SMALL_BYTES_MAX, why_too_large
 from .._values.json_text import to_text
 from .job_rules import Refusal, check
 from .submissions import TaskCall, announced_alone
@@ -28,9 +26,8 @@ _ABOUT_ONE_JOB = (400, 403, 409, 413, 422, 429)
 def submit_on_commit(
     job: Handler[Any, Any], payload: object, options: Mapping[str, Any], call: TaskCall
 ) -> None:
-    connections = _awaited_connections(job)
+    connections = _awaited_connections()
     is_deferred = any(one.in_atomic_block for one in connections)
-    raises_refusals = behaves_as("0.4") or not is_deferred
     if is_deferred:
         _check(job, payload, options)
     variables = contextvars.copy_context()  # With the trace and the metadata of this call.
@@ -41,10 +38,9 @@ def submit_on_commit(
             variables.run(lambda: default_client().submit(job, payload, **told))
         except RefusedError as error:
             # If this raises, Django drops the transaction's later callbacks.
-            if error.status not in _ABOUT_ONE_JOB or raises_refusals:
+            if error.status not in _ABOUT_ONE_JOB or not is_deferred:
                 raise
             message = "A job of %s was refused after its transaction had committed, and won't run"
-            message += compat_hint("0.4")
             logger.exception(message, job.name, extra={"orrery_job_name": job.name})
 
     uncommitted = set(connections)
@@ -61,7 +57,7 @@ def submit_on_commit(
         connection.on_commit(partial(note_commit, connection))
 
 
-def _awaited_connections(job: Handler[Any, Any]) -> list[Any]:
+def _awaited_connections() -> list[Any]:
     """Those that the job waits for, `default` first. One without a transaction calls at once."""
     db = importlib.import_module("django.db")
     default = db.connections[db.DEFAULT_DB_ALIAS]
@@ -70,18 +66,7 @@ def _awaited_connections(job: Handler[Any, Any]) -> list[Any]:
         for one in db.connections.all(initialized_only=True)
         if one is not default and _is_in_transaction(one)
     ]
-    if task_settings.on_commit == "all":
-        return [default, *others]
-    if others and not _is_in_transaction(default) and job._is_first_warning("on commit"):
-        logger.warning(
-            'A job of %s is submitted in a transaction of the database "%s", but delay_on_commit'
-            ' waits only for "default". So the job can run before that commit, and after a'
-            ' rollback. To wait for every database, set ORRERY["ON_COMMIT"] to "all"',
-            job.name,
-            others[0].alias,
-            extra={"orrery_job_name": job.name},
-        )
-    return [default]
+    return [default, *others]
 
 
 def _is_in_transaction(connection: Any) -> bool:
@@ -93,23 +78,19 @@ def _check(job: Handler[Any, Any], payload: object, options: Mapping[str, Any]) 
     """A mistake must raise while the transaction can still roll back."""
     request = job_request(job, {**options, "payload": payload})
     text = to_text(request.pop("payload"), "the payload")
-    if behaves_as("0.4"):
-        return
     if (key := request.pop("idempotencyKey", None)) is not None:
         check_header(key, "the idempotency key")
     try:
         check(json.loads(to_text(request, "an option")), text, key)
     except Refusal as refusal:
         raise UnsendableError(f"the job of {job.name} would be refused: {refusal}") from None
-    if why_too_large(text, None) and (why := why_too_large(text, _limit_of_nodes())):
+    if why_too_large(text, SMALL_BYTES_MAX) and (why := why_too_large(text, _limit_of_nodes())):
         raise UnsendableError(f"the job of {job.name} would be refused: payload: {why}")
 
 
-def _limit_of_nodes() -> int | None:
+def _limit_of_nodes() -> int:
     """As an attempt's `valueBytesMax`. If no node tells it, the submission will show it."""
     try:
         return int(default_client().request("GET", "/limits")["valueBytesMax"])
-    except RefusedError as error:
-        return None if error.status == 404 else BYTES_MAX
-    except UnreachableError:
+    except RefusedError, UnreachableError:
         return BYTES_MAX

@@ -48,6 +48,7 @@ from .._protocol.ids import new_id
 from .._protocol.options import JobDefaults, Retry, SubmitOptions
 from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
+from .._upgrades import check_strict
 from .._values.annotations import annotations_of, signature_of
 from .._values.durations import Duration
 from .advice import (
@@ -436,13 +437,13 @@ def task(
     are those of `handler`, but the default name is `module.function`. `base` is a class with
     hooks for its jobs.
     """
+    check_strict(strict)
     declared = declared_of(
         queue=queue,
         retry=retry,
         timeout=timeout,
         grace=grace,
         schedule=schedule,
-        strict=strict,
         delivery=delivery,
         base=base,
         **defaults,

@@ -7,8 +7,7 @@ from urllib.parse import urlencode
 from .._client.sync_client import Client
 from .._errors import RefusedError, UnreachableError
 from .._protocol.outbox import Report, Verdict
-
-_TOO_OLD = "a trial replay needs a node of version 0.5.0 or later: upgrade it, or check the url"
+from .._protocol.revision import node_too_old
 
 
 class Source:
@@ -20,14 +19,11 @@ class Source:
 
     def replays_of(self, name: str) -> Iterator[dict[str, Any]]:
         """The data of attempts, and the skipped jobs, which have a `reason`."""
-        try:
-            for page in self._pages("/replays", {"name": name}):
-                jobs = page["skipped"] + page["attempts"]
-                yield from (job for job in jobs if self._takes(job["jobId"], job["queue"]))
-        except RefusedError as error:
-            if error.status == 404:
-                raise RefusedError(404, {**error.problem, "detail": _TOO_OLD}) from None
-            raise
+        for page in self._pages("/replays", {"name": name}):
+            if too_old := node_too_old(page["attempts"]):
+                raise too_old
+            jobs = page["skipped"] + page["attempts"]
+            yield from (job for job in jobs if self._takes(job["jobId"], job["queue"]))
 
     def other_waiting_jobs(self) -> Iterator[dict[str, Any]]:
         """Those of all handlers that `replays_of` hasn't given."""

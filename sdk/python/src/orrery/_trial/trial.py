@@ -15,8 +15,8 @@ from typing import Any
 from .._handler.attempt import Attempt
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler
-from .._handler.guesses.warnings import REPLAY_WARNING
 from .._handler.hooks import Hooks
+from .._handler.replay.warnings import REPLAY_WARNING
 from .._handler.runners import Runners
 from .._protocol.outbox import Report, Verdict
 from .._values.durations import Duration, milliseconds
@@ -24,7 +24,6 @@ from .report import ReplayedJob, ReplayReport
 from .source import Source
 
 _OK: Verdict = {"verdict": "ok"}
-_UNSAFE = "it has a checkpoint and its handler isn't strict, so a replay could do new work"
 _UNDECIDED = "its keys come in another order, or have changed, so only a part of it was replayed"
 
 
@@ -71,8 +70,10 @@ class Trial:
         try:
             for name, handler in self._handlers.items():
                 for data in self._source.replays_of(name):
-                    if (reason := data.get("reason") or self._start(handler, data)) is not None:
-                        self._found.skipped.append(ReplayedJob(data["jobId"], name, reason))
+                    if "reason" in data:
+                        self._found.skipped.append(ReplayedJob(data["jobId"], name, data["reason"]))
+                    else:
+                        self._start(handler, data)
             self._wait_until(lambda: not self._running)
         finally:
             with self.lock:
@@ -129,17 +130,13 @@ class Trial:
             replay.timer.cancel()
         replay.timer = attempt.start_timer(deadline)
 
-    def _start(self, handler: Handler[Any, Any], data: dict[str, Any]) -> str | None:
-        """Returns why the job is skipped instead, if it is."""
+    def _start(self, handler: Handler[Any, Any], data: dict[str, Any]) -> None:
         attempt = Attempt(self, handler, data | {"isTrial": True}, self._hooks, self._defaults)
-        if data.get("checkpoint", "null") != "null" and not attempt.is_strict:
-            return _UNSAFE
         with self.lock:
             self._wait_until(lambda: len(self._running) < self._slots)
             self._running[attempt.token] = _Replay(attempt)
             self.set_deadline(attempt, time.monotonic() + self._seconds)
         self._runners.start([attempt])
-        return None
 
     def _wait_until(self, condition: Callable[[], bool]) -> None:
         with self.lock:

@@ -1,6 +1,6 @@
 """Notes for single fields of a class, where the field's annotation doesn't bring its value back.
 
-The note has the type "fields", which workers up to 0.5.0 refuse, so they can't misread the value.
+The note has the type "fields".
 Its `fields` are pairs of a path in the JSON and a note of `notes`.
 """
 

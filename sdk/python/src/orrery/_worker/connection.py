@@ -7,28 +7,24 @@ another node.
 """
 
 import math
-import re
 import secrets
 import threading
 import time
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
-from .._errors import RefusedError, UnreachableError, field_errors, is_unknown_field
+from .._errors import RefusedError, UnreachableError
 from .._protocol.http import SMALL_BYTES_MAX, OnLine, OnTransfer, Response, Transport
 from .._protocol.outbox import Verdict
 from .._protocol.tls import TlsSettings
 from .._values.json_text import to_bytes
 from .._values.parsing import parse
-from .field_versions import FIELD_VERSIONS, version_for
 from .slow_requests import SlowRequests
 from .streaming import Streaming
 from .time_limits import TimeLimits
 
 _EARLY_VERDICTS = {"prefer": "early-verdicts"}
-_REQUEST_BYTES_MAX = 3 << 20
-_LARGE_REQUEST_BYTES_MAX = 7 << 20
-"""Of nodes whose attempts have `valueBytesMax`."""
+_REQUEST_BYTES_MAX = 7 << 20
 _CONNECT_SECONDS_OF_SEVERAL = 4
 """A request can't be given up while it connects, so that must not take longer than a heartbeat."""
 _NOT_READY = "urn:orrery:problem:not-ready"
@@ -38,7 +34,6 @@ _DETOURS_MAX = 5
 _PROBE_SECONDS = 4
 _RETRY_AFTER_SECONDS_MAX = 60
 """A longer one is cut to this, so that the worker notices when its key's rate is raised."""
-_OF_HANDLER = re.compile(r"worker\.handlers\[\d+\](\.schedule(?:\[\d+\])?)?\.([\w.]+)")
 
 Kind = Literal["poll", "report"]
 """A worker that stops ends its polls before its reports. A heartbeat counts as a report."""
@@ -119,7 +114,6 @@ class Connection:
         self.turn = secrets.randbelow(len(urls))
         """Counts through the addresses. It only grows, so two processes can agree on the latest."""
         self.digest: str | None = None
-        self._bytes_max = _REQUEST_BYTES_MAX
         self._urls = urls
         self._id: str = worker["id"]
         self._worker = worker
@@ -274,17 +268,10 @@ class Connection:
         if (digest := self.digest) is not None:
             worker = f'{{"id":"{self._id}","declaration":"{digest}"}}'.encode()
             response = self._post(transport, request, worker)
-        # With 400, the node doesn't know the digest, or is too old to read one. It applied nothing.
+        # With 400, the node doesn't know the digest. It applied nothing.
         if response is None or response.status == 400:
             self.digest = None
             response = self._post(transport, request, _declaration(declared))
-            if "delivery" in _unknown_options(response):
-                older = _declaration(_without_delivery(declared))
-                response = self._post(transport, request, older)
-        if unknown := sorted(_unknown_options(response)):
-            advice = f"{', '.join(unknown)}: it needs {version_for(unknown)}"
-            detail = f"this node is too old for a handler's or schedule's {advice}"
-            raise RefusedError(response.status, {**response.body, "detail": detail})
         if names := ", ".join(map(repr, _refused_handlers(response, declared))):
             detail = f"{response.body.get('detail', '')} (in the declaration of {names})"
             raise RefusedError(response.status, {**response.body, "detail": detail})
@@ -295,16 +282,13 @@ class Connection:
             raise UnreachableError(f"the response from {transport.url} isn't one of Orrery")
         with self._lock:
             self.digest = answer.get("declaration") if declared is self._worker else None
-        if attempts := answer.get("attempts"):
-            takes_large = "valueBytesMax" in attempts[0]
-            self._bytes_max = _LARGE_REQUEST_BYTES_MAX if takes_large else _REQUEST_BYTES_MAX
         return answer
 
     def _post(self, transport: Transport, request: _Request, worker: bytes) -> Response:
         body = b'{"worker":%b%b}' % (worker, request.fields)
-        if len(body) > self._bytes_max:
+        if len(body) > _REQUEST_BYTES_MAX:
             # A node may close the connection before its 413 is read, and that would be repeated.
-            detail = f"the request has {len(body)} bytes, but a node takes {self._bytes_max}"
+            detail = f"the request has {len(body)} bytes, but a node takes {_REQUEST_BYTES_MAX}"
             raise RefusedError(413, {"status": 413, "detail": detail + "; see limits.valueKiB"})
         return request.post(transport, body)
 
@@ -336,15 +320,6 @@ def _declaration(worker: Mapping[str, Any]) -> bytes:
     return to_bytes(worker, "a handler's declaration")
 
 
-def _without_delivery(worker: Mapping[str, Any]) -> dict[str, Any]:
-    """For nodes before 0.6.0, which learn a handler's `delivery` only from each submission."""
-    handlers = [
-        {name: value for name, value in handler.items() if name != "delivery"}
-        for handler in worker["handlers"]
-    ]
-    return {**worker, "handlers": handlers}
-
-
 def _refused_handlers(response: Response, worker: Mapping[str, Any]) -> list[str]:
     """The names of the handlers that a node's errors give only by their position."""
     if response.status != 400:
@@ -352,13 +327,3 @@ def _refused_handlers(response: Response, worker: Mapping[str, Any]) -> list[str
     paths = {error.get("path", "").partition("]")[0] for error in response.body.get("errors", ())}
     handlers = enumerate(worker.get("handlers", ()))
     return [one["name"] for at, one in handlers if f"worker.handlers[{at}" in paths]
-
-
-def _unknown_options(response: Response) -> set[str]:
-    """The options of jobs that an older node has refused in a declaration."""
-    unknown = set()
-    for error in field_errors(response.body) if response.status == 400 else ():
-        found = _OF_HANDLER.fullmatch(error.path)
-        if found and is_unknown_field(error):
-            unknown |= {found[2]} & FIELD_VERSIONS.keys()
-    return unknown

@@ -322,7 +322,7 @@ class Processes:
             else:
                 self._orphan(attempt)
                 attempt.error = ProcessDiedError(f"the job's process {how}")
-                attempt.end_with(failure_report(attempt.error, attempt.is_revised))
+                attempt.end_with(failure_report(attempt.error))
 
 
 class _Whereabouts(Exception):

@@ -14,21 +14,21 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from .._errors import JobError, RefusedError, UnreachableError
+from .._errors import JobError, OrreryError, RefusedError, UnreachableError
 from .._handler.attempt import PAST_DEADLINE, SHUTDOWN_GRACE_SECONDS_MAX, Attempt
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import log_interruption, log_uncalled_listeners
-from .._handler.guesses.warnings import WorkerWarnings
 from .._handler.hooks import Hooks
+from .._handler.replay.warnings import WorkerWarnings
 from .._handler.runners import Runners
 from .._protocol.failure import failure_report
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
+from .._protocol.revision import node_too_old
 from .._protocol.step_starts import begun_report
 from .._protocol.task_results import unsent_result
 from .._values.json_text import to_bytes, to_text
 from .connection import Connection, Endpoint, OnVerdicts, RateLimitedError
-from .field_versions import add_version_advice
 from .heartbeat import Heartbeat
 from .queue_warnings import QueueWarnings
 from .time_limits import RESPONSE_SECONDS
@@ -43,6 +43,7 @@ _SHARED_WAIT_MS = 5_000
 """The wait of a poll that goes with reports. It fits into their time limit."""
 _LAST_REPORTS_SECONDS = 5
 _WARNING_INTERVAL_SECONDS = 30
+_TOO_OLD_PAUSE_SECONDS = 10
 _TICK_SECONDS = 0.5
 """How often the running steps are looked at."""
 _ABOUT_THE_WORKER = (400, 401, 403, 422)
@@ -65,13 +66,13 @@ class Session:
         hooks: Hooks,
         start_runners: Callable[[Session], Runners],
         defaults: Defaults,
-        on_refusal: Callable[[RefusedError], None],
+        on_refusal: Callable[[OrreryError], None],
         is_paused: bool = False,
     ) -> None:
-        """`on_refusal` hears of a refusal by a node that wasn't there at the start."""
+        """`on_refusal` hears of a node that refuses the worker after its start, or is too old."""
         self._defaults = defaults
-        self._on_refusal: Callable[[RefusedError], None] | None = on_refusal
-        """`None` once it was called, or a node has accepted the worker."""
+        self._on_refusal = on_refusal
+        self._has_told_refusal = False
         self._is_accepted = False
         self._urls = endpoint.urls
         self.lock = threading.RLock()
@@ -282,7 +283,6 @@ class Session:
         )
         if len(answer["verdicts"]) != len(reports):
             raise UnreachableError(f"the response from {self._connection.url} isn't one of Orrery")
-        self._on_refusal = None
         if not self._is_accepted:
             self._is_accepted, self._warned_at = True, None
             names, urls = ", ".join(self._handlers), ", ".join(self._urls)
@@ -332,10 +332,15 @@ class Session:
                 self._close_poll(poll, answer, sent_at)
 
     def _note_late_refusal(self, error: Exception) -> None:
+        if self._is_accepted:
+            return
         if isinstance(error, RefusedError) and error.status in _ABOUT_THE_WORKER:
-            on_refusal, self._on_refusal = self._on_refusal, None
-            if on_refusal is not None:
-                on_refusal(error)
+            self._tell_refusal(error)
+
+    def _tell_refusal(self, error: OrreryError) -> None:
+        if not self._has_told_refusal:
+            self._has_told_refusal = True
+            self._on_refusal(error)
 
     def _next_poll(self) -> _Poll | None:
         """Waits until a poll may be sent on its own. None: the worker stops."""
@@ -386,6 +391,7 @@ class Session:
         may list these: the node would take them for begun, and then for lost.
         """
         received = answer["attempts"] if answer else []
+        too_old = node_too_old(received)
         tokens = [data["token"] for data in received]
         attempts = []
         leased_at = sent_at + (answer["waitedMs"] / 1000 if answer else 0)
@@ -398,7 +404,10 @@ class Session:
             del self._open_polls[poll.number]
             if poll is self._waiting_poll:
                 self._waiting_poll = self._give_up_poll = None
-            is_lost = answer is None or not self._may_start(poll, leased_at)
+            if too_old is not None:
+                self._polls_resume_at = now + _TOO_OLD_PAUSE_SECONDS
+                self._can_poll.notify()
+            is_lost = answer is None or too_old is not None or not self._may_start(poll, leased_at)
             room = 0 if is_lost else self._room()
             if is_lost or len(tokens) > room:
                 self._lost_poll = max(self._lost_poll, poll.number)
@@ -428,6 +437,8 @@ class Session:
                 attempts.append(attempt)
             if self._free_slots() > 0:
                 self._can_poll.notify()
+        if too_old is not None:
+            self._tell_refusal(too_old)
         if attempts:
             try:
                 self._runners.start(attempts)
@@ -556,7 +567,6 @@ class Session:
                 if kind == "retry":
                     again.append(report)
                     continue
-                add_version_advice(verdict)
                 if kind == "stale" or (report.is_end and kind == "ok"):
                     self._forget(report.token, verdict)
                 elif "instead" in verdict and report.token in self._held:

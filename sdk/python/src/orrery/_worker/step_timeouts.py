@@ -46,7 +46,7 @@ def enforce(attempt: Attempt, step: TimedStep | None, pid: int) -> None:
     if late >= _SECONDS_TO_UNWIND:
         outcome = " and could not be interrupted, so its process was killed"
         attempt.error = timeout_error(step.name, step.seconds, outcome)
-        attempt.stop_report = failure_report(attempt.error, attempt.is_revised)
+        attempt.stop_report = failure_report(attempt.error)
         attempt.reach_deadline()
     elif late >= 0:
         with contextlib.suppress(ProcessLookupError):

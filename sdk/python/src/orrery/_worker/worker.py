@@ -17,8 +17,7 @@ from typing import Any, Self
 
 from .._client.default_client import configured, note_worker
 from .._client.sync_client import Client
-from .._compat import read_compat
-from .._errors import OrreryError, RefusedError
+from .._errors import OrreryError
 from .._handler.defaults import defaults_of
 from .._handler.definition import Handler, by_name, declared_tasks
 from .._handler.hooks import Hooks
@@ -30,6 +29,7 @@ from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
+from .._upgrades import check_strict, refuse_compat_variable
 from .._values.durations import Duration, milliseconds
 from .._version import SDK_NAME
 from .after_fork import repairs_after_fork
@@ -67,17 +67,12 @@ class Worker:
         start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
             again, up to the worker's start.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
-        defaults: `"0.10"` sets the options that this release recommends, unless you set them.
-            Give the nodes the same.
-        strict: the default of the handlers' `strict`.
+        defaults: `"0.10"` stands for `timeout="10m"` and `steps_restart_timeout=True`.
+        strict: has no effect, and can only be `True`: every handler is strict.
         timeout: the default of the handlers' `timeout`, or `"none"`.
         steps_restart_timeout: each stored step restarts that default timeout.
         drop_late_results: drops what a step that has emitted returns after it was told to
             stop. If it isn't set, that result is stored with a warning.
-        reserve_step_keywords: `key` and `timeout` in `ctx.step` are the step's, even if its
-            function has `**kwargs`.
-        exit_when_refused: `run` raises if a node that wasn't there at the start refuses the
-            worker. Otherwise the worker logs an error, and keeps trying.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
@@ -106,8 +101,6 @@ class Worker:
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
         drop_late_results: bool | None = None,
-        reserve_step_keywords: bool | None = None,
-        exit_when_refused: bool | None = None,
         timezone: str | None = None,
         queues: Sequence[str] | None = None,
         name: str | None = None,
@@ -118,7 +111,8 @@ class Worker:
         cert_file: str | None = None,
         key_file: str | None = None,
     ) -> None:
-        read_compat()
+        refuse_compat_variable()
+        check_strict(strict)
         self._handlers = by_name(handlers)
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")
@@ -135,12 +129,9 @@ class Worker:
         self._start_method = start_method
         options = defaults_of(
             defaults,
-            strict=strict,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
             drop_late_results=drop_late_results,
-            reserve_step_keywords=reserve_step_keywords,
-            exit_when_refused=exit_when_refused,
         )
         self._defaults = options
         self._processes = processes
@@ -162,7 +153,6 @@ class Worker:
             "leaseMs": lease_ms,
             "name": name,
             "host": socket.gethostname()[:200],
-            # Older nodes would refuse fields for these options.
             "sdk": SDK_NAME
             + ("" if defaults is None else f" defaults/{defaults}")
             + (" timeout/steps" if options.steps_restart_timeout else ""),
@@ -285,8 +275,8 @@ class Worker:
     def run(self) -> None:
         """Works until SIGTERM, SIGINT or `stop()`. A second signal interrupts the running jobs.
 
-        Raises `RefusedError` if a node refuses the key or a declaration at the start. With
-        `exit_when_refused`, so does the refusal of a node that answers only later.
+        Raises `RefusedError` if a node refuses the key or a declaration, also if it answers only
+        later, and `OrreryError` if a node is too old.
         """
         if not self._may_start():
             return
@@ -380,15 +370,12 @@ class Worker:
         counts = (slots, self._jobs_per_process)
         return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
 
-    def _note_late_refusal(self, error: RefusedError) -> None:
+    def _note_late_refusal(self, error: OrreryError) -> None:
         """Only `run` can raise it. In the background, nobody would start the worker again."""
-        message = "The worker is refused, and runs no jobs, but keeps trying: %s"
         if self._signals is None:
-            logger.error(message, error)
-        elif self._defaults.exit_when_refused:
-            self._break_down(error)
+            logger.error("The worker runs no jobs, but keeps trying: %s", error)
         else:
-            logger.error(message + ". With the option exit_when_refused, it would end", error)
+            self._break_down(error)
 
     def _break_down(self, error: OrreryError) -> None:
         if self._breakdown is None:

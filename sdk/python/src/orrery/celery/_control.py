@@ -117,7 +117,7 @@ def _forget_old_enablings() -> None:
 
 
 def _workers_of(nodes: Nodes, queue: str) -> list[Any]:
-    """By the queue, a node knows this request as remote control. Older nodes ignore it."""
+    """By the queue, a node knows this request as remote control."""
     workers = nodes.request("GET", f"/workers?queue={queue}")["workers"]
     return [one for one in serving(queue, workers) if _takes_commands(one)]
 

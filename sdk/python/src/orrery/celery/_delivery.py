@@ -121,7 +121,7 @@ class Delivery:
         self._end(self.attempt.stop_report or {})
 
     def _run_time(self) -> dict[str, int]:
-        if self.started_at is None or not self.attempt.has_revision_3:
+        if self.started_at is None:
             return {}
         return {"runMs": round((time.monotonic() - self.started_at) * 1000)}
 

@@ -63,7 +63,7 @@ class Intake(Worker):
         )
         # Without the mark of the process, so that pings are answered while a job must run alone.
         self._description["id"] = secrets.token_hex(8)
-        # Celery has its own rules, so a node with `defaults` mustn't warn that this lacks them.
+        # By this mark, nodes know Celery's workers, which have their own rules.
         self._description["sdk"] = f"{SDK_NAME} orrery.celery {note}".rstrip()
         self._stop_seconds = math.inf
         self._hand_over = _HandOver(take)

@@ -17,7 +17,6 @@ from kombu.utils.encoding import str_to_bytes
 from .._client.calls import key_for_id
 from .._protocol.ids import new_id
 from .._protocol.options import SubmitOptions
-from ._delays import submit_delayed
 from ._names import COMMAND_PREFIX, job_name, valid_tag
 from ._nodes import Nodes, logger
 from ._revocations import mark_if_revoked, tags_for_stamps
@@ -52,13 +51,15 @@ def submit_task(nodes: Nodes, queue: str, message: Message) -> None:
     send = partial(submit, nodes, job_name(headers["task"]), message, **options)
     now = datetime.now(UTC)
     due = due_time(headers["eta"]) if headers.get("eta") else now
+    # On Redis, a worker holds a delayed task, which so doesn't wait for tasks that were sent later.
+    # Here, its job keeps its place in the queue.
     if due <= now:
         send()
     elif due - now <= _SHORT_DELAY:
-        submit_delayed(nodes, partial(send, run_at=due))
+        send(run_at=due, keep_place=True)
     else:
         stamp_tags = tags_for_stamps(nodes, headers)
-        submit_delayed(nodes, partial(send, run_at=due, tags=[*options["tags"], *stamp_tags]))
+        send(run_at=due, keep_place=True, tags=[*options["tags"], *stamp_tags])
         mark_if_revoked(nodes, headers["id"], stamp_tags)
 
 

@@ -16,14 +16,14 @@ from django.core.exceptions import ImproperlyConfigured
 from django.utils.module_loading import import_string
 
 from .._client.default_client import configure, configured
-from .._compat import number_hint
-from .._handler.defaults import NO_TIMEOUT, TABLES
+from .._handler.defaults import NO_TIMEOUT, defaults_rule
 from .._handler.definition import Handler, allows_retries
 from .._handler.middleware import Middleware, hooks_of
 from .._protocol.http import urls_of
 from .._protocol.options import RETRY_RULES, for_api
 from .._protocol.task_settings import CHOICES, Submission
 from .._tasks.discovery import load_middleware
+from .._upgrades import STRICT_RULE, UPGRADE_PAGE
 from .._values.durations import milliseconds
 
 _own_declarations: weakref.WeakKeyDictionary[Handler[Any, Any], Any] = weakref.WeakKeyDictionary()
@@ -96,11 +96,6 @@ def _one_of(choices: tuple[str, ...]) -> Rule:
     return lambda value: None if value in choices else " or ".join(f'"{one}"' for one in choices)
 
 
-def _defaults(value: Any) -> str | None:
-    wanted = _one_of(tuple(TABLES))(value)
-    return wanted and wanted + number_hint(value)
-
-
 _WORKER: dict[str, Rule] = {
     "URL": _url,
     "KEY": _text,
@@ -114,12 +109,10 @@ _WORKER: dict[str, Rule] = {
     "NAME": _text,
     "LEASE": _duration,
     "STOP_TIMEOUT": _duration,
-    "DEFAULTS": _defaults,
-    "STRICT": _flag,
+    "DEFAULTS": defaults_rule,
+    "STRICT": lambda value: None if value is True else STRICT_RULE,
     "STEPS_RESTART_TIMEOUT": _flag,
     "DROP_LATE_RESULTS": _flag,
-    "RESERVE_STEP_KEYWORDS": _flag,
-    "EXIT_WHEN_REFUSED": _flag,
     "TIMEZONE": _zone,
 }
 _RULES: dict[str, Rule] = {
@@ -205,6 +198,7 @@ def check_settings(**_: object) -> list[checks.CheckMessage]:
         if name not in _RULES:
             near = difflib.get_close_matches(str(name).upper(), _RULES, 1)
             hint = f'Did you mean "{near[0]}"?' if near else f"The keys are {', '.join(_RULES)}."
+            hint += f" After an upgrade, see {UPGRADE_PAGE}."
             errors.append(checks.Error(f'ORRERY has no key "{name}".', hint, id="orrery.E001"))
             continue
         try:

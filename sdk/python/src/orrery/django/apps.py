@@ -7,8 +7,6 @@ from django.core import checks
 from django.core.signals import setting_changed
 
 from .._client.default_client import configure
-from .._handler.defaults import TABLES
-from .._handler.definition import declared_of
 from .._protocol.task_settings import CHOICES, configure_tasks, task_settings
 from ._celery_leftovers import check_celery_leftovers
 from ._settings import call_project_hooks, check_settings, configured_arguments, unchecked
@@ -39,8 +37,6 @@ class OrreryConfig(AppConfig):
         configure(**self._configured | {name: value for name, value in given.items() if value})
         chosen = {name: unchecked(name.upper()) for name in CHOICES}
         valid = {name: value for name, value in chosen.items() if value in CHOICES[name]}
-        if unchecked("DEFAULTS") in tuple(TABLES):
-            valid = declared_of(on_commit=TABLES[unchecked("DEFAULTS")].on_commit) | valid
         configure_tasks(**self._task_settings | valid)
         if unchecked("ON_SUBMIT"):
             configure_tasks(on_submit=[*task_settings.on_submit, call_project_hooks])

@@ -35,19 +35,12 @@ class TestNode(testing.TestNode):
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
         drop_late_results: bool | None = None,
-        reserve_step_keywords: bool | None = None,
-        inherit_concurrency_key: bool | None = None,
-        inherit_retry: bool | None = None,
-        fresh_idempotency_keys: bool | None = None,
-        strict_signal_keys: bool | None = None,
         progress_resets_postponements: bool | None = None,
     ) -> None:
         if steps_restart_timeout is None:
             steps_restart_timeout = setting("STEPS_RESTART_TIMEOUT")
         if drop_late_results is None:
             drop_late_results = setting("DROP_LATE_RESULTS")
-        if reserve_step_keywords is None:
-            reserve_step_keywords = setting("RESERVE_STEP_KEYWORDS")
         super().__init__(
             eager,
             [*import_tasks(), *handlers],
@@ -59,11 +52,6 @@ class TestNode(testing.TestNode):
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
             drop_late_results=drop_late_results,
-            reserve_step_keywords=reserve_step_keywords,
-            inherit_concurrency_key=inherit_concurrency_key,
-            inherit_retry=inherit_retry,
-            fresh_idempotency_keys=fresh_idempotency_keys,
-            strict_signal_keys=strict_signal_keys,
             progress_resets_postponements=progress_resets_postponements,
         )
 

@@ -6,6 +6,7 @@ from typing import Any
 
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler, allows_retries
+from .._protocol.revision import REVISION
 from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import OF_CALLER, Refusal, moment_ms
 from ._frozen import check_handlers_job
@@ -13,15 +14,14 @@ from ._jobs import derived_id, outcome_of
 from ._lists import has_list
 from ._stored_job import StoredJob
 
-_REVISION = 7
 _OUTCOMES_PER_PAGE = 250
 
 
-def retry_rules(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults) -> Any:
+def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
     given = job.request.get("retry")
-    if given is not None and defaults.inherit_retry:
+    if given is not None:
         given = {"inherit": True, **given}
-    declared = None if allows_retries(given) else handler._delivery_by_name()
+    declared = None if allows_retries(given) else handler._delivery_for()
     if job.request.get("delivery", declared) == "at-most-once":
         return {"attempts": 1}
     own, of_handler = dict(given or {}), handler.declaration.get("retry", {})
@@ -36,12 +36,12 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults)
         "queue": job.queue,
         "payload": job.payload,
         "attempt": job.counted + 1,
-        "maxAttempts": job.spent_before + retry_rules(job, handler, defaults).get("attempts", 3),
+        "maxAttempts": job.spent_before + retry_rules(job, handler).get("attempts", 3),
         "idempotencyKey": job.idempotency_key,
         "fence": job.fence,
         "scheduledForMs": job.first_due_ms,
         "createdAtMs": job.created_ms,
-        "revision": _REVISION,
+        "revision": REVISION,
         "valueBytesMax": BYTES_MAX,
         **{
             name: job.request[name]

@@ -13,7 +13,6 @@ from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from .._errors import JobNotCompletedError, Stopped, Suspended
-from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._job import read_job
@@ -82,13 +81,10 @@ async def drive_async[T](work: Work[T]) -> T:
 
 
 class Driver:
-    def __init__(
-        self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool, defaults: Defaults
-    ) -> None:
+    def __init__(self, jobs: Jobs, hooks: Hooks, eager: bool, raise_failures: bool) -> None:
         self.stand_ins: dict[str, Callable[..., Any]] = {}
         self._jobs = jobs
         self._hooks = hooks
-        self._defaults = defaults
         self._is_eager = eager
         self._raises_failures = raise_failures
 
@@ -223,7 +219,7 @@ class Driver:
                 elif job.cooldown_end_ms > agenda.now_ms:
                     job.wake_at(job.cooldown_end_ms)
                 elif (handler := self._handler_of(job)) is not None:
-                    return Host(self._jobs, job, handler, self._hooks, self._defaults)
+                    return Host(self._jobs, job, handler, self._hooks)
                 elif self._is_eager:
                     job.error = {"name": "LookupError", "message": _no_handler(job)}
                     logger.error("Job %s can't run: %s", job.id, _no_handler(job))

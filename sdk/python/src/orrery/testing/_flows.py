@@ -14,7 +14,7 @@ from .._tasks.flow_plan import FLOW_EDGES_MAX, FLOW_JOBS_MAX
 from .._tasks.job_rules import SHARED_KEYS, Refusal, check
 from ._agenda import Agenda
 from ._frozen import Handlers, check_job, refuse_declared_options
-from ._jobs import FINISHED_KEPT_MAX, Jobs
+from ._jobs import FINISHED_KEPT_MAX, Jobs, new_incarnation
 from ._lists import refuse_item
 from ._requests import not_modelled, parts_of, read_body
 from ._stored_job import StoredJob, _iso
@@ -56,7 +56,7 @@ class Flow:
     def __init__(self, jobs: Jobs, body: str, agenda: Agenda[StoredJob]) -> None:
         texts = _fields_of(body, {"id", "jobs", "onFailure", "callback"})
         self.id: str = json.loads(texts["id"]) if "id" in texts else new_id()
-        self._incarnation = jobs.new_incarnation() if "id" in texts else None
+        self._incarnation = new_incarnation() if "id" in texts else None
         self.agenda = agenda
         self.ended_ms: int | None = None
         self._jobs = jobs

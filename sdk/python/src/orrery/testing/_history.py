@@ -129,16 +129,8 @@ class History[J]:
         return [{key: one[key] for key in ("kind", "name", "turn")} for one in keys]
 
     def store_checkpoint(self, report: Mapping[str, Any]) -> None:
-        if report.get("final"):  # The note stays until the job has gone back.
-            self.checkpoint |= {"checkpoint": report["value"], "checkpointFinal": True}
-        else:
-            note = {"checkpointNote": report["note"]} if "note" in report else {}
-            self.checkpoint = {"checkpoint": report["value"], **note}
-
-    def go_back(self) -> bool:
-        """True once, if the job is postponed to start over from an earlier checkpoint."""
-        is_final = "checkpointFinal" in self.checkpoint
-        return is_final and self.checkpoint.pop("checkpointNote", None) is not None
+        note = {"checkpointNote": report["note"]} if "note" in report else {}
+        self.checkpoint = {"checkpoint": report["value"], **note}
 
     def store_step(self, report: Mapping[str, Any]) -> None:
         restored = [call | {"restored": True} for call in report.get("submitted", ())]
@@ -223,8 +215,7 @@ class History[J]:
                     return
                 signal, wait = match
                 self.mailbox.remove(signal)
-                strict = {"signalKey": signal.key or ""} if signal.is_strict else {}
-                self.end(wait, result=signal.body, **strict)
+                self.end(wait, result=signal.body, signalKey=signal.key or "")
             elif is_due:
                 self.end(first)
             else:

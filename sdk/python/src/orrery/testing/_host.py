@@ -11,7 +11,6 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .._handler.attempt import Attempt
-from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._protocol.checks import chars
@@ -22,7 +21,6 @@ from .._protocol.step_starts import begun_report
 from .._protocol.value_limit import why_too_large
 from .._tasks.job_rules import Refusal, moment_ms, retry_policy
 from ._attempt_data import answer_to, attempt_data, read_call, retry_rules
-from ._default_advice import strict_advice, timeout_advice, with_advice
 from ._frozen import Handlers, check_called_handler, check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
@@ -31,6 +29,7 @@ from ._postponements import COUNTING_CHECKPOINTS_MAX, REMEDIES, Progress, passed
 from ._requests import not_modelled
 from ._stored_job import StoredJob
 from ._submissions import submit
+from ._timeout_advice import timeout_advice, with_advice
 
 _UNLISTED_TIMEOUT = (
     'the attempt timed out, and is not retried, because the retry rule "on" doesn\'t list timeouts.'
@@ -53,14 +52,7 @@ _TOO_MANY = (
 class Host:
     """Starts an attempt of the job. The caller holds the lock, and then calls the handler."""
 
-    def __init__(
-        self,
-        jobs: Jobs,
-        job: StoredJob,
-        handler: Handler[Any, Any],
-        hooks: Hooks,
-        defaults: Defaults,
-    ):
+    def __init__(self, jobs: Jobs, job: StoredJob, handler: Handler[Any, Any], hooks: Hooks):
         self.lock = jobs.lock
         self.job = job
         self.ended: Future[Verdict] = pending_verdict()
@@ -69,7 +61,7 @@ class Host:
         self._timer: threading.Timer | None = None
         self._answers = ThreadPoolExecutor(1, "orrery-testing")
 
-        self._retry = retry_policy(retry_rules(job, handler, jobs.defaults))
+        self._retry = retry_policy(retry_rules(job, handler))
         declared = handler.declaration.get("maxPostponements", math.inf)
         self._max_postponements = job.request.get("maxPostponements", declared)
         self._first_checkpoint = job.history.checkpoint.get("checkpoint", "null")
@@ -78,7 +70,7 @@ class Host:
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
         data = attempt_data(job, handler, jobs.defaults)
-        self.attempt = job.attempt = Attempt(self, handler, data, hooks, defaults)
+        self.attempt = job.attempt = Attempt(self, handler, data, hooks, jobs.defaults)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
         if "timeoutMs" in data:
@@ -237,8 +229,7 @@ class Host:
             job.counted += kind in ("cancelled", "failed", "timeout")
             jobs.finish(job, "cancelled")
         elif kind == "failed":
-            error = self.attempt.error
-            self._fail(with_advice(end, error, strict_advice(error, jobs.is_strict_by_default)))
+            self._fail(end)
         elif kind == "timeout":
             advice = timeout_advice(job, self._handler, jobs.defaults)
             self._fail(with_advice({"error": OVERRUN} | end, self.attempt.error, advice))
@@ -255,11 +246,10 @@ class Host:
             job.error = job.history.backoff_error
             jobs.wake(job)
         elif kind == "postponed":
-            earliest_ms = now_ms if job.history.go_back() else now_ms + 1_000
             until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
             if until_ms != 0 or "pause" in end:  # Otherwise the library only needs a replay.
                 self._count_postponement(progress)
-            job.schedule(max(earliest_ms, until_ms))
+            job.schedule(max(now_ms + 1_000, until_ms))
         else:
             job.schedule(now_ms)
 
@@ -278,10 +268,10 @@ class Host:
         if not has_progress:
             return "none"
         has_worked = self._has_stored_step or self._checkpoint_changes > COUNTING_CHECKPOINTS_MAX
-        is_only_checkpoint, defaults = is_own and not has_worked, self._jobs.defaults
-        if defaults.progress_resets_postponements:
-            is_guess = is_only_checkpoint or defaults.guesses_progress
-            counts.forgiven, counts.count = (counts.forgiven + counts.count if is_guess else 0), 0
+        is_only_checkpoint = is_own and not has_worked
+        if self._jobs.progress_resets_postponements:
+            counts.forgiven = counts.forgiven + counts.count if is_only_checkpoint else 0
+            counts.count = 0
         return "checkpoint" if is_only_checkpoint else "work"
 
     def _pauses_others(self, end: dict[str, Any]) -> bool:

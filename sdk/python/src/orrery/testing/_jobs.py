@@ -14,7 +14,7 @@ from typing import Any
 
 from .._handler.defaults import Defaults
 from .._handler.definition import Handler
-from .._handler.guesses.warnings import WorkerWarnings
+from .._handler.replay.warnings import WorkerWarnings
 from .._job import JobState
 from .._protocol.options import with_defaults
 from .._tasks.job_rules import OF_CALLER, Refusal, is_time, moment_ms
@@ -39,7 +39,7 @@ class Jobs:
         self.prepare: Callable[[Handler[Any, Any]], None] = lambda _: None
         self.replay_warnings = WorkerWarnings()
         self.defaults = Defaults()
-        self.is_strict_by_default = False
+        self.progress_resets_postponements = False
         self.passages = Passages()
         self.with_items: set[str] = set()
         """The handlers for which items of lists were submitted."""
@@ -81,13 +81,9 @@ class Jobs:
         self._revive(job)
         self.specify(job, request, payload)
         key = by.request.get("concurrencyKey") if isinstance(by, StoredJob) else None
-        if key is not None and self.defaults.inherit_concurrency_key:
+        if key is not None:
             job.request.setdefault("concurrencyKey", key)
         return job
-
-    def new_incarnation(self) -> str | None:
-        """For a job or flow whose id may have been used before."""
-        return secrets.token_hex(6) if self.defaults.fresh_idempotency_keys else None
 
     def specify(self, job: StoredJob, request: dict[str, Any], payload: str) -> None:
         """Gives a job that hasn't started its payload, options and time."""
@@ -138,7 +134,7 @@ class Jobs:
             raise Refusal(409, "the job's mailbox is full: it holds at most 1000 signals")
         if key is not None:
             job.signal_keys[name, key] = body, wait_key
-        signal = Signal(name, body, job.agenda.now_ms, wait_key, self.defaults.strict_signal_keys)
+        signal = Signal(name, body, job.agenda.now_ms, wait_key)
         warning = job.history.warning_of(signal)
         job.history.mailbox.append(signal)
         _log_missing_key(job)
@@ -191,10 +187,7 @@ class Jobs:
 
     def continue_as_new(self, job: StoredJob, payload: str, unread: list[dict[str, str]]) -> None:
         earlier = job.history
-        signals = [
-            Signal(one["name"], one["body"], 0, one.get("signalKey") or None, "signalKey" in one)
-            for one in unread
-        ]
+        signals = [Signal(one["name"], one["body"], 0, one["signalKey"] or None) for one in unread]
         job.history = History(signals + earlier.mailbox)
         job.stream.begin_again()
         job.run, job.payload = job.run + 1, payload
@@ -318,6 +311,11 @@ def _log_missing_key(job: StoredJob) -> None:
         if signal.key is None and not history.has_warned and (line := history.warning_of(signal)):
             history.has_warned = True
             job.log.append(line)
+
+
+def new_incarnation() -> str:
+    """For a job or flow whose id may have been used before."""
+    return secrets.token_hex(6)
 
 
 def real_ms() -> int:

@@ -9,7 +9,6 @@ from typing import Any, Self
 
 from .._client.async_client import AsyncClient
 from .._client.sync_client import Client
-from .._compat import read_compat
 from .._handler.defaults import defaults_of
 from .._handler.definition import Handler, by_name
 from .._handler.middleware import Middleware, hooks_of
@@ -18,6 +17,7 @@ from .._tasks.task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
+from .._upgrades import check_strict, refuse_compat_variable
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._worker.opentelemetry import opentelemetry_middleware
 from ._api import Api, ApiClient, AsyncApiClient
@@ -44,15 +44,10 @@ class TestNode:
         now: the time at the start. Default: the real time.
         raise_failures: a call that has run a job raises its exception if it fails for good.
         strict: as for a worker.
-        defaults: as for a node and its workers. The other arguments win over it.
+        defaults: as for a worker.
         timeout: as for a worker.
         steps_restart_timeout: as for a worker.
         drop_late_results: as for a worker.
-        reserve_step_keywords: as for a worker.
-        inherit_concurrency_key: as a node's `inherit.concurrencyKey`.
-        inherit_retry: as a node's `inherit.retry`.
-        fresh_idempotency_keys: as a node's `jobs.freshIdempotencyKeys`.
-        strict_signal_keys: as a node's `jobs.strictSignalKeys`.
         progress_resets_postponements: as a node's `jobs.progressResetsPostponements`.
     """
 
@@ -71,32 +66,21 @@ class TestNode:
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
         drop_late_results: bool | None = None,
-        reserve_step_keywords: bool | None = None,
-        inherit_concurrency_key: bool | None = None,
-        inherit_retry: bool | None = None,
-        fresh_idempotency_keys: bool | None = None,
-        strict_signal_keys: bool | None = None,
         progress_resets_postponements: bool | None = None,
     ) -> None:
-        read_compat()
+        refuse_compat_variable()
+        check_strict(strict)
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
         self._jobs.defaults = defaults_of(
             defaults,
-            strict=strict,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
             drop_late_results=drop_late_results,
-            reserve_step_keywords=reserve_step_keywords,
-            inherit_concurrency_key=inherit_concurrency_key,
-            inherit_retry=inherit_retry,
-            fresh_idempotency_keys=fresh_idempotency_keys,
-            strict_signal_keys=strict_signal_keys,
-            progress_resets_postponements=progress_resets_postponements,
         )
-        self._jobs.is_strict_by_default = strict is None and self._jobs.defaults.strict
+        self._jobs.progress_resets_postponements = bool(progress_resets_postponements)
         self._hooks = hooks_of([*opentelemetry_middleware(), *middleware])
-        self._driver = Driver(self._jobs, self._hooks, eager, raise_failures, self._jobs.defaults)
+        self._driver = Driver(self._jobs, self._hooks, eager, raise_failures)
         self._added: set[str] = set()
         api = Api(self._jobs, self._driver)
         self.client: Client = ApiClient(api)

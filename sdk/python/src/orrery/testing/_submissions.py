@@ -9,7 +9,7 @@ from .._protocol import ids
 from .._tasks.job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
 from ._frozen import refuse_declared_options
-from ._jobs import Jobs
+from ._jobs import Jobs, new_incarnation
 from ._lists import as_job, begin_list
 from ._stored_job import StoredJob
 
@@ -48,7 +48,7 @@ def submit(
     job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
     begin_list(jobs, job)
     if "id" in request:
-        job.incarnation = jobs.new_incarnation()
+        job.incarnation = new_incarnation()
     if job_key is not None:
         jobs.by_key[job_key] = job
         job.keys.append(job_key)

@@ -24,7 +24,6 @@ from enum import Enum
 from functools import partial
 from typing import Any, ParamSpec, TypeVar, TypeVarTuple, Unpack, overload
 
-from ..._compat import asks_for
 from ..._errors import Stopped
 from ..._protocol.keys import Key
 from ..._protocol.options import Named, child_job_request
@@ -415,7 +414,7 @@ class AsyncContext(BaseContext):
         """Cut off, a step may have an effect but no result. So some get time to finish."""
         if step.undo is not None:
             return self._outlast_stop(step, one_try)
-        if not is_in_task_group(step.task) or self._attempt.behaves_as("0.5"):
+        if not is_in_task_group(step.task):
             return one_try
         grace_seconds = partial(self._grace_seconds, step)
         return ShieldedTry(step, one_try, grace_seconds, self._attempt.steps.unfinished)
@@ -423,7 +422,7 @@ class AsyncContext(BaseContext):
     def _grace_seconds(self, step: Step) -> float | None:
         """Its time, if an error or a postponement cancels it or, with undo, the attempt stops."""
         attempt, stop = self._attempt, self._attempt.stop_report
-        if stop is None and attempt.is_postponed and not asks_for("0.7"):
+        if stop is None and attempt.is_postponed:
             self._outlasting.append(step)
             return attempt.steps.unfinished.deadline - time.monotonic()
         is_for_error = stop is None and self._deliveries.has_new_error

@@ -12,7 +12,7 @@ from typing import Any, Literal, NoReturn, TypeVar, cast
 from ..._errors import Stopped
 from ..._protocol.checks import chars
 from ..._protocol.keys import Key, stored_name
-from ..._protocol.options import JobOptions, child_text, for_revision
+from ..._protocol.options import JobOptions, child_text
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import with_trace
 from ..._protocol.value_limit import BYTES_MAX
@@ -28,7 +28,6 @@ R = TypeVar("R")
 
 _LINE_MAX = 4_096
 _STATUS_CHARS_MAX = 1_024
-_CHILD_LIMITS_REVISION = 7
 
 
 class HandlerSubmitOptions(JobOptions, total=False):
@@ -46,14 +45,6 @@ class Parent:
     # It is no field, so that a `Parent` is still written to JSON with three members.
     omitted = False
     """`result` and `error` are left out, because those of all parents are too large together."""
-
-
-def _limit_of_children(terms: Mapping[str, Any]) -> str | None:
-    """The option of a call or a fan-out that nodes before 0.10.0 don't know, if it has one."""
-    if "maxFailures" in terms:
-        return "max_failures"
-    sla = parse(terms.get("request", "{}")).get("sla")
-    return "cancel_after" if isinstance(sla, dict) and "cancelAfter" in sla else None
 
 
 def _parent_of(told: Mapping[str, Any]) -> Parent:
@@ -90,14 +81,13 @@ class BaseContext:
     # A `cached_property` can be assigned: programs from before it may use its name for their own.
     @cached_property
     def tags(self) -> list[str]:
-        """The job's. Nodes before 0.6.0 don't tell, and it is empty."""
+        """The job's."""
         return list(self._data.get("tags", ()))
 
     @cached_property
     def created_at(self) -> datetime:
-        """When the job was submitted. Nodes before 0.6.0 don't tell, and it is `scheduled_for`."""
-        created_ms = self._data.get("createdAtMs", self._data["scheduledForMs"])
-        return datetime.fromtimestamp(created_ms / 1000, UTC)
+        """When the job was submitted."""
+        return datetime.fromtimestamp(self._data["createdAtMs"] / 1000, UTC)
 
     @property
     def attempt(self) -> int:
@@ -106,8 +96,8 @@ class BaseContext:
 
     @property
     def max_attempts(self) -> int:
-        """The number of the job's last attempt. Nodes of 0.3.0 don't tell, and it is `attempt`."""
-        return int(self._data.get("maxAttempts", self.attempt))
+        """The number of the job's last attempt."""
+        return int(self._data["maxAttempts"])
 
     @property
     def is_last_attempt(self) -> bool:
@@ -198,7 +188,7 @@ class BaseContext:
                 self._has_invalid_status = True
                 self.log(f"the status is ignored: {error}")
             return
-        if attempt.has_revision_4 and not attempt.must_halt:
+        if not attempt.must_halt:
             attempt.note_status(text, is_repeated)
 
     def postpone(
@@ -247,24 +237,17 @@ class BaseContext:
             call.name = stored_name(call.name, key)
             if "request" in call.terms:
                 request = with_trace(parse(call.terms["request"]))
-                call.terms["request"] = child_text(request, attempt.revision)
-            if "undo" in call.terms:
-                call.terms["undo"] = for_revision(call.terms["undo"], attempt.revision)
+                call.terms["request"] = child_text(request)
         except ValueError as error:
             raise attempt.refuse_wait(f"{title}: {error}") from None
         with attempt.lock:
             wait = attempt.waits.use(call)
             if wait.is_new and call.refusal is not None:
                 raise attempt.refuse_wait(f"{title}: {call.refusal}")
-            if wait.is_new and "undo" in call.terms and not attempt.has_revision_3:
-                attempt.postpone_until_upgrade(f'the undo of the call "{call.name}"', "0.5.0")
-            lacks_limits = attempt.revision < _CHILD_LIMITS_REVISION and not attempt.is_trial
-            if wait.is_new and lacks_limits and (option := _limit_of_children(call.terms)):
-                attempt.postpone_until_upgrade(option, "0.10.0")
             if wait.is_new and call.kind != "each":
                 attempt.waits.prepare(wait, call.terms)
             elif wait.is_new and attempt.is_before("emptyBelow"):
-                attempt.waits.prepare(wait, None)  # An older library stored no empty fan-out.
+                attempt.waits.prepare(wait, None)  # Up to 0.3.0, no empty fan-out was stored.
         return wait, call
 
     def _check_may_wait(self, title: str) -> None:
@@ -292,10 +275,10 @@ def current_context() -> BaseContext | None:
     return None if attempt is None else context_of(attempt)
 
 
-def value_bytes_max() -> int | None:
-    """The limit for a result of the job that this code runs for; `None`: its nodes are older."""
+def value_bytes_max() -> int:
+    """The limit for a result of the job that this code runs for."""
     attempt = current_attempt.get()
-    return BYTES_MAX if attempt is None else attempt.data.get("valueBytesMax")
+    return BYTES_MAX if attempt is None else int(attempt.data["valueBytesMax"])
 
 
 class JobLogHandler(logging.Handler):

@@ -42,7 +42,6 @@ class _BaseCurrentStep:
     @property
     def cursor(self) -> Any:
         """What this step has saved last, in any try, as parsed JSON. At first it is `None`."""
-        self._require_cursors()
         self._step.resumes = True
         return parse(self._step.cursor)
 
@@ -51,13 +50,7 @@ class _BaseCurrentStep:
         """True once the step's `timeout` has passed, or the attempt was told to stop."""
         return self._attempt.stop_report is not None or self._step.seconds_left <= 0
 
-    def _require_cursors(self) -> None:
-        if not self._attempt.has_revision_3:
-            self._attempt.postpone_until_upgrade(f'the cursor of "{self._step.name}"', "0.5.0")
-            self._attempt.abandon(self._step)
-
     def _send(self, value: object) -> tuple[str, Future[Verdict]]:
-        self._require_cursors()
         self._attempt.enforce(broken_by_saving(self._step, "its cursor"), self._step)
         if (size := chars(text := to_text(value, "the cursor"))) > _CURSOR_CHARS_MAX:
             raise self._refusal(f"it has {size} characters, but {_CURSOR_CHARS_MAX} fit")

@@ -251,9 +251,7 @@ class Items:
     def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
         with self._attempt.lock:
             if error is None:
-                is_stored = self._terms["total"] > 0 or self._attempt.is_revised
-                terms = {"payload": "null"} | self._terms if is_stored else None
-                self._attempt.waits.prepare(self._wait, terms)
+                self._attempt.waits.prepare(self._wait, {"payload": "null"} | self._terms)
             elif isinstance(error, Exception):
                 # Going on without the fan-out would take a way that no replay repeats.
                 self._attempt.refuse(error)

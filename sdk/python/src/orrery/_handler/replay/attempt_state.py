@@ -9,24 +9,22 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from typing import Any, NoReturn, Protocol
+from typing import Any, Protocol
 
-from ..._compat import Version
 from ..._protocol.outbox import Verdict
 from ..._protocol.step_starts import StepStarts
 from ..definition import Handler
-from ..guesses.checkpoint_loops import Visit
 from ..step_history import Step
 
 
 class CheckpointState(Protocol):
-    """What the waits, the guard and the rules use of `Checkpoints`, which builds on the waits."""
+    """What the other parts use of `Checkpoints`, which builds on the waits."""
 
     is_read: bool
 
     @property
     def may_skip(self) -> bool: ...
-    def note_use(self, use: Visit) -> None: ...
+    def lies_ahead_of(self, position: float) -> bool: ...
 
 
 class AttemptState(Protocol):
@@ -35,22 +33,13 @@ class AttemptState(Protocol):
     handler: Handler[Any, Any]
     lock: threading.RLock
     began_at: float
-    is_strict: bool
-    reserves_step_keywords: bool
     drops_late_results: bool | None
     is_trial: bool
-    revision: int
-    is_revised: bool
-    has_revision_3: bool
-    has_revision_4: bool
     starts: StepStarts
-
-    def behaves_as(self, version: Version) -> bool: ...
 
     # How far the handler has come.
     given_position: float
     replayed_position: float
-    own_position: float
 
     @property
     def checkpoints(self) -> CheckpointState: ...
@@ -58,8 +47,6 @@ class AttemptState(Protocol):
     def is_replaying(self) -> bool: ...
     @property
     def is_repeating(self) -> bool: ...
-    @property
-    def is_in_other_thread(self) -> bool: ...
     @property
     def is_in_branch(self) -> bool: ...
     @property
@@ -100,11 +87,11 @@ class AttemptState(Protocol):
     def suspend(self, report: dict[str, Any]) -> None: ...
     def leave(self, report: dict[str, Any]) -> None: ...
     def restart(self) -> None: ...
-    def postpone_until_upgrade(self, what: str, version: str) -> None: ...
     def mismatch(
         self, message: str, change: str | None = None, cause: BaseException | None = None
     ) -> None: ...
-    def enforce(self, broken_rule: str | None, within: Step | None) -> None: ...
-    def abandon(self, within: Step | None) -> NoReturn: ...
+    def enforce(
+        self, broken_rule: str | None, within: Step | None, change: str | None = None
+    ) -> None: ...
     def refuse(self, error: Exception) -> Exception: ...
     def refuse_wait(self, message: str, retryable: bool = False) -> Exception: ...

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ..._protocol.checks import Check, PayloadCheck
-from ..guesses.warnings import Warn
+from .warnings import Warn
 
 
 class CallTurns:
@@ -26,14 +26,13 @@ class CallTurns:
         self._warn = warn
         self._has_other_payload = False
 
-    def take(self, check: Check, payload: PayloadCheck | None) -> int:
-        """Without a payload, it is the next one."""
+    def take(self, check: Check, payload: PayloadCheck) -> int:
         turns = self._unclaimed.items()
-        own = (turn for turn, one in turns if _is_own(one, check, payload)) if payload else iter(())
+        own = (turn for turn, one in turns if _is_own(one, check, payload))
         if (turn := next(own, None)) is None:
             free = (one for one in itertools.count(self._lowest) if one not in self._claimed)
             turn = self._lowest = next(free)
-            stored = self._unclaimed.get(turn, {}) if payload else {}
+            stored = self._unclaimed.get(turn, {})
             if "payloadCheck" in stored and check.accepts(stored.get("check")):
                 self._has_other_payload = True
         self._unclaimed.pop(turn, None)

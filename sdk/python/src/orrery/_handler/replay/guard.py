@@ -13,10 +13,8 @@ from functools import cached_property
 from itertools import takewhile
 from typing import Any, NamedTuple
 
-from ..._compat import compat_hint
 from ..._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of, title_of
-from ..guesses.next_item import is_next_item
-from ..guesses.warnings import never_reached, not_in_history, out_of_order
+from ..._upgrades import HELD_WORKFLOWS_PAGE
 from ..step_history import Step
 from .attempt_state import AttemptState
 from .patience import Patience
@@ -24,6 +22,8 @@ from .patience import Patience
 PATIENCE_SECONDS = 2.0
 """How long it must be quiet before a missing entry is a mismatch."""
 
+_OF_RULES = ("repeated:", "submitted:")
+"""Such accepted changes waive a rule, and stand for no entry."""
 _BY_THE_COPY = (
     "Either the code has changed, or except decides by something that the stored copy of the error"
     " lacks. Decide by its class, text or plain attributes, or catch it inside the step; restore"
@@ -73,12 +73,7 @@ class ReplayGuard:
         self._accepted: Sequence[str] = attempt.data.get("waits", {}).get("accepted", ())
         self._tries = tries
         self._wake = wake
-        self.has_new_work = False
-        """The attempt has run a step or has waited."""
-        self.has_new_result = False
-        """A new step has completed in the handler's own thread."""
         self._reached: set[Entry] = set()
-        self._has_warned_of_order = False
         self._after_errors: dict[Step, Entry] = {}
         """For each stored error that was raised again: what followed it, until that is reached."""
         self.patience = Patience(attempt)
@@ -111,30 +106,23 @@ class ReplayGuard:
         required = (self._positions[one] for one, counts in self._entries.items() if counts)
         return any(position < one < math.inf for one in required)
 
-    def has_entry_ahead(self, voided_at: float, since: float) -> bool:
-        """Whether one from `since` on is still to come. After `voided_at`, any entry counts."""
+    def has_entry_ahead(self, voided_at: float) -> bool:
+        """Whether one is still to come. After `voided_at`, any entry counts."""
         at, given_position = self._positions, self._attempt.given_position
         unreached = [
             (one, key_of(one.name))
             for one, is_required in self._entries.items()
             if one not in self._reached and not self.is_accepted(one.change)
-            if at[one] >= since and (is_required or at[one] > voided_at)
+            if is_required or at[one] > voided_at
         ]
         passed_over = {key for one, key in unreached if at[one] < given_position} - {None}
         loops = {one.change for one in self._reached if key_of(one.name) is not None}
-        may_skip = self._attempt.checkpoints.may_skip
-        return not all(
-            key in passed_over and (may_skip or one.change in loops) for one, key in unreached
-        )
+        return not all(key in passed_over and one.change in loops for one, key in unreached)
 
-    def reach(self, entry: Entry, may_be_new: bool = True) -> None:
+    def reach(self, entry: Entry) -> None:
         """The handler calls a step or wait, stored or not."""
         self._unreached.pop(entry, None)
         self._reached.add(entry)
-        if may_be_new and entry not in self._entries and key_of(entry.name) is None:
-            self._warn_if_early(entry)
-        if self._entries.get(entry) and key_of(entry.name) is None:
-            self._warn_if_late(entry)
         for failed, next_one in list(self._after_errors.items()):
             # The items of a loop may come in another order.
             takes_any_key = key_of(failed.name) is None and all(
@@ -144,9 +132,6 @@ class ReplayGuard:
                 del self._after_errors[failed]
         if self.patience.renew():
             self._wake()
-
-    def reach_step(self, step: Step) -> None:
-        self.reach(entry_of(step), may_be_new=step.outer is None and step.line is None)
 
     def note_given(self, entry: Entry) -> None:
         if entry in self._positions:
@@ -159,7 +144,7 @@ class ReplayGuard:
     def note_stored_error(self, step: Step) -> None:
         """The handler gets it again, and must go on as it did before."""
         own, key, entries = entry_of(step), key_of(step.name), list(self._entries)
-        if own not in self._entries or self._attempt.behaves_as("0.4"):
+        if own not in self._entries:
             return
         later = entries[entries.index(own) + 1 :]
         next_one = next((one for one in later if key is None or key_of(one.name) == key), None)
@@ -180,49 +165,15 @@ class ReplayGuard:
         attempt, (entry, failed) = self._attempt, blocker
         if seconds := self.patience.seconds_left(entry.change, PATIENCE_SECONDS):
             return seconds
-        hint = "" if failed is None or attempt.is_strict else compat_hint("0.4")
-        attempt.mismatch(_mismatch_message(work, entry, failed) + hint, entry.change, work.thrown)
+        is_keyed = failed is None and self._has_key_now(entry)
+        message = _keyed_message(entry) if is_keyed else _mismatch_message(work, entry, failed)
+        attempt.mismatch(message, entry.change, work.thrown)
         return 0
 
-    def warn_of_unreached(self, is_complete: bool) -> None:
-        """The attempt ends. Warns of the first entry that the handler has passed over."""
-        if not (is_complete or self.has_new_work):
-            return
-        has_resumed = self._attempt.checkpoints.may_skip
-        done = {("step", one["name"], one["turn"]) for one in self._tries if "error" not in one}
-        for entry, is_required in self._entries.items():
-            if entry in self._reached or self.is_accepted(entry.change):
-                continue
-            # Until the job's end, an item with a key may still come, or what followed an error.
-            is_due = key_of(entry.name) is None or (is_complete and not has_resumed)
-            if is_due and (is_required or (is_complete and entry in done)):
-                return self._attempt.warn(never_reached(entry.kind, entry.name, has_resumed))
-
-    def _warn_if_early(self, new: Entry) -> None:
-        """Before the place where the job was suspended, unchanged code uses nothing new."""
-        attempt = self._attempt
-        if attempt.is_strict or not attempt.is_replaying or attempt.checkpoints.may_skip:
-            return
-        if attempt.is_in_other_thread:  # The suspension may have come before that thread's step.
-            return
-        # Older versions stored no fan-out without items.
-        may_be_empty = new.kind == "each" and "emptyBelow" in attempt.data["waits"]
-        if self.has_unreached and not (self._has_warned_of_order or may_be_empty):
-            self._has_warned_of_order = True
-            attempt.warn(not_in_history(new.kind, new.name))
-
-    def _warn_if_late(self, late: Entry) -> None:
-        """Unchanged code comes to an entry before it gets any later result."""
-        attempt, positions = self._attempt, self._positions
-        if attempt.is_strict or attempt.checkpoints.may_skip or attempt.is_in_other_thread:
-            return
-        own, reached = positions[late], math.inf if self.has_new_result else attempt.own_position
-        if self._has_warned_of_order or own >= reached:
-            return
-        sleeps = (one for one in self._reached if one[:2] == ("sleep", "sleep"))
-        if self.has_new_result or any(own <= positions.get(one, -1) <= reached for one in sleeps):
-            self._has_warned_of_order = True
-            attempt.warn(out_of_order(late.kind, late.name))
+    def _has_key_now(self, entry: Entry) -> bool:
+        """Whether the replay uses the name of an entry without a key with one instead."""
+        used = {one.change for one in self._reached if key_of(one.name) is not None}
+        return key_of(entry.name) is None and entry.change in used
 
     def _blocker(self, work: Work) -> tuple[Entry, Step | None] | None:
         """An unreached entry, and the step whose error requires it."""
@@ -245,16 +196,14 @@ class ReplayGuard:
         if not left or any(left[-1] < at[one] < at[missing] for one in given):
             return False
         ahead = {one.change for one in self.given if at[one] > at[missing]}
-        if len(ahead.union(self._gone_ahead, work.changes)) > len(self._accepted):
+        allowed = sum(not one.startswith(_OF_RULES) for one in self._accepted)
+        if len(ahead.union(self._gone_ahead, work.changes)) > allowed:
             return False
         self._gone_ahead.update(work.changes)
         return True
 
     def _first_missing(self, work: Work) -> tuple[Entry, Step | None] | None:
-        attempt = self._attempt
-        may_skip = attempt.checkpoints.may_skip
-        if work.thrown is None and not (attempt.is_strict or attempt.is_replaying):
-            self._pass_over_items(work)
+        may_skip = self._attempt.checkpoints.may_skip
         for failed, entry in self._after_errors.items():
             is_last_of_item = key_of(failed.name) is not None and key_of(entry.name) is None
             is_only_for_item = may_skip or is_last_of_item
@@ -263,29 +212,11 @@ class ReplayGuard:
                 return entry, failed
             if (key is None or None in work.keys) and not is_only_for_item:
                 return entry, failed
-        if attempt.is_strict or attempt.is_trial:
-            follows_items = None in work.keys and not self._has_item_failed
-            for entry, key in self._unreached.items():
-                if key is None and self._is_other_item(work):
-                    continue
-                if key is None or (not may_skip and (follows_items or key in work.keys)):
-                    return entry, None
+        follows_items = None in work.keys and not self._has_item_failed
+        for entry, key in self._unreached.items():
+            if key is None or (not may_skip and (follows_items or key in work.keys)):
+                return entry, None
         return None
-
-    def _pass_over_items(self, work: Work) -> None:
-        for failed, entry in list(self._after_errors.items()):
-            at, failed_at = self._positions, self._positions[entry_of(failed)]
-            skipped = any(one.kind == "step" and at[one] < failed_at for one in self._unreached)
-            is_past = any(at.get(one, -1) > at[entry] for one in self._reached)
-            is_replaced = bool(work.changes) and not is_past
-            if entry.kind == "step" and is_next_item(failed.name, entry.name, skipped, is_replaced):
-                del self._after_errors[failed]
-
-    def _is_other_item(self, work: Work) -> bool:
-        """On trial, a loop that isn't strict may have entries without keys between its items."""
-        if self._attempt.is_strict or None in work.keys or not work.changes:
-            return False
-        return {one.change for one in self._entries if key_of(one.name)}.issuperset(work.changes)
 
     @cached_property
     def _unreached(self) -> dict[Entry, str | None]:
@@ -341,6 +272,14 @@ def _detours(lines: Sequence[Mapping[str, Any]]) -> list[tuple[float, float]]:
             detours.append((line["position"], later.get(use, math.inf) - 1))
         later[use] = line["position"]
     return detours
+
+
+def _keyed_message(entry: Entry) -> str:
+    return (
+        f"the replay doesn't fit this job's history: {title_of(*entry[:2])} is stored without a"
+        " key, but now has one, so its work would be done again. Put the key behind ctx.patched."
+        f" Accept the change only if that work may be repeated. See {HELD_WORKFLOWS_PAGE}"
+    )
 
 
 def _mismatch_message(work: Work, entry: Entry, failed: Step | None) -> str:

@@ -7,14 +7,11 @@ from typing import Any
 
 from ..step_history import Step, StepHistory
 
-_REVISION = 5
-
 
 class Order:
     """Not thread-safe: the host's lock guards it."""
 
     def __init__(self, data: Mapping[str, Any]) -> None:
-        self._is_recorded = data.get("revision", 1) >= _REVISION
         self._after = ""
         self._rank = (-0.5, 0)
         self._errors: dict[Step, int] = {}
@@ -30,8 +27,6 @@ class Order:
 
     def of_call(self, outer: Step | None = None) -> dict[str, Any]:
         """The fields for the reports of what the handler calls now."""
-        if not self._is_recorded:
-            return {}
         if outer is None:
             return {"after": self._after}
         fields = {"after": self._after, "outer": [outer.name, outer.turn]}

@@ -10,10 +10,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Protocol
 
 from ..._protocol.keys import PATCH_MARKER, key_of
-from ..guesses.warnings import patch_behind_checkpoint
 from ..step_history import Step, StepHistory
 from .attempt_state import AttemptState
-from .checkpoints import Checkpoints
 from .guard import ReplayGuard
 from .rules import broken_by_patch
 from .step_runs import StepRuns
@@ -29,8 +27,6 @@ _KEY_HAS_CHANGED = (
 class _Attempt(AttemptState, Protocol):
     @property
     def waits(self) -> Waits: ...
-    @property
-    def checkpoints(self) -> Checkpoints: ...
 
 
 class Patches:
@@ -61,7 +57,7 @@ class Patches:
 
     def passed_over(self) -> list[str]:
         """The markers that the handler would leave behind with new work, as older code does."""
-        if self._attempt.is_trial or not self._attempt.is_revised:
+        if self._attempt.is_trial:
             return []
         return [
             name
@@ -91,10 +87,7 @@ class Patches:
             if name in self._voided:
                 self._store(name, "true")
             return True
-        if self._has_passed(voided_at := math.inf if marker is None else marker["position"]):
-            checkpoints = self._attempt.checkpoints
-            if checkpoints.may_skip and not self._has_passed(voided_at, checkpoints.position):
-                self._attempt.warn(patch_behind_checkpoint(patch_id))
+        if self._has_passed(math.inf if marker is None else marker["position"]):
             return False
         self._store(name, "true")
         again = [(step, turn) for step, turn, _ in self._history.again if step not in self._tries]
@@ -102,8 +95,8 @@ class Patches:
         self._explain([*self._begun(), *again], what)
         return True
 
-    def _has_passed(self, voided_at: float, since: float = -math.inf) -> bool:
-        """Whether the job has stored progress beyond the handler's place, since that position."""
+    def _has_passed(self, voided_at: float) -> bool:
+        """Whether the job has stored progress beyond the handler's place."""
         attempt, history = self._attempt, self._history
         cursors = attempt.data.get("waits", {}).get("cursors", ())
         with_cursor = ((one["name"], one["turn"]) for one in cursors if one["value"] != "null")
@@ -111,7 +104,7 @@ class Patches:
         later = (line for line in tries if line["position"] > attempt.replayed_position)
         inner = ((line["name"], line["turn"]) for line in later if line.get("nested"))
         return (
-            self._guard.has_entry_ahead(voided_at, since)
+            self._guard.has_entry_ahead(voided_at)
             or not all(map(history.is_behind, (*with_cursor, *inner)))
             or attempt.checkpoints.lies_ahead_of(attempt.replayed_position)
         )

@@ -8,7 +8,6 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 
-from ..._compat import asks_for
 from ..._protocol.outbox import Verdict, after, pending_verdict
 from ..step_history import Step
 from .attempt_state import AttemptState
@@ -55,17 +54,14 @@ class RunningSteps:
 
     def note_wait(self, steps: list[Step]) -> None:
         """The attempt's end waits for these. The job's log names those that take some seconds."""
-        cause, hint = "the handler has ended", ""
-        if self._attempt.is_postponed:
-            cause = "the job is postponed"
-            hint = "" if asks_for("0.7") else ". For code written for 0.7.0, set ORRERY_COMPAT=0.7"
+        cause = "the job is postponed" if self._attempt.is_postponed else "the handler has ended"
 
         def explain() -> None:
             with self._attempt.lock:
                 for step in (one for one in steps if one in self._ends):
                     self._attempt.explain_once(
                         f'{cause}, but its attempt still waits for the step "{step.name}". If that'
-                        f" step can wait for ever, give it a timeout{hint}"
+                        " step can wait for ever, give it a timeout"
                     )
 
         if steps:
@@ -95,7 +91,7 @@ class RunningSteps:
             seconds = attempt.handler.grace_seconds
         elif "timeoutMs" not in attempt.data:
             seconds = _SECONDS_WITHOUT_TIMEOUT
-        elif attempt.is_postponed and not asks_for("0.7"):
+        elif attempt.is_postponed:
             seconds = _PART_OF_TIME_LEFT * attempt.seconds_left
         else:
             return

@@ -16,7 +16,6 @@ from typing import Any, NamedTuple
 
 from ..._protocol.failure import grouped_errors
 from ..._protocol.keys import change_of, key_of
-from ..guesses.warnings import retry_after_reaction
 from ..step_history import Step
 
 
@@ -40,11 +39,9 @@ class _Failure:
     """What `ctx.step` has raised, once it has."""
     task: asyncio.Task[Any] | None = None
     thread: int | None = None
-    had_work: bool = False
     received_at: int | None = None
-    reaction: str | None = None
-    """The first step or child that the handler has run since."""
-    waited: bool = False
+    is_built_on: bool = False
+    """The handler has completed a step or called a wait since."""
     has_other_items: bool = False
     """They have gone on since, which builds on nothing."""
     superseded: bool = False
@@ -54,10 +51,6 @@ class _Failure:
     @property
     def is_cancellation(self) -> bool:
         return isinstance(self.error, asyncio.CancelledError)
-
-    @property
-    def is_untouched(self) -> bool:
-        return self.reaction is None and not self.waited
 
     def is_received(self) -> bool:
         """False while the error lies in a task or a thread's future that nobody has asked."""
@@ -82,7 +75,6 @@ class RerunDecision:
     is_retryable: bool = True
     objection: str | None = None
     """The job would be retried, but for this."""
-    warning: str | None = None
     staying: Step | None = None
     """The last failed step that no retry runs again, if the handler has raised its own error."""
 
@@ -93,13 +85,11 @@ class RerunDecision:
 class StepErrors:
     """Not thread-safe: the host's lock guards it."""
 
-    def __init__(self, is_strict: bool) -> None:
+    def __init__(self) -> None:
         self.under_way: dict[Step, Use] = {}
         """The steps that have not ended."""
-        self._is_strict = is_strict
         self._failures: dict[Step, _Failure] = {}
         self._clock = itertools.count()
-        self._has_work = False
         self._half_done: list[Use] = []
         """The steps that have failed, and of which a retry may skip a part."""
         self._last_error_at = -1
@@ -124,14 +114,14 @@ class StepErrors:
     def note_raised(self, step: Step, error: BaseException) -> None:
         if (failure := self._failures.pop(step, None)) is not None:
             self._failures[step] = failure  # They are in the order in which they were raised.
-            failure.error, failure.had_work = error, self._has_work
+            failure.error = error
             failure.thread = threading.get_ident()
             with contextlib.suppress(RuntimeError):  # A `def` handler has no event loop.
                 failure.task = asyncio.current_task()
 
     def note_use(self, kind: str, name: str, is_in_branch: bool) -> Use:
         """The handler uses a step or wait."""
-        now, key = next(self._clock), key_of(name) if self._is_strict else None
+        now, key = next(self._clock), key_of(name)
         back_since = -1
         if key is not None:
             change = change_of(kind, name)
@@ -146,22 +136,16 @@ class StepErrors:
         return Use(now, key, is_in_branch, back_since)
 
     def note_completed(self, step: Step, use: Use) -> None:
-        self._has_work = True
         for failure in self._followed_by(use):
-            failure.reaction = failure.reaction or step.name
+            failure.is_built_on = True
         for failure in self._failures.values():
             failure.superseded |= failure.step.name == step.name
 
     def note_wait(self, kind: str, name: str, wait_id: str, is_in_branch: bool) -> None:
         for failure in self._followed_by(self.note_use(kind, name, is_in_branch)):
-            failure.waited = True
-            if kind in ("call", "each"):
-                failure.reaction = failure.reaction or name
-            elif kind == name == "sleep":
+            failure.is_built_on = True
+            if kind == name == "sleep":
                 failure.sleeps.append(wait_id)
-
-    def note_completed_child(self) -> None:
-        self._has_work = True
 
     def is_spent(self, thrown: BaseException | None) -> bool:
         """Whether this is the last error of a step with `retry`."""
@@ -177,24 +161,15 @@ class StepErrors:
     ) -> RerunDecision:
         """`is_behind`: after this step, an earlier attempt came further than the replay has."""
         decision = RerunDecision()
-        cause = None if thrown is None else thrown.__cause__
         escaped = self._escaped(thrown)
         unfinished = (*self._half_done, *self.under_way.values())
         followed = {failure for use in unfinished for failure in self._followed_by(use)}
         if all(failure.step.error is None for failure in escaped):
             # What built on a stored error may come later, or be skipped by a checkpoint.
             followed |= {one for one in self._failures.values() if one.step.error is not None}
-        is_direct = any(failure.is_untouched for failure in escaped)
         for failure in self._failures.values():
             step = failure.step
-            is_handled = not failure.is_untouched and (
-                self._is_strict
-                or failure.waited
-                or failure.superseded
-                or step.retry is not None
-                or is_direct
-            )
-            is_handled |= self._is_strict and failure in followed
+            is_handled = failure.is_built_on or failure in followed
             is_handled |= failure.has_other_items and not _is_like(failure, escaped)
             # Keys may come in another order.
             may_be_early = failure in escaped and key_of(step.name) is not None
@@ -212,19 +187,7 @@ class StepErrors:
                 decision.staying = step
             if failure in escaped:
                 self._rule_escaped(failure, stays, decision)
-            # `asyncio.timeout` raises its error from a cancellation. Other ones are lost races.
-            has_failed = not failure.is_cancellation or failure.error is cause
-            is_guess = failure.had_work or failure not in escaped
-            reaction = failure.reaction or (None if failure in escaped else self._follower(failure))
-            if reaction and is_guess and has_failed and not (stays or self._is_strict):
-                decision.warning = decision.warning or retry_after_reaction(step.name, reaction)
         return decision
-
-    def _follower(self, failure: _Failure) -> str | None:
-        """A step that has begun since the handler got this error, and is still running."""
-        since = failure.received_at
-        uses = () if since is None else self.under_way.items()
-        return next((step.name for step, use in uses if use.moment >= (since or 0)), None)
 
     def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
         ids, failures = _ids_in(thrown), self._failures.values()
@@ -236,10 +199,8 @@ class StepErrors:
             decision.forbid_retry(_no_longer_caught(step))
         elif step.retry is not None or (step.error is not None and not step.is_retryable):
             decision.is_retryable = False
-        elif self._is_strict and not failure.is_untouched:
+        elif failure.is_built_on:
             decision.forbid_retry(_built_on(step))
-        elif failure.reaction and failure.had_work and failure.waited:
-            decision.forbid_retry(_not_retried(failure))
 
     def _followed_by(self, use: Use) -> list[_Failure]:
         """The errors on which it may build. Those of other items only take note of it."""
@@ -281,17 +242,9 @@ def _ids_in(thrown: BaseException | None) -> set[int]:
     return ids
 
 
-def _not_retried(failure: _Failure) -> str:
-    return (
-        f'the step "{failure.step.name}" failed, and the handler then ran "{failure.reaction}",'
-        " which may have undone earlier steps. So the job is not retried, unless you retry it by"
-        " hand. Give the step the option retry, which tries it again before except and finally run"
-    )
-
-
 def _built_on(step: Step) -> str:
     return (
-        f'the step "{step.name}" failed, and this strict handler used other steps or waits before'
+        f'the step "{step.name}" failed, and the handler used other steps or waits before'
         " it raised that error. So the job is not retried, unless you retry it by hand. Give the"
         " step the option retry, which tries it again before except and finally run"
     )

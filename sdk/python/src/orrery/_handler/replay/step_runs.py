@@ -82,7 +82,7 @@ class StepRuns:
 
     def note_failure(self, step: Step, error: BaseException) -> None:
         """A try that was only stopped has no error. The caller holds the lock."""
-        if step.run is None or step.is_abandoned or not self._attempt.has_revision_4:
+        if step.run is None or step.is_abandoned:
             return
         if isinstance(error, Exception):
             step.run = step.run.failed_with(**name_and_message(error))
@@ -152,8 +152,7 @@ class StepRuns:
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)
             attempt.restore_status()
-            if attempt.has_revision_4:
-                attempt.starts.note(step.run)
+            attempt.starts.note(step.run)
             if step.timeout_seconds < math.inf:
                 step.deadline = now + step.timeout_seconds
                 step.is_overrun = step.is_interrupted = False
@@ -179,7 +178,7 @@ class StepRuns:
             if not is_cut_off:
                 self.cut_off.discard(step)
             self._patience.note_end_of_call(step)
-            self.has_run_in_parts |= step.resumes or step.has_read_checkpoint or bool(step.inner)
+            self.has_run_in_parts |= step.resumes or bool(step.inner)
             attempt.starts.forget(step.run)
             step.run = StepTry(*step.run[:4], ended_at=time.monotonic(), order=step.order)
             if step.timeout_seconds < math.inf:

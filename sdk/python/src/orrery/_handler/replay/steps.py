@@ -16,14 +16,10 @@ from typing import Any, Protocol
 
 from ..._errors import ReportRefusedError, StepRefusedError, Stopped, UnsendableError
 from ..._protocol.failure import OVERRUN, failure_report
-from ..._protocol.keys import PATCH_MARKER, stored_name
-from ..._protocol.options import for_revision
+from ..._protocol.keys import PATCH_MARKER, key_of, stored_name
 from ..._protocol.outbox import Verdict, after, pending_verdict
 from ..._values.json_text import to_text
 from ..._values.parsing import parse
-from ..guesses.checkpoint_loops import Visit
-from ..guesses.error_copies import copy_of_step_error, is_cancellation, step_error_report
-from ..guesses.warnings import result_of_later_use
 from ..step_history import Step, StepHistory, Wait, current_step
 from ..step_options import (
     RetryPolicy,
@@ -34,8 +30,8 @@ from ..step_options import (
     timeout_seconds,
 )
 from .attempt_state import AttemptState
-from .checkpoints import Checkpoints
-from .guard import ReplayGuard, entry_of
+from .error_copies import copy_of_step_error, is_cancellation, step_error_report
+from .guard import Entry, ReplayGuard, entry_of
 from .patches import Patches
 from .rules import broken_by_use
 from .running_steps import RunningSteps
@@ -44,18 +40,15 @@ from .step_runs import IF_INCOMPLETE, SET_THE_OPTION, StepRuns
 from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
+from .warnings import result_of_later_use
 
 _RERUN_MAX = 1000
 _IN_PLACE_MS_MAX = 5_000
-_DROPPED_UNDO_REVISION = 7
-"""From it on, nodes replace the undo of a dropped result by the step's next one."""
 
 
 class _Attempt(AttemptState, Protocol):
     @property
     def waits(self) -> Waits: ...
-    @property
-    def checkpoints(self) -> Checkpoints: ...
     @property
     def calls(self) -> SubmitCalls: ...
 
@@ -66,7 +59,7 @@ class Steps:
     def __init__(self, attempt: _Attempt) -> None:
         data = attempt.data
         self.history = StepHistory(data.get("steps", ()), data.get("waits", {}).get("ended", ()))
-        self.errors = StepErrors(attempt.is_strict)
+        self.errors = StepErrors()
         self.guard = ReplayGuard(attempt, self.history.tries, lambda: attempt.waits.on_change())
         self.runs = StepRuns(attempt, self.guard.patience)
         self.patches = Patches(attempt, self.history, self.guard, self.runs)
@@ -89,13 +82,9 @@ class Steps:
         attempt = self._attempt
         with attempt.lock:
             doubtful = doubtful_keywords(name, function, kwargs)
-            reserved = doubtful if attempt.reserves_step_keywords else []
-            step = self._begin(*name_and_options(name, function, kwargs, reserved))
+            step = self._begin(*name_and_options(name, function, kwargs))
             for keyword in doubtful:
-                if reserved:
-                    self._warn_of_lost_argument(step, str(name), keyword)
-                else:
-                    self._warn_of_lost_option(step, keyword)
+                self._warn_of_lost_option(step, keyword)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
                 self.errors.under_way[step] = use
@@ -121,8 +110,6 @@ class Steps:
                 self._note_delivery(step)
                 if step.outer is None:
                     self.errors.note_completed(step, use)
-                    if step.line is None and not attempt.is_in_other_thread:
-                        self.guard.has_new_result = True
         finally:
             with attempt.lock:
                 self.under_way.discard(step.name)
@@ -183,7 +170,6 @@ class Steps:
             waits.working += 1
             if step.outer is None:
                 self.unfinished.add(step)
-            if step.outer is None and attempt.is_revised:
                 self.patches.void_passed_over()
                 waits.store_failures()
             before = waits.unsettled() if step.outer is None else []
@@ -216,13 +202,11 @@ class Steps:
 
     def note_stop(self, timeout: BaseException | None) -> None:
         """The attempt is told to stop, perhaps for its timeout. The caller holds the lock."""
-        if self._attempt.behaves_as("0.4"):
-            timeout = None
         for step in [one for one in self.unfinished if not one.has_ended_try]:
             self.runs.warn_of_stop(step)
             if timeout is None or step.retry is None:
                 continue
-            if step.retry.counts_timeout or self._attempt.behaves_as("0.5"):
+            if step.retry.counts_timeout:
                 fields = step.report("null") | {"error": step_error_report(timeout)}
                 delay_ms = step.retry.backoff_ms({"error": OVERRUN}, step.failures + 1)
                 backoff = {} if delay_ms is None else {"backoffMs": delay_ms}
@@ -249,8 +233,7 @@ class Steps:
         if (refusal := self.stream.refusal_of(output)) is not None:
             self._store_undo_alone(undo)
             raise refusal
-        is_nested = step.outer is not None and self._attempt.has_revision_3
-        nested = {"nested": True} if is_nested else {}
+        nested = {} if step.outer is None else {"nested": True}
         chunks, emitted = self.stream.flush(output)
         stored = pending_verdict()
 
@@ -258,7 +241,6 @@ class Steps:
             if verdict["verdict"] == "ok" and step.cursor != "null":
                 self._attempt.send(step.cursor_report("null"))
             if verdict["verdict"] == "ok":
-                self._attempt.checkpoints.submissions.forget(step.calls)
                 self.unfinished.note_stored(step)
             else:
                 self.stream.note_unstored(output, verdict)
@@ -292,11 +274,10 @@ class Steps:
         May change `report`. The caller holds the lock.
         """
         attempt = self._attempt
-        keeps_replayed = report.get("kind") == "postponed" and attempt.behaves_as("0.3")
 
         def is_behind(step: Step) -> bool:
             went_further = attempt.is_replaying or self.history.has_unused_results(step.name)
-            return keeps_replayed or (went_further and not self._has_run_again)
+            return went_further and not self._has_run_again
 
         decision = self.errors.rule(thrown, is_behind)
         unstored = self._waits.forget_failures(decision.rerun)
@@ -305,8 +286,6 @@ class Steps:
         self._waits.store_failures()
         if decision.objection is not None:
             attempt.explain(decision.objection)
-        elif decision.warning is not None:
-            attempt.warn(decision.warning)
         if decision.staying is not None and report.get("kind") == "failed":
             attempt.explain(
                 f'a retry doesn\'t run the failed step "{decision.staying.name}" again, because the'
@@ -333,71 +312,43 @@ class Steps:
             undo = UndoCall.of(options["undo"]) if "undo" in options else None
         except ValueError as error:
             raise self._refuse(f'the step "{name}": {error}') from None
-        broken = broken_by_use(attempt, "step", name, self.history.next_turn(name), outer)
+        use = Entry("step", name, self.history.next_turn(name))
+        message, change = broken_by_use(attempt, self.guard, use, outer) or (None, None)
+        if name in self.under_way and key_of(name) is None:
+            message = f'two steps named "{name}" run at once. Give each a name or key of its own'
+            change = None
         if outer is not None:
-            attempt.enforce(broken, outer)
-            if attempt.is_strict and not attempt.has_revision_3:
-                # Without `nested`, a replay would require it before the outer step may run again.
-                attempt.postpone_until_upgrade("a strict handler's step inside another", "0.5.0")
-                attempt.abandon(outer)
-        elif broken is not None:
-            attempt.mismatch(broken)
+            attempt.enforce(message, outer, change)
+        elif message is not None:
+            attempt.mismatch(message, change)
             return Step(name, 0, None)  # It only waits for the attempt's end.
-        if name in self.under_way:
-            raise self._refuse(
-                f'two steps named "{name}" run at once. Give each a name or key of its own'
-            )
         step = self.history.use(name, outer)
         step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
         step.order = self._waits.order.of_call(outer)
         step.cursor = self._cursors.get((name, step.turn), "null")
-        self.guard.reach_step(step)
+        self.guard.reach(entry_of(step))
         step.given_before = len(self.guard.given)
         self.under_way.add(name)
         if step.line is not None and step.line["turn"] != step.turn:
             attempt.warn(result_of_later_use(name))
-        position = math.inf if step.line is not None and step.stored is None else step.position
-        is_in_step, comes_again = outer is not None, self.history.has_next_use(step)
-        attempt.checkpoints.note_use(Visit("step", name, position, is_in_step, comes_again))
-        if step.stored is None and options and not attempt.is_revised:
-            attempt.postpone_until_upgrade(
-                f'the option {min(options)} of the step "{name}"', "0.4.0"
-            )
-        elif step.line is not None and "backoffMs" in step.line:
+        if step.line is not None and "backoffMs" in step.line:
             step.backoff = self._waits.begin_backoff(
                 step, step.line["backoffTurn"], step.line["backoffMs"]
             )
         elif step.error is not None:
-            if attempt.is_revised:
-                self.errors.note_failure(step)
+            self.errors.note_failure(step)
             if is_cancellation(step.error):
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
 
     def _warn_of_lost_option(self, step: Step, keyword: str) -> None:
-        """The job's log gets it only where a replay can mix up the uses of the name."""
-        why = (
-            f"because its function has **kwargs, and so got `{keyword}` itself. In place of the"
-            f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
-            " the keyword is meant for the function"
-        )
         if self._attempt.handler._is_first_warning(f"lost {keyword} of {step.name}"):
-            self.runs.log(f'the step "{step.name}" has no {keyword}, {why}')
-        if keyword == "key" and step.turn > 1:
-            self._attempt.warn(f'the step "{step.name}" is used again without a key, {why}')
-
-    def _warn_of_lost_argument(self, step: Step, name: str, keyword: str) -> None:
-        """Both cures that it names keep the step's key, so that running jobs find their results."""
-        line = (
-            f'the function of the step "{name}" doesn\'t get `{keyword}`, although it may want it:'
-            " with reserve_step_keywords, the step has taken it. In place of the step's name, write"
-            f" orrery.StepWith(name, {keyword}=…). If the function needs `{keyword}`, also leave"
-            " it among the arguments, and otherwise remove it there"
-        )
-        if self._attempt.handler._is_first_warning(f"taken {keyword} of {name}"):
-            self.runs.log(line)
-        if step.stored is None and step.error is None:
-            self._attempt.explain_once(line)
+            self.runs.log(
+                f'the step "{step.name}" has no {keyword}, because its function has **kwargs, and'
+                f" so got `{keyword}` itself. In place of the step's name, write"
+                f" orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if the keyword is"
+                " meant for the function"
+            )
 
     def _note_delivery(self, step: Step) -> None:
         if step.outer is None:
@@ -427,9 +378,9 @@ class Steps:
         is_over = attempt.stop_report is not None or attempt.is_over or attempt.refusal()
         if is_over or not (is_cancelled or isinstance(error, Exception)):
             return
-        failed = failure_report(error, with_bases=True)
+        failed = failure_report(error)
         fields = step.report("null") | {"error": step_error_report(error)}
-        if attempt.is_revised and failed.get("retryable") is not False:
+        if failed.get("retryable") is not False:
             fields["retryable"] = True
         if step.retry is None or is_cancelled or step.has_returned:
             waits.note_failure(step, fields)
@@ -445,12 +396,9 @@ class Steps:
             step.backoff = waits.begin_backoff(step, self.history.backoffs[step.name], delay_ms)
             step.backoff.is_in_place = self._waits_in_place(step, delay_ms)
             return
-        if attempt.is_revised:
-            self.errors.note_failure(step)
+        self.errors.note_failure(step)
 
     def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
-        if self._attempt.behaves_as("0.4"):
-            return False
         if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
             return False
         ends_at_ms = (time.monotonic() - self._attempt.began_at) * 1000 + delay_ms
@@ -470,31 +418,24 @@ class Steps:
             line = f'undoing the step "{step.name}" would fail, because {misfit}. Set undo.payload'
             self._attempt.explain(line)
             self.runs.log(line)
-        request = for_revision(step.undo.request, self._attempt.revision)
-        return {"kind": "undo", "request": request, "payload": payload, **step.identity}
+        return {"kind": "undo", "request": step.undo.request, "payload": payload, **step.identity}
 
     def _drop_late(self, step: Step, result: object) -> None:
         """A library may end a stream without an error when it is stopped, with half an answer."""
-        replaces_undos = self._attempt.revision >= _DROPPED_UNDO_REVISION
         line = (
             f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
             " result may be half an answer, so drop_late_results drops it, and this try of the"
             " step fails" + (", but the steps inside it that are stored stay" if step.inner else "")
         )
         if step.undo is not None:
-            line += (
-                ". If the step returns again, only its latest result is undone"
-                if replaces_undos
-                else ". Until all nodes have version 0.10.0, this result is undone as well as a"
-                " later one"
-            )
+            line += ". If the step returns again, only its latest result is undone"
         self._attempt.explain(line)
         if step.undo is not None:
             text = None
             with suppress(UnsendableError):
                 text = to_text(result, "the result")
             undo = self._undo_report(step, result, text)
-            self._store_undo_alone(undo | {"dropped": True} if undo and replaces_undos else undo)
+            self._store_undo_alone(undo and undo | {"dropped": True})
 
     def _explain_late(self, step: Step) -> None:
         """It may be the result of a payment, or the text that a stop button wants to keep."""

@@ -15,7 +15,6 @@ from ..._values.json_text import to_text
 from ..step_history import Step, current_step
 from .attempt_state import AttemptState
 
-_REVISION = 6
 _CHUNK_CHARS_MAX = 262_144
 
 
@@ -120,9 +119,6 @@ class Stream:
                 " for the threads and tasks that emit",
                 retryable=False,
             )
-        if attempt.revision < _REVISION:
-            attempt.postpone_until_upgrade("ctx.emit", "0.9.0")
-            attempt.abandon(step)
         attempt.enforce(None, step)
 
     def _break(self, verdict: Verdict) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from concurrent.futures import Future
 from typing import Any, Protocol
@@ -11,18 +10,22 @@ from ..._errors import JobError
 from ..._protocol.options import child_text, payload_for
 from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
+from ..._upgrades import HELD_WORKFLOWS_PAGE
 from ..._values.json_text import to_text
-from ..guesses.kept_submissions import Call
 from ..step_history import Step, StepHistory, current_step
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
+from .guard import ReplayGuard
 from .rules import broken_by_submission
 from .step_runs import StepRuns
+from .stored_submissions import Call, name_of
 
 
 class _Attempt(AttemptState, Protocol):
     @property
     def checkpoints(self) -> Checkpoints: ...
+    @property
+    def guard(self) -> ReplayGuard: ...
     @property
     def step_runs(self) -> StepRuns: ...
 
@@ -33,7 +36,7 @@ class SubmitCalls:
     def __init__(self, attempt: _Attempt) -> None:
         self.verdicts: list[Future[Verdict]] = []
         self._attempt = attempt
-        self._kept = attempt.checkpoints.submissions
+        self._stored = attempt.checkpoints.submissions
         self._calls: list[Call] = []
         self._new: list[Call] = []
         """Those of them that no earlier attempt has made."""
@@ -41,7 +44,7 @@ class SubmitCalls:
 
     def with_restored(self, history: StepHistory) -> list[Call]:
         """Those that earlier attempts have stored, and then its own."""
-        return self._kept.calls + history.submitted + self._calls
+        return self._stored.calls + history.submitted + self._calls
 
     def send(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
         attempt, step = self._attempt, current_step.get()
@@ -51,7 +54,7 @@ class SubmitCalls:
         try:
             written = payload_for(job, payload, collect=request.get("collect"))
             call: Call = {
-                "request": child_text(request, attempt.revision),
+                "request": child_text(request),
                 "payload": to_text(written, "the payload"),
             }
         except ValueError as error:
@@ -61,14 +64,12 @@ class SubmitCalls:
             attempt.enforce(broken_by_submission(attempt, step), step)
             if step is not None:
                 attempt.step_runs.judge_saving(step, "submits a job")
-            may_skip = attempt.checkpoints.is_guessing
-            repeated = self._kept.repeated_by(call) if may_skip else None
-            call = repeated or call | self._next_place(step)
+            call |= self._next_place(step)
+            if self._stored.calls:
+                self._place_beside_stored(call, step)
             verdict = attempt.ask({"kind": "submit", "call": call})
-            if may_skip and repeated is None:
-                self._kept.note_sent(call, verdict)
             self._calls.append(call)
-            if repeated is None and not attempt.is_repeating:
+            if not attempt.is_repeating:
                 self._new.append(call)
             self.verdicts.append(verdict)
             if step is not None:
@@ -80,12 +81,11 @@ class SubmitCalls:
         """Drops those of a step's try that another one follows."""
         self._calls = [call for call in self._calls if call not in calls]
         self._new = [call for call in self._new if call not in calls]
-        self._kept.forget(calls)
 
     def explain_delay(self) -> None:
         """The job is suspended, perhaps for something that a submitted job was meant to cause."""
         if self._new:
-            name = json.loads(self._new[0]["request"])["name"]
+            name = name_of(self._new[0])
             self._attempt.explain(
                 f'the job waits, but "{name}" from ctx.submit is only created when the job'
                 " completes. To start it now, use ctx.call, with detached if you don't need its"
@@ -97,17 +97,29 @@ class SubmitCalls:
             if verdict.done() and verdict.result()["verdict"] == "refused":
                 self._refuse(verdict.result())
 
+    def _place_beside_stored(self, call: Call, step: Step | None) -> None:
+        """Only a call that repeats a stored one may keep that one's place."""
+        attempt, stored = self._attempt, self._stored
+        if not attempt.checkpoints.has_resumed and stored.take(call):
+            return
+        name = name_of(call)
+        if stored.may_repeat(call) and not attempt.guard.is_accepted(change := f"submitted:{name}"):
+            message = (
+                f'ctx.submit("{name}") may repeat a job that was stored with the checkpoint, and'
+                " that is created anyway. If it is the same job, skip the call when there is a"
+                f" checkpoint. If it is another one, accept the change. See {HELD_WORKFLOWS_PAGE}"
+            )
+            attempt.enforce(message, step, change)
+        while stored.is_in_place_of_one(call):
+            call |= self._next_place(step)
+
     def _next_place(self, step: Step | None) -> Call:
         """What tells a call from the others, and gives its job an id."""
-        place: Call = {}
-        while not place or self._kept.has_place(place):
-            if step is None:
-                self._outside_steps += 1
-                place = {"number": self._outside_steps}
-            else:
-                step.own_calls += 1
-                place = {"step": [step.name, step.turn, step.own_calls]}
-        return place
+        if step is None:
+            self._outside_steps += 1
+            return {"number": self._outside_steps}
+        step.own_calls += 1
+        return {"step": [step.name, step.turn, step.own_calls]}
 
     def _refuse(self, verdict: Verdict) -> None:
         message, retryable = verdict["message"], verdict.get("retryable") is True

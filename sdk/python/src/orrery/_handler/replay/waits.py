@@ -6,20 +6,17 @@ handlers share it.
 
 from __future__ import annotations
 
-import math
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from ..._compat import compat_hint
 from ..._protocol.checks import chars
 from ..._protocol.failure import failure_report
 from ..._protocol.keys import BACKOFF_SUFFIX, key_of, title_of
 from ..._protocol.outbox import Verdict, pending_verdict
 from ..._protocol.step_starts import StepTry
-from ..guesses.checkpoint_loops import Visit
 from ..step_history import Step, Wait
 from ..wait_calls import PAYLOAD_CHARS_MAX, WaitCall
 from .attempt_state import AttemptState
@@ -31,8 +28,8 @@ from .rules import broken_by_use
 from .step_errors import StepErrors
 
 _NEW_WAITS_MAX = 40
-REVISION = 2
-"""The revision of the protocol that has tries of steps, undo, continuing and empty fan-outs."""
+_REPORT_REVISION = 2
+"""Tells the node that this library stores fan-outs without items."""
 
 
 @dataclass(eq=False)
@@ -80,7 +77,7 @@ class Waits:
         self._ended: dict[str, Mapping[str, Any]] = {one["id"]: one for one in ended}
         self._open = {one["id"]: one for one in stored.get("open", ())}
         self._not_begun = frozenset(stored.get("notBegun", ()))
-        """Those of an outdated suspension. To a guess, they are like open ones."""
+        """Those of an outdated suspension."""
         self._known = len(ended)
         self._signals: int = stored.get("signals", 0)
         self._pending: dict[str, Wait] = {}
@@ -113,11 +110,6 @@ class Waits:
     def is_waiting_in_place(self) -> bool:
         return any(wait.is_in_place and wait.outcome is None for wait in self._backoffs)
 
-    @property
-    def settled_length(self) -> int | None:
-        """The length of the history, unless a step that has begun has no position yet."""
-        return None if self.working else self.length + len(self._failed) + len(self._held_steps)
-
     def work(self) -> Work:
         """A report of the waits, as the guard sees it."""
         new = [wait for wait in self._pending.values() if wait.unsent]
@@ -133,24 +125,21 @@ class Waits:
         turn = self._next_turn(call)
         wait = self._find(kind, name, turn)
         self._called.add(wait.id)
-        if (broken := broken_by_use(attempt, kind, name, turn)) is not None:
-            attempt.mismatch(broken)
         guard, entry = attempt.guard, Entry(kind, name, turn)
-        guard.reach(entry, may_be_new=wait.id not in self._not_begun)
+        if (broken := broken_by_use(attempt, guard, entry)) is not None:
+            attempt.mismatch(*broken)
+        guard.reach(entry)
         wait.given_before = len(guard.given)
         attempt.step_errors.note_wait(kind, name, wait.id, attempt.is_in_branch)
         if attempt.handler.is_async:  # `ctx.first` gives up its losers.
             self.lost_signals.note_use(wait, call.terms.get("signal"))
-        stored, fits = wait.outcome or self._open.get(wait.id), True
+        stored = wait.outcome or self._open.get(wait.id)
         if check is not None and stored is None:
             wait.identity["check"] = check.for_new_wait()
         elif check is not None and stored is not None:
             fits = guard.is_accepted(entry.change) or check.accepts(stored.get("check"))
-        is_first_call = stored is None and wait.id not in self._not_begun
-        position = None if is_first_call else (stored or {}).get("position", math.inf)
-        attempt.checkpoints.note_use(Visit(kind, name, position, has_other_terms=not fits))
-        if not fits:
-            attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
+            if not fits:
+                attempt.mismatch(_stored_for_another(kind, name, turn), entry.change)
         return wait
 
     def was_called_before(self, wait: Wait) -> bool:
@@ -183,8 +172,6 @@ class Waits:
             self._attempt.guard.note_error(wait.identity["name"])
             if wait.identity["kind"] == "call":
                 self._attempt.note_status_at_error()
-        if wait.identity["kind"] in ("call", "each") and "error" not in (wait.outcome or {}):
-            self._attempt.step_errors.note_completed_child()
 
     def unread_signals(self) -> list[dict[str, Any]]:
         """Those that a wait has taken but the handler never got, oldest first."""
@@ -290,8 +277,7 @@ class Waits:
         ]
         terms = [self._terms_of(wait) for wait in begin]
         report = {"known": self._known, "begin": terms, "awaited": awaited}
-        if attempt.is_revised:
-            report["revision"] = REVISION
+        report["revision"] = _REPORT_REVISION
         # A signal in the mailbox is worth a request, because that saves a replay.
         may_have_signal = (
             self._signals > 0
@@ -335,9 +321,7 @@ class Waits:
         if name not in self._call_turns:
             stored = (*self._open.values(), *self._ended.values())
             self._call_turns[name] = CallTurns(name, stored, self._attempt.warn)
-        # What a checkpoint has skipped is guessed from the order alone.
-        payload = None if self._attempt.checkpoints.may_skip else call.payload
-        return self._call_turns[name].take(call.check, payload)
+        return self._call_turns[name].take(call.check, call.payload)
 
     def _find(self, kind: str, name: str, turn: int) -> Wait:
         self.in_use = True
@@ -353,14 +337,14 @@ class Waits:
 
     def _terms_of(self, wait: Wait) -> dict[str, Any] | None:
         """A rerun from a step that was stored since the handler's call keeps the wait."""
-        since = self._tries - wait.tries_before if self._attempt.has_revision_4 else 0
+        since = self._tries - wait.tries_before
         return {**wait.unsent, "stepsSince": since} if wait.unsent and since else wait.unsent
 
     def _leave(self, report: dict[str, Any]) -> None:
         if self.working > 0:
             return
         goes_on = report["kind"] == "postponed" and not self._attempt.is_mismatched
-        if self._failed and goes_on and self._attempt.is_revised:
+        if self._failed and goes_on:
             return self.store_failures()
         self._attempt.suspend(report)
 
@@ -416,7 +400,7 @@ class Waits:
         self.length += 1
         self._storing += 1
         fields = report.fields | position
-        if report.run is not None and self._attempt.has_revision_4:
+        if report.run is not None:
             self._attempt.starts.forget(report.run)
             times = report.run.times()
             fields |= times if "error" in fields else {"runMs": times["runMs"]}
@@ -440,4 +424,4 @@ def _stored_for_another(kind: str, name: str, turn: int) -> str:
         f" stored for {other}. Either the code has changed, or a payload differs from run to run."
         " Restore the earlier code, or retry the job and accept the change. For new jobs, give each"
         " wait its own name= or key=, or compute the payload in a step"
-    ) + compat_hint("0.4")
+    )

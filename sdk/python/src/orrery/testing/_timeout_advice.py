@@ -1,26 +1,16 @@
-"""Names the option behind an error, as a node does, where the handler's code may not mention it."""
+"""Says, as a node does, that a timeout is the default one, which the handler doesn't mention."""
 
 from typing import Any
 
-from .._errors import ReplayMismatchError
 from .._handler.defaults import Defaults, default_timeout_advice
 from .._handler.definition import Handler
 from ._stored_job import StoredJob
-
-_STRICT = (
-    ". Handlers are `strict` by default here (docs/new-project.md),"
-    " unless they turn that option off"
-)
 
 
 def timeout_advice(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults) -> str:
     """For an attempt that has timed out."""
     has_own = job.request.get("timeout") or handler.declaration.get("timeout")
     return "" if has_own else default_timeout_advice(defaults.steps_restart_timeout)
-
-
-def strict_advice(error: BaseException | None, is_strict_by_default: bool) -> str:
-    return _STRICT if is_strict_by_default and isinstance(error, ReplayMismatchError) else ""
 
 
 def with_advice(end: dict[str, Any], error: BaseException | None, advice: str) -> dict[str, Any]:
