@@ -2,7 +2,7 @@
  * AttemptCooldowns: the cooldowns that one attempt asks for.
  *
  * Intuition: an attempt that postpones its job may still wait minutes for its other steps. So it asks for the cooldown at
- * once, and again with its end, which is all that an older library does and all that a new supervisor hears.
+ * once, and again with its end, which is all that a new supervisor hears.
  * @module
  */
 import type { AttemptNews } from "../actors/job/attempt/attempt.ts";

@@ -17,7 +17,7 @@ Deno.test("progress is sent before an attempt postpones its job, which goes on f
   assert.deepEqual(told({ kind: "interrupted", error }), ["ended"]);
 });
 
-Deno.test("an end with submissions has a kind that owners of older versions refuse", () => {
+Deno.test("an end with submissions has a kind of its own", () => {
   assert.deepEqual(told({ kind: "ok", result: "7" }), ["ended"]);
   assert.deepEqual(told({ kind: "ok", result: "7", submissions: [] }), ["ended-submitting"]);
 });

@@ -38,7 +38,7 @@ export class PeerAnnouncements<Value> {
   #own: Announcement<Value> | undefined;
 
   constructor(private readonly clock: Clock, private readonly options: PeerAnnouncementsOptions) {
-    this.#nodes = options.nodes.since("0.3.0");
+    this.#nodes = options.nodes;
     this.#channel = this.#nodes.channel(options.channel, ({ version, value }, boot): void => {
       const known = this.#heard.get(boot);
       if (version < (known?.version ?? 0)) return;

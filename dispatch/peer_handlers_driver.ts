@@ -1,7 +1,7 @@
 /**
  * PeerHandlers: which handlers the other nodes have.
  *
- * Every node that runs jobs announces the names of its handlers. Versions up to 0.2.0 send none.
+ * Every node that runs jobs announces the names of its handlers.
  * @module
  */
 import type { Clock } from "../runtime/clock.ts";

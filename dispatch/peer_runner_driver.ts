@@ -1,6 +1,6 @@
 /**
  * PeerRunner: runs this node's jobs on the other nodes, and theirs here. It has all messages between nodes about their
- * own attempts, which are those of version 0.3.0.
+ * own attempts.
  *
  * Intuition: a job that this node can't run now is offered to one that has its handler. That node lets it wait in turn
  * with its own jobs, and answers when it has reserved a slot and the permits of the queue. Only then is the start
@@ -57,9 +57,9 @@ const OFFERS_MAX = { lane: 64, key: 4, all: 8_192 } as const;
 /** `busy`: the job's turn didn't come in time. `refused`: the node drains, or lacks the handler. */
 type OfferAnswer = "reserved" | "busy" | "refused";
 
-/** An attempt that is to stop. Version 0.2.0 sends no reason, and reads every one as `cancelled`. */
+/** An attempt that is to stop. */
 interface AttemptAbort extends AttemptKey {
-  readonly reason?: AbortReason;
+  readonly reason: AbortReason;
 }
 
 /** With their name, the pool of the jobs whose handler only other nodes have. */

@@ -3,7 +3,7 @@
  *
  * Intuition: a handler gets a result only when it is stored. So a step that the node hears of before then doesn't
  * depend on it. Their times can't tell that if the stored one took a millisecond. A rerun needs to know,
- * and libraries of 0.6.0 don't record it.
+ * and a worker need not record it.
  * @module
  */
 import type { KeptStep } from "../actors/job/attempt/attempt.ts";

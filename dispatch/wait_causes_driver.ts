@@ -26,7 +26,7 @@ export type WaitCause =
   /** It is a suspect, of which one worker runs only so many at once. */
   | { readonly kind: "suspect"; readonly groupSize: number };
 
-/** Null: that node doesn't try to start the job. Version 0.5.0 never says `isOffered`, and knows no `owner`. */
+/** Null: that node doesn't try to start the job. */
 type Answer = WaitCause & { readonly isOffered?: true } | null;
 
 export type WaitingJob = Pick<DueEntry, "id" | "lane">;
@@ -47,7 +47,7 @@ export class WaitCauses {
   readonly #questions: Channel<readonly WaitingJob[], Answer[]>;
 
   constructor(private readonly options: WaitCausesOptions) {
-    this.#nodes = options.nodes.since("0.5.0");
+    this.#nodes = options.nodes;
     this.#questions = this.#nodes.channel(
       "jobs/waiting",
       (jobs) => jobs.map((job) => this.#known(job)),

@@ -48,7 +48,7 @@ const CALENDARS: SettingKind<CalendarUpdate> = {
   stored: { kind: CALENDAR_KIND, label: LABEL_CALENDAR },
   read: calendarUpdateOf,
   revisionOf: (update) => ({ ...update, id: calendarActorId(update.name) }),
-  broadcast: { channel: "calendar/news" },
+  channel: "calendar/news",
   // Alone, too: that is when it finds out that a calendar has run out.
   rereadMs: { cluster: 15_000, alone: 15_000 },
   mayVanish: ({ deleted }) => deleted,

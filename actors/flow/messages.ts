@@ -112,7 +112,7 @@ export interface GatheredParents {
 }
 
 export type FlowReply =
-  /** `canErase` is in the answers about an erasure. Nodes of 0.7.0 ignore those messages, and answer without it. */
+  /** `canErase` is in the answers about an erasure. Only nodes of 0.10.0 read it. */
   | { readonly kind: "done"; readonly canErase?: true }
   /** Begun: open jobs are being stopped. */
   | { readonly kind: "stopping" }

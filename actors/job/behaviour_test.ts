@@ -73,7 +73,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
     again: [],
     oldBytes: 0,
   },
-  "collect": { kind: "collect", items: [{ payload: "1" }], receipts: [] },
+  "collect": { kind: "collect", items: [{ payload: "1" }], options: [], receipts: [] },
   "drop-journals": { kind: "drop-journals", streams: ["items-a-0"] },
   "cursor": { kind: "cursor", token: TOKEN, cursor: { name: "import", turn: 1, value: "3" } },
   "emit": {

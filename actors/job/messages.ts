@@ -79,9 +79,9 @@ type JobOrder =
   | {
     readonly kind: "collect";
     readonly items: readonly Item[];
-    /** Of each item. Absent from versions before 0.10.0. */
-    readonly options?: readonly OpenSpec[];
-    /** The list is to close instead, and keeps its time. Versions before 0.10.0 take the items. */
+    /** Of each item. */
+    readonly options: readonly OpenSpec[];
+    /** The list is to close instead, and keeps its time. */
     readonly closes?: true;
     /** The items get ahead of other lists of their ordered key. */
     readonly overtakes?: true;
@@ -89,21 +89,18 @@ type JobOrder =
   }
   /** It is due, but had to wait for a slot: show it as pending. */
   | { readonly kind: "overdue" }
-  /**
-   * The attempt `token` ended; `ended-submitting`: with submissions. An owner whose version does not support these must
-   * not complete the job without them: it can't read this message, which is then repeated.
-   */
+  /** The attempt `token` ended; `ended-submitting`: with submissions. */
   | {
     readonly kind: "ended" | "ended-submitting";
     readonly token: string;
     readonly outcome: AttemptOutcome;
-    /** The attempt's last lines for the job's log. Versions before 0.3.0 drop them. */
+    /** The attempt's last lines for the job's log. */
     readonly log?: readonly string[];
     /** Its last ones. */
     readonly news?: JobNews;
-    /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. Older owners ignore this. */
+    /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. */
     readonly hasProgressed?: true;
-    /** That progress is only a checkpoint or two, which may count refusals. Older owners ignore this. */
+    /** That progress is only a checkpoint or two, which may count refusals. */
     readonly hasOnlyCheckpoint?: true;
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */
@@ -371,7 +368,7 @@ export type JobReply =
     readonly list?: {
       readonly taken: number;
       readonly isNextKnown: boolean;
-      /** Of those that it has taken. Absent from versions before 0.10.0. */
+      /** Of those that it has taken; absent: it has looked at none. */
       readonly differences?: Differences;
       /** It has closed because the message asked for that, or has taken its first item that `overtakes`. */
       readonly isNews?: true;
@@ -388,7 +385,7 @@ export type JobReply =
     readonly taken?: number;
     /** To `drop-signals`: how many there were. */
     readonly dropped?: number;
-    /** To the end of a worker's attempt: what the job is now. Absent from versions before 0.4.0. */
+    /** To the end of a worker's attempt: what the job is now. */
     readonly state?: JobStateName;
     /** With `state`: why the attempt has failed. */
     readonly error?: Pick<ErrorReport, "name" | "message">;

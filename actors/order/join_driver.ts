@@ -38,7 +38,7 @@ export async function joinKey(
     const { kind } = asked;
     if (kind === "replied") return;
     if (kind === "crashed" && asked.unreadable) throw new UnreadableRecord(key, "an ordered key");
-    // The message creates a missing key, unless its owner is an older node or the store refuses it.
+    // The message creates a missing key, unless the store refuses it.
     if (kind !== "missing") await delay(JOIN_PAUSE_MS, { clock });
     else await system.create({ ...draftOfOrderedKey(key, clock.wallMs()), needsRoom: false });
   }

@@ -29,7 +29,7 @@ export const DELETED_KEPT_MS = 3 * 86_400_000;
 
 /** What a schedule's head holds. */
 type Head = Omit<ScheduleState, "spec">;
-/** What its body holds. Version 0.1.0 would skip a fire for `auto`: it gets its own defaults in `dst`. */
+/** What its body holds. Versions up to 0.10.0 stored a `dst` with `auto` as `dstAsked`. */
 type Body = ScheduleSpec & { readonly dstAsked?: ScheduleSpec["dst"] };
 
 /** The label of schedules in one state. */
@@ -101,13 +101,7 @@ export function encodeSchedule(schedule: ScheduleState): Stored {
 
 /** Writes a schedule's spec. */
 export function encodeBody(spec: ScheduleSpec): string {
-  const { gap, overlap } = spec.dst;
-  if (gap !== "auto" && overlap !== "auto") return JSON.stringify(spec);
-  const dst = {
-    gap: gap === "auto" ? "run-after" : gap,
-    overlap: overlap === "auto" ? "first" : overlap,
-  } as const;
-  return JSON.stringify({ ...spec, dst, dstAsked: spec.dst } satisfies Body);
+  return JSON.stringify(spec);
 }
 
 /** The draft of a schedule that begins at `nowMs`: it is woken at once, and finds its first occurrence. */

@@ -54,9 +54,9 @@ export interface UniqueKeyState {
 export interface ReadHolder {
   /** Its job; null: there was none. */
   readonly instead: string | null;
-  /** Its `retriedVersion`; null: none. Absent from versions before 0.5.0. */
+  /** Its `retriedVersion`; null: none. Absent: it isn't compared. */
   readonly insteadRetried?: number | null;
-  /** Its {@link claimOf}. Absent from versions before 0.6.0. */
+  /** Its {@link claimOf}. Absent: it isn't compared. */
   readonly insteadClaim?: string | null;
   /** The key had no record, and its owner needn't look for one. */
   readonly isNew?: true;

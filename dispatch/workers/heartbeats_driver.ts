@@ -21,7 +21,7 @@ import type { Polls } from "./polls_driver.ts";
 import { type Heartbeat, parseWorkerToken, wasStartedOn } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 
-const NO_ANSWER: HeartbeatAnswer = { known: [], stop: [] };
+const NO_ANSWER: HeartbeatAnswer = { known: [], stop: [], ended: [] };
 
 interface Beat {
   readonly sender: Sender;
@@ -40,7 +40,7 @@ interface Unanswered {
 export interface HeartbeatsOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly nodes: Nodes;
-  readonly peers: Pick<Peers, "all" | "older">;
+  readonly peers: Pick<Peers, "all">;
   readonly registry: Pick<WorkerRegistry, "get" | "heartbeatOf" | "noteHeartbeat" | "onChange">;
   readonly leases: Pick<Leases, "heartbeat" | "endUnlisted">;
   readonly polls: Pick<Polls, "finished">;
@@ -97,7 +97,7 @@ export class Heartbeats {
       }));
     await ask(this.#receiversOf(sender.id, heartbeat));
     const found = new Set(
-      [...answers.values()].flatMap(({ known, ended = [] }) => [...known, ...ended]),
+      [...answers.values()].flatMap(({ known, ended }) => [...known, ...ended]),
     );
     if (!heartbeat.held.every((token) => found.has(token))) await ask(this.#options.peers.all()); // (worker.HB1)
     this.#noteMoves(sender.id, answers);
@@ -111,7 +111,6 @@ export class Heartbeats {
   inquire(workerIds: readonly string[]): void {
     const { peers, leases } = this.#options;
     for (const node of peers.all()) {
-      if (peers.older().includes(node)) continue;
       this.#latest.ask(node, workerIds, PEER_WAIT).then(
         (latest) =>
           latest.forEach((heartbeat, at) => leases.endUnlisted(workerIds[at]!, heartbeat)),
@@ -120,13 +119,12 @@ export class Heartbeats {
     }
   }
 
-  /** Older nodes don't inquire, so they get every heartbeat. */
   #receiversOf(workerId: string, { held, state, finishedPoll }: Heartbeat): Set<InstanceId> {
     const { nodes: { self }, peers, registry } = this.#options;
     const [others, last] = [peers.all(), registry.heartbeatOf(workerId)];
     const isForAll = state !== last.state ||
       (held.length === 0 || state !== undefined) && finishedPoll > last.finishedPoll;
-    const receivers = new Set([self, ...isForAll ? others : peers.older()]); // (worker.HB2)
+    const receivers = new Set([self, ...isForAll ? others : []]); // (worker.HB2)
     this.#inquirers.get(workerId)?.forEach((node) => receivers.add(node));
     this.#inquirers.delete(workerId);
     const moved = this.#moved.get(workerId);

@@ -17,7 +17,7 @@ const WORKER = {
 const TOKEN = "b.1/job";
 
 /** Four nodes, named by letters. The worker sends its heartbeats to "a". */
-function setup({ older = "", unreachable = "" } = {}) {
+function setup({ unreachable = "" } = {}) {
   const served = new Map<string, (body: unknown, from: object) => unknown>();
   const asked: string[] = [];
   const start = (boot: InstanceId) => {
@@ -39,7 +39,6 @@ function setup({ older = "", unreachable = "" } = {}) {
       nodes: new Nodes(boot, { calls } as unknown as Members),
       peers: {
         all: () => NODES.filter((node) => node !== boot),
-        older: () => [...older] as InstanceId[],
       },
       registry,
       leases: {
@@ -119,11 +118,4 @@ Deno.test("a node that inquires gets the latest heartbeat, and the next (worker.
   await settle();
   assert.deepEqual(c.learnt[0], { held: [TOKEN], finishedPoll: 7 });
   assert.deepEqual([await beat({ finishedPoll: 7 }), await beat({ finishedPoll: 7 })], ["bc", "b"]);
-});
-
-Deno.test("an older node gets every heartbeat, and no inquiry", async () => {
-  const { a, asked, beat } = setup({ older: "d" });
-  assert.deepEqual([await beat(), await beat()], ["bd", "bd"]);
-  a.heartbeats.inquire([WORKER.id]);
-  assert.deepEqual(asked, ["b", "c"]);
 });

@@ -77,8 +77,8 @@ export interface HeartbeatAnswer {
   /** Their leases are renewed. */
   readonly known: string[];
   readonly stop: StopOrder[];
-  /** Their ends have been reported to it. Absent from 0.5.0. */
-  readonly ended?: string[];
+  /** Their ends have been reported to it. */
+  readonly ended: string[];
 }
 
 export interface LeasesOptions

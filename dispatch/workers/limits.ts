@@ -5,7 +5,7 @@
 
 /** The lease of a worker that names none, and the range of those that do, ms. */
 export const LEASE_MS = { standard: 15_000, min: 1_000, max: 3_600_000 } as const;
-/** The longest that a poll waits, ms: the libraries ask for 10 s at most, and those up to 0.3.0 for this. */
+/** The longest that a poll waits, ms: the libraries ask for 10 s at most. */
 export const POLL_WAIT_MS_MAX = 20_000;
 /** Attempts in the answer to one poll. */
 export const POLL_ATTEMPTS_MAX = 256;

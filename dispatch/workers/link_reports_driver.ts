@@ -41,7 +41,7 @@ export class LinkReports {
   answerEnded(key: WorkerInfo["key"], fate: AnswerFate): void {
     if (key.namespaces !== null || this.nodes.isOnlyNode) return;
     if (!this.#lostAnswers.isNews(fate, this.clock.monotonicMs())) return;
-    for (const node of this.nodes.since("0.10.0").all()) this.#fates.tell(node, fate);
+    for (const node of this.nodes.all()) this.#fates.tell(node, fate);
   }
 
   /** What makes a small answer, which is about to be sent, a test of its node's link. Nearly all get none. */
@@ -52,8 +52,6 @@ export class LinkReports {
     if (key.namespaces !== null || answer.chars >= PACKET_CHARS) return undefined;
     const chars = this.#lostAnswers.takeTest(answer, this.clock.monotonicMs());
     if (chars === 0 || this.view.staysWhenSlow) return undefined;
-    // An older node draws no conclusion from a loss.
-    if (!this.nodes.since("0.10.0").all().includes(answer.via)) return undefined;
     return paddingOf(Math.min(chars, PADDING_CHARS_MAX) - answer.chars);
   }
 

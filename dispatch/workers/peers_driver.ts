@@ -12,7 +12,6 @@ const KEPT_MS = 50;
 export class Peers {
   #all: readonly InstanceId[] = [];
   #set: ReadonlySet<InstanceId> = new Set();
-  #older: readonly InstanceId[] = [];
   #listedMs = -Infinity;
 
   constructor(private readonly clock: Clock, private readonly nodes: Nodes) {}
@@ -27,19 +26,11 @@ export class Peers {
     return this.#set.has(node);
   }
 
-  /** Those before version 0.6.0, which expect to be told everything. */
-  older(): readonly InstanceId[] {
-    this.#update();
-    return this.#older;
-  }
-
   #update(): void {
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#listedMs < KEPT_MS) return;
     this.#listedMs = nowMs;
-    const newer = new Set(this.nodes.since("0.6.0").all());
     this.#all = this.nodes.others().map(({ boot }) => boot);
     this.#set = new Set(this.#all);
-    this.#older = this.#all.filter((boot) => !newer.has(boot));
   }
 }

@@ -80,7 +80,7 @@ export class Probations {
     this.#limits = new ProbationLimits(options.clock, (name) => this.#reviewSoon(name));
     this.#shareEnd = this.#sharer(options.nodes, "workers/ends", (end) => this.#note(end));
     this.#shareStart = this.#sharer(
-      options.nodes.since("0.8.0"),
+      options.nodes,
       "workers/starts",
       (start) => this.#noteStart(start),
     );

@@ -95,7 +95,7 @@ export interface HandedAttempt {
   readonly hasSteps: true | undefined;
   /** Their journal, if it is short: then that node reads nothing. */
   readonly journal?: AttemptOrder["journal"];
-  /** The size of those steps; absent: there are none, or its node is of version 0.3.0. */
+  /** The size of those steps; absent: there are none. */
   readonly historyChars?: number | undefined;
   readonly waitSummary: WaitSummary | undefined;
   /** It only makes the answer large, to test the link to the worker (lost_answers.ts). */
@@ -159,7 +159,7 @@ export type Report =
     | { readonly kind: "checkpoint"; readonly value: string } & CheckpointMarks
     | { readonly kind: "step"; readonly step: KeptStep; readonly times?: StepTimes }
     | { readonly kind: "wait"; readonly request: WaitRequest }
-    /** `number`: that of the call, or 0 inside a step. Nodes up to 0.4.0 send and read it only here. */
+    /** `number`: that of the call, or 0 inside a step. */
     | { readonly kind: "submit"; readonly call: JobRequestCall; readonly number: number }
     | {
       readonly kind: "end";
@@ -247,7 +247,7 @@ export interface JobKind {
   readonly name: string;
 }
 
-/** The jobs of a kind that a node has ready. Nodes of 0.3.0 send and read only the kind. */
+/** The jobs of a kind that a node has ready. */
 export interface DueJobs extends JobKind {
   /** Their level of suspicion (actors/job/suspicion.ts); absent: they are no suspects. */
   readonly level?: number | undefined;
@@ -255,9 +255,9 @@ export interface DueJobs extends JobKind {
   readonly needsNewPoll?: true | undefined;
 }
 
-/** Tells a node that its polls can take such jobs from the sender. Nodes up to 0.4.0 send and read only the jobs. */
+/** Tells a node that its polls can take such jobs from the sender. */
 export interface Offer extends DueJobs {
-  /** How long it stands unless a poll follows it, ms. This and the next two are absent from 0.5.0. */
+  /** How long it stands unless a poll follows it, ms. */
   readonly validForMs?: number;
   /** The sender's throughput for each fleet that takes the jobs (poll_balancer.ts). */
   readonly throughputs?: Readonly<Record<string, number>>;
@@ -270,7 +270,6 @@ export interface Offer extends DueJobs {
   readonly process?: string;
   /**
    * Present: not those of these workers, which are on probation. `pool` tells it from other offers of the same kind.
-   * Nodes up to 0.6.0 let them follow, and their takes bring nothing.
    */
   readonly except?: { readonly pool: number; readonly workerIds: readonly string[] };
 }

@@ -41,8 +41,6 @@ const GATHER_MS = 5;
 const SHARE_CHARS_MAX = 512 * 1024;
 /** So many sightings without declarations are no larger. */
 const SHORT_SIGHTINGS_MAX = 2_000;
-/** The first version that reads digests. */
-const DIGESTS_SINCE = "0.5.0";
 /** 132 bits. */
 const DIGEST_CHARS = 22;
 const NO_HEARTBEAT: Heartbeat = { held: [], finishedPoll: 0 };
@@ -103,8 +101,6 @@ export class WorkerRegistry {
   readonly #chars = new KeyShares(DECLARATIONS_CHARS_MAX);
   #paused: ReadonlySet<string> = new Set();
   #isLooking = false;
-  /** Some of the informed nodes can't read digests. */
-  #hasOlderNodes = false;
 
   constructor(private readonly clock: Clock, private readonly nodes: Nodes) {
     this.#sightings = nodes.channel("workers/seen", (sightings: readonly Sighting[], from) => {
@@ -130,9 +126,9 @@ export class WorkerRegistry {
     return this.#entries.get(id);
   }
 
-  /** What a worker may send in place of this declaration; undefined while some node would refuse it. */
-  digestOf(worker: WorkerInfo): string | undefined {
-    return this.#hasOlderNodes ? undefined : summaryOf(worker).digest;
+  /** What a worker may send in place of this declaration. */
+  digestOf(worker: WorkerInfo): string {
+    return summaryOf(worker).digest;
   }
 
   /** The worker's present declaration, if it has that digest. */
@@ -373,7 +369,6 @@ export class WorkerRegistry {
   /** Tells nodes that are new, or have missed a message, of all workers seen here. */
   #inform(): void {
     const others = this.nodes.others().map(({ boot }) => boot);
-    this.#hasOlderNodes = this.nodes.since(DIGESTS_SINCE).others().length < others.length;
     for (const boot of this.#informed.keys()) {
       if (!others.includes(boot)) this.#informed.delete(boot);
     }
@@ -391,7 +386,6 @@ export class WorkerRegistry {
     this.#informed.set(boot, nowMs);
     const span = { sinceMs, nowMs };
     const entries = [...this.#entries.values()].filter((one) => this.#isDue(one, boot, span));
-    if (this.#hasOlderNodes) return this.#send(entries, [boot]);
     for (let at = 0; at < entries.length; at += SHORT_SIGHTINGS_MAX) {
       const batch = entries.slice(at, at + SHORT_SIGHTINGS_MAX).map((entry) => {
         const { worker, ...sighting } = this.#sightingOf(entry);

@@ -35,9 +35,9 @@ function setup() {
 }
 
 /** Two nodes, of which `here` is new. `sent` has their messages as JSON. */
-function twoNodes(otherVersion: string) {
+function twoNodes() {
   const clock = new VirtualClock();
-  const boots = ["a-v0.5.0", `b-v${otherVersion}`];
+  const boots = ["a", "b"];
   const served = new Map<string, (body: unknown, from: object) => unknown>();
   const sent: string[] = [];
   const start = (at: number) => {
@@ -65,7 +65,7 @@ function twoNodes(otherVersion: string) {
 }
 
 Deno.test("a node gets a declaration once, and again if it lacks it or it has changed", async () => {
-  const { here, there, sent, work, emptyThere } = twoNodes("0.5.0");
+  const { here, there, sent, work, emptyThere } = twoNodes();
   const worker = workerOf("a", 0);
   const digest = here.digestOf(worker)!;
   await work(worker);
@@ -81,7 +81,7 @@ Deno.test("a node gets a declaration once, and again if it lacks it or it has ch
 });
 
 Deno.test("nodes that both get a worker's requests seldom tell each other", async () => {
-  const { clock, here, there, sent } = twoNodes("0.5.0");
+  const { clock, here, there, sent } = twoNodes();
   const worker = { ...workerOf("a", 0), leaseMs: 15_000 };
   for (let n = 0; n < 600; n++) {
     const node = n % 2 === 0 ? here : there;
@@ -93,7 +93,7 @@ Deno.test("nodes that both get a worker's requests seldom tell each other", asyn
 });
 
 Deno.test("the node that a worker with a long lease has left knows when it was last seen", async () => {
-  const { clock, here, there } = twoNodes("0.5.0");
+  const { clock, here, there } = twoNodes();
   const worker = { ...workerOf("a", 0), leaseMs: 3_600_000 };
   for (let n = 0; n < 60; n++) {
     const node = n < 5 ? there : here;
@@ -108,7 +108,7 @@ Deno.test("the node that a worker with a long lease has left knows when it was l
 Deno.test("a worker that moves between nodes is known to all while it lives, and not much longer", async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const random = new Random(seed);
-    const { clock, here, there } = twoNodes("0.5.0");
+    const { clock, here, there } = twoNodes();
     const worker = { ...workerOf("a", 0), leaseMs: random.pick([3_000, 7_000, 15_000, 60_000]) };
     let forgotten = 0;
     for (const node of [here, there]) {
@@ -127,15 +127,8 @@ Deno.test("a worker that moves between nodes is known to all while it lives, and
   }
 });
 
-Deno.test("beside an older node, there are no digests", async () => {
-  const { here, sent, work } = twoNodes("0.4.0");
-  await work(workerOf("a", 0));
-  assert.equal(here.digestOf(workerOf("a", 0)), undefined);
-  assert.ok(sent.length > 1 && sent.every((text) => text.includes("handlers")));
-});
-
 Deno.test("an unchanged declaration stays the same object (worker.WR1)", async () => {
-  const { here, there, work } = twoNodes("0.4.0");
+  const { here, there, work } = twoNodes();
   const worker = workerOf("a", 0);
   const known = () => [here, there].map((registry) => registry.get(worker.id)!.worker);
   await work(worker);

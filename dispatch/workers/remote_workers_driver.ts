@@ -83,10 +83,10 @@ export interface WorkerLoad {
   readonly workerId: string;
   readonly running: number;
   readonly jobs: readonly LeasedJob[];
-  /** The attempts whose ends the node has committed. Absent from versions before 0.5.0, and `kinds` before 0.9.0. */
-  readonly recent?: AttemptCounts & { readonly kinds?: readonly KindCounts[] };
-  /** The handlers with which the node has it on probation. Absent from versions before 0.7.0. */
-  readonly probation?: readonly string[];
+  /** The attempts whose ends the node has committed. */
+  readonly recent: AttemptCounts & { readonly kinds: readonly KindCounts[] };
+  /** The handlers with which the node has it on probation. */
+  readonly probation: readonly string[];
 }
 
 type LimiterBehaviour = Behaviour<LimiterState, LimiterMessage, LimiterReply, LimiterEffect>;
@@ -119,7 +119,7 @@ export class RemoteWorkers implements Runner {
     const { clock, slots, self, system, attempts } = options;
     this.#options = options;
     options.events.subscribe(this.#recent);
-    const nodes = this.nodes = options.nodes.since("0.3.0");
+    const nodes = this.nodes = options.nodes;
     const registry = this.registry = new WorkerRegistry(clock, nodes);
     this.orphans = new Orphans({ clock, self: self.boot, system });
     this.standby = this.#standby();
@@ -290,7 +290,7 @@ export class RemoteWorkers implements Runner {
     return new Probations({
       clock,
       log,
-      nodes: this.nodes.since("0.7.0"),
+      nodes: this.nodes,
       registry: this.registry,
       pools,
       regroup: () => this.dispatcher.regroup(),

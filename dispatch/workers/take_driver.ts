@@ -49,7 +49,7 @@ export interface TakeRequest {
   readonly free: number;
   /** The poll has waited, so its worker may have gone (worker.P3). */
   readonly isOld?: boolean;
-  /** The same, also if its worker is no library. Nodes up to 0.4.0 don't say. */
+  /** The same, also if its worker is no library. */
   readonly hasWaited?: boolean;
 }
 

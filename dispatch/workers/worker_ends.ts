@@ -13,7 +13,7 @@ export interface LaneEnd {
   readonly failed: boolean;
   /**
    * How far the handler has come, as the number of waits that its job has begun. It is absent if the handler has
-   * returned, and from nodes of 0.7.0.
+   * returned.
    */
   readonly waits?: number;
 }
@@ -21,7 +21,7 @@ export interface LaneEnd {
 export interface WorkerEnd extends LaneEnd {
   readonly workerId: string;
   readonly name: string;
-  /** The attempt was a retry, and its job has failed for good. It is absent from nodes of 0.7.0. */
+  /** The attempt was a retry, and its job has failed for good. */
   readonly wasLastRetry?: boolean;
 }
 

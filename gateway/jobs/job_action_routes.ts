@@ -106,7 +106,7 @@ function actionRoute(command: Command, clock: Clock): Route {
         ...(body.cancelDependents && { cancelDependents: true }),
       });
       const asOf = iso(body.asOf ?? clock.wallMs() + 1);
-      // The cursor has the filter of earlier versions, so that it works on their nodes too.
+      // The cursor has the filter without `inBackoff`, as on nodes of 0.10.0, where it must work too.
       const { state, ...inAnyState } = filter;
       const { first, ...result } = await jobs.bulk({
         filter: state === body.state ? filter : { ...inAnyState, inBackoff: true },

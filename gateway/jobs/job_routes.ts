@@ -3,7 +3,7 @@
  *
  * Intuition: what a job's state allows is decided by the job, and every outcome has one status: done 200, begun 202;
  * the rest is in http/refusals.ts. `DELETE /job/{id}` cancels, and refuses what is over, so deleting for good has a path
- * of its own: whoever does not know it, an older node or a proxy that drops queries, refuses it instead of cancelling.
+ * of its own: whoever does not know it, such as a proxy that drops queries, refuses it instead of cancelling.
  * @module
  */
 import type { JobSpec } from "../../actors/job/spec.ts";

@@ -165,7 +165,7 @@ export function slaTermsView({ sla }: JobTemplate): z.output<z.ZodObject<typeof 
   };
 }
 
-/** A job. Fields that were added after 0.6.0 are optional, because an older node may answer. */
+/** A job. */
 export const jobResponseSchema = z.strictObject({
   id: jobId,
   name: z.string(),

@@ -24,7 +24,7 @@ export const backlogSchema = z.strictObject({
       "Due or running jobs that ended, or went into a backoff or wait.",
     ),
     completed: z.number(),
-  }).nullable().describe("Null if unknown, as during an upgrade from 0.4.0."),
+  }).nullable().describe("Null if unknown."),
   goneInMs: z.number().nullable().describe("When the backlog will be gone at these rates."),
   capacityFactor: z.number().nullable().describe(
     "If it lacks slots: how many times the present ones would end it in the time `within`.",

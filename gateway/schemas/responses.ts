@@ -134,7 +134,7 @@ export const handlersResponseSchema = z.strictObject({
     jobId: z.string().describe("The job that logged it last"),
     lastSeenAt: moment,
   })).optional().describe(
-    "Of the last 24 hours, from all nodes and workers, the latest first. Absent before version 0.5.0",
+    "Of the last 24 hours, from all nodes and workers, the latest first",
   ),
 }).meta({ id: "Handlers" });
 

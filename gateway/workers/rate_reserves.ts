@@ -5,7 +5,7 @@
  * reports have reserves: further token buckets of the key's size, from which no other request takes.
  *
  * Invariant: worker.RR1. Polls use up no reserve that running attempts need. That includes the heartbeat which
- * libraries up to 0.7.0 send after each refused poll.
+ * a worker may send after each refused poll.
  * @module
  */
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
@@ -34,7 +34,7 @@ async function takeForHeartbeat(
   { worker, isConnected, heartbeat }: OverRateRequest,
 ): Promise<boolean> {
   if (heartbeat === undefined) return false;
-  // These give back lost answers, but idle workers of older libraries send many of them (worker.RR1).
+  // These give back lost answers, but idle workers may send many of them (worker.RR1).
   if (heartbeat.held.length === 0) return await take("empty heartbeats");
   const usualRate = { requests: 1, perMs: heartbeatMsOf(worker.leaseMs), burst: HEARTBEAT_BURST };
   if (isConnected && !await take(`heartbeats of ${worker.id}`, usualRate)) return false;

@@ -30,7 +30,7 @@ function setup() {
   const admitted: WorkRequest[] = [];
   const connected = () => new Set(admitted.map(({ worker }) => worker.id));
   const workers: Partial<WorkerService> = {
-    digests: { digestOf: () => undefined, declaration: () => undefined },
+    digests: { digestOf: () => "digest", declaration: () => undefined },
     isConnected: ({ id }) => connected().has(id),
     countOfKey: () => connected().size,
     exchange(request) {

@@ -123,12 +123,10 @@ export const workAnswerSchema = z.object({
     }),
   ),
   heartbeatMs: z.int(),
-  pollWaitMs: z.int().optional()
-    .meta({ description: "The wait that polls should ask for. Nodes before 0.7.0 name none." }),
+  pollWaitMs: z.int().meta({ description: "The wait that polls should ask for." }),
   instance: z.string().optional()
     .meta({
-      description:
-        "The node's process, for Slow-Request. Only for polls and reports in a cluster, from 0.7.0 on.",
+      description: "The node's process, for Slow-Request. Only for polls and reports in a cluster.",
     }),
   waitedMs: z.int(),
   declaration: z.string().optional()

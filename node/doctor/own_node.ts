@@ -1,8 +1,7 @@
 /**
  * OwnNode: finds out whether the node of this configuration is running, so that its ports and its store are rightly in use.
  *
- * A node of another project may have the same port and id, so only its fingerprint counts (../fingerprint.ts). Nodes
- * before 0.10.0 send none, and are not recognised.
+ * A node of another project may have the same port and id, so only its fingerprint counts (../fingerprint.ts).
  * @module
  */
 import { get as httpGet } from "node:http";

@@ -122,7 +122,7 @@ export interface Behaviour<State, Message, Reply, Effect> {
   readonly sharesCommits?: true;
   /** True: it only waits for capacity or for an answer, so its snapshot is kept with those of new actors; absent: never. */
   wakesSoon?(state: State): boolean;
-  /** Absent: no message creates an actor. Senders must still handle `missing`, which nodes before 0.7.0 answer. */
+  /** Absent: no message creates an actor. */
   readonly blank?: BlankActors<Message>;
   /** True: no actor has the id of this one, which the message inserts. So its wake-up needs no read, and may be early. */
   insertsNewId?(message: Message, draft: Draft): boolean;
@@ -162,7 +162,7 @@ export interface AskOptions {
   readonly deadlineMs?: number;
   /**
    * The message brings new work or data. If the store is full, and would hold more afterwards, nothing happens, and the
-   * call rejects with a `full` fault (store.S9). Owners before 0.10.0 ignore this.
+   * call rejects with a `full` fault (store.S9).
    */
   readonly needsRoom?: boolean;
 }

@@ -35,8 +35,8 @@ export interface SettingKind<Setting> {
   read(snapshot: Snapshot): Setting;
   /** The actor that a setting is of, and the commit. */
   revisionOf(setting: Setting): Revision & { readonly id: ActorId };
-  /** The channel on which nodes tell each other, and the version of Orrery that brought it; absent: they don't. */
-  readonly broadcast?: { readonly channel: string; readonly since?: string };
+  /** The channel on which nodes tell each other; absent: they don't. */
+  readonly channel?: string;
   /** How often a node reads the store again: in a cluster, and alone, where absent means never; ms. */
   readonly rereadMs: { readonly cluster: number; readonly alone?: number };
   /** True for a setting that is forgotten when the store no longer has it; absent: none is. */
@@ -125,16 +125,15 @@ export class SettingsCache<Setting> {
    */
   publish(setting: Setting): { readonly everywhere: () => Promise<void> } {
     this.apply(setting);
-    const [node, channel, { broadcast, rereadMs }] = [this.#node, this.#channel, this.kind];
+    const [node, channel] = [this.#node, this.#channel];
     if (node === undefined || channel === undefined) return { everywhere: () => Promise.resolve() };
     const { clock, nodes } = node;
-    const told = broadcast?.since ? nodes.since(broadcast.since) : nodes;
-    const isEveryone = told.isComplete;
-    const answers = told.others().map(({ boot }) =>
+    const isEveryone = nodes.isComplete;
+    const answers = nodes.others().map(({ boot }) =>
       channel.ask(boot, setting, { deadlineMs: ANSWER_MS })
         .then(() => true, () => (channel.deliver(boot, setting), false))
     );
-    const readAtMs = clock.monotonicMs() + rereadMs.cluster + READ_MS;
+    const readAtMs = clock.monotonicMs() + this.kind.rereadMs.cluster + READ_MS;
     return {
       everywhere: async () => {
         if ((await Promise.all(answers)).every(Boolean) && isEveryone) return;
@@ -170,12 +169,14 @@ export class SettingsCache<Setting> {
 
   /** Exchanges changes with the other nodes from now on. */
   connect(node: { readonly clock: Clock; readonly nodes: Nodes }): void {
-    const { broadcast } = this.kind;
+    const { channel } = this.kind;
     this.#node = node;
-    this.#channel = broadcast && node.nodes.channel(broadcast.channel, async (setting: Setting) => {
-      await this.hooks.prepare?.();
-      this.apply(setting);
-    });
+    this.#channel = channel === undefined
+      ? undefined
+      : node.nodes.channel(channel, async (setting: Setting) => {
+        await this.hooks.prepare?.();
+        this.apply(setting);
+      });
   }
 
   /** Reads all settings now, and again and again while the node's clock runs. Rejects if the first read fails. */

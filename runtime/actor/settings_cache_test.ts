@@ -17,7 +17,7 @@ const COLOURS: SettingKind<Colour> = {
   stored: { kind: "colour", label: "all" },
   read: ({ head, version }) => ({ colour: head, version }),
   revisionOf: ({ version }) => ({ id: ID, createdAtMs: 0, version }),
-  broadcast: { channel: "colours", since: "0.4.0" },
+  channel: "colours",
   rereadMs: { cluster: 1_000 },
 };
 
@@ -63,16 +63,16 @@ async function clusterOf(...boots: string[]) {
 }
 
 Deno.test("a change reaches the other nodes at once", async () => {
-  const { clock, put, colours } = await clusterOf("av0.4.0", "bv0.4.0", "cv0.5.0");
+  const { clock, put, colours } = await clusterOf("a", "b", "c");
   const change = put("red", 1);
   await clock.pass(1);
   assert.deepEqual([colours(), change.isEverywhere], [["red", "red", "red"], true]);
 });
 
-Deno.test("a node that is cut off, not yet seen, or too old to be told, reads a change itself before it counts as everywhere", async () => {
-  for (const other of ["cut-v0.4.0", "unseen-v0.4.0", "bv0.3.0", "b"]) {
-    const { clock, put, colours, cut } = await clusterOf("av0.4.0", other);
-    cut.add("cut-v0.4.0");
+Deno.test("a node that is cut off, or not yet seen, reads a change itself before it counts as everywhere", async () => {
+  for (const other of ["cut", "unseen"]) {
+    const { clock, put, colours, cut } = await clusterOf("a", other);
+    cut.add("cut");
     const change = put("red", 1);
     await clock.pass(999);
     assert.deepEqual([colours(), change.isEverywhere], [["red", undefined], false], other);

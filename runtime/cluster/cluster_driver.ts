@@ -179,8 +179,7 @@ export class Cluster implements RemoteNodes {
   }
 
   /**
-   * The other nodes that have a live session or take part in gossip. The version of a node before 0.3.0 is null
-   * until gossip has brought it. Undefined until the sessions have been read.
+   * The other nodes that have a live session or take part in gossip. Undefined until the sessions have been read.
    */
   versions(): readonly { node: NodeName; version: string | null }[] | undefined {
     return this.#versions;

@@ -2,8 +2,7 @@
  * Nodes: the nodes of the cluster, and calls to any of them, including this one, which is called directly.
  * @module
  */
-import { type InstanceId, type NodeName, versionOfInstance } from "../ids.ts";
-import { isOlder } from "../version_order.ts";
+import type { InstanceId, NodeName } from "../ids.ts";
 import type { InstanceCalls } from "./instance_calls_driver.ts";
 import type { Peer } from "./peer.ts";
 
@@ -83,14 +82,7 @@ export class Nodes {
 
   /** This node, and the others that answer the API. */
   gateways(): Nodes {
-    return this.#only(({ meta }) => meta.roles.includes("gateway"));
-  }
-
-  /** This node, and the others of at least that version. Older ones would log a warning about a newer channel. */
-  since(version: string): Nodes {
-    // Only releases have a version in their ids: in tests and simulations, all nodes are alike.
-    if (versionOfInstance(this.self) === null) return this;
-    return this.#only(({ boot }) => !isOlder(versionOfInstance(boot) ?? "", version));
+    return new Nodes(this.self, this.cluster, ({ meta }) => meta.roles.includes("gateway"));
   }
 
   /** Answers calls on the channel `name` with `handle`, and returns the means to make them. */
@@ -111,9 +103,5 @@ export class Nodes {
       deliver: (to, body) =>
         void (to === self ? handle(body, self) : calls?.askUntilHandled(to, name, body)),
     };
-  }
-
-  #only(isIncluded: (peer: Peer) => boolean): Nodes {
-    return new Nodes(this.self, this.cluster, (peer) => this.isIncluded(peer) && isIncluded(peer));
   }
 }

@@ -80,7 +80,7 @@ Deno.test("for any links: members reach each other, and neither order nor newcom
   }));
 });
 
-Deno.test("sessions keep their notes, begin as in 0.5.0, and may be damaged", () => {
+Deno.test("sessions keep their notes, begin with their address and key, and may be damaged", () => {
   for (const isStandby of [false, true]) {
     const one = member("a", "b", { process: "web 1,\n\u2028pid 4" }, {
       isStandby,
@@ -161,7 +161,7 @@ Deno.test("a slow node stays unless another can take over its role (roster.R5)",
   assert.equal(membersOf(...nodes, member("w", "", { roles })), "gw");
 });
 
-Deno.test("of equal sides, the one with the workers stays, unless an older version must agree", () => {
+Deno.test("of equal sides, the one with the workers stays, if all have noted their delays", () => {
   const none = { usualMs: 0, worstMs: 0 };
   const delays = { store: none, pauses: none, links: {} };
   const called = member("b", "a", { delays, workers: "calling" });

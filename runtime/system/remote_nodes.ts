@@ -62,6 +62,6 @@ export interface RemoteNodes extends PeerLinks {
 
 /** What the owner of a new actor is told. */
 export interface InsertNotice extends DueEntry {
-  /** The size of its snapshot. Absent from versions before 0.6.0. */
+  /** The size of its snapshot; absent: it is not known. */
   readonly chars?: number;
 }

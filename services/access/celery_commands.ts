@@ -29,7 +29,7 @@ export function auditedCommandOf(job: JobSpec): string | undefined {
   return ROUTINE.has(method) ? undefined : method;
 }
 
-/** Only workers can read it, and those before 0.10.0 don't compare it with its header. */
+/** Only workers can read it, so a node can't compare it with its header. */
 export function isOpaqueCommand(job: JobSpec): boolean {
   return controlKindOf(job) === "commands" && !readCommand(job.payload).isPlain;
 }

@@ -43,7 +43,7 @@ import type { Sealing } from "../secrets/encryption.ts";
 const ALERT_SETTINGS: SettingKind<Committed<AlertSettings>> = {
   stored: { id: SETTINGS_ID },
   ...recordsOf(decodeSettings, () => SETTINGS_ID),
-  broadcast: { channel: "alerts/settings" },
+  channel: "alerts/settings",
   rereadMs: { cluster: 1_000 },
 };
 

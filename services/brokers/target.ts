@@ -46,8 +46,7 @@ export function targetHandler(type: BrokerType, { connections, traceparent }: Ta
       throw new BrokerError(
         `the connection ${name} is not available to jobs in the queue ${queue}: check ` +
           `connections.${name}.namespaces in the nodes' configuration`,
-        // An older node that owns the job does not send its queue.
-        { retryable: queue === undefined },
+        { retryable: false },
       );
     }
     const parent = "traceparent" in message.headers ? undefined : traceparent();

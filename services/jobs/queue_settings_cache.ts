@@ -59,7 +59,7 @@ const QUEUES: SettingKind<QueueRevision> = {
   read: (snapshot) => ({ settings: decodeQueue(snapshot), version: snapshot.version }),
   // A queue's record is never deleted, so its version tells all.
   revisionOf: ({ settings, version }) => ({ id: queueId(settings.name), createdAtMs: 0, version }),
-  broadcast: { channel: "queue/settings" },
+  channel: "queue/settings",
   rereadMs: { cluster: 5_000 },
 };
 

@@ -53,7 +53,7 @@ export class ReplayWarnings {
   readonly #logged = new Map<string, Set<string>>();
 
   constructor(private readonly options: ReplayWarningsOptions) {
-    this.#nodes = options.nodes.since("0.5.0");
+    this.#nodes = options.nodes;
     this.#lists = this.#nodes.channel("handlers/replay-warnings", ({ namespaces }) => {
       const sinceMs = options.clock.wallMs() - LISTED_MS;
       return this.#seen.filter((one) => one.seenAtMs > sinceMs && covers(namespaces, one.queue));

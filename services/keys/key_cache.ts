@@ -59,7 +59,7 @@ const KEYS: SettingKind<KeyUpdate> = {
   stored: { kind: API_KEY_KIND, label: LABEL_API_KEY },
   read: keyUpdateOf,
   revisionOf: (update) => ({ ...update, id: apiKeyActorId(update.entry.name) }),
-  broadcast: { channel: "key/news" },
+  channel: "key/news",
   // A revoked key is refused by then, even if this node was not told.
   rereadMs: { cluster: 1_000 },
   mayVanish: () => true,

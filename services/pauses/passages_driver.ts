@@ -15,7 +15,6 @@ import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
 const TELL_EVERY_MS = 1_000;
 /** Queues and keys that are remembered, the latest ones. */
 const PLACES_MAX = 20_000;
-const CHANNEL_SINCE = "0.9.0";
 
 interface PassagesOptions {
   readonly clock: Clock;
@@ -55,7 +54,7 @@ export class Passages implements JobSubscriber {
     const { clock, nodes } = this.#options;
     const toldAtMs = this.#latest.get(notice.place)?.toldAtMs ?? -Infinity;
     if (Math.abs(clock.wallMs() - toldAtMs) < TELL_EVERY_MS) return this.#note(notice, toldAtMs);
-    for (const boot of nodes.since(CHANNEL_SINCE).all()) this.#notices.tell(boot, notice);
+    for (const boot of nodes.all()) this.#notices.tell(boot, notice);
   }
 
   #note({ place, jobId }: Notice, toldAtMs?: number): void {

@@ -246,8 +246,7 @@ export class PauseService {
       return after.some((one) => isSameTarget(one, pause)) === paused;
     }));
     if (areStored.every(Boolean)) return { kind: "done" };
-    const why = "the pause was changed by someone else at the same time, or a node with an older " +
-      "version manages it: try again, and upgrade all nodes";
+    const why = "the pause was changed by someone else at the same time: try again";
     return { kind: "refused", why };
   }
 }

@@ -55,7 +55,7 @@ const ANNOUNCED_MS_MAX = 30_000;
 const KIND: SettingKind<Committed<TimedPause>> = {
   stored: { kind: TIMED_PAUSE_KIND, label: LABEL_TIMED_PAUSE },
   ...recordsOf(decodeTimedPause, idOf),
-  broadcast: { channel: "pause/stored" },
+  channel: "pause/stored",
   rereadMs: { cluster: 5_000 },
   mayVanish: () => true,
 };

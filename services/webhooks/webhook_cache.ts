@@ -22,7 +22,7 @@ import type { Snapshot } from "../../runtime/snapshot.ts";
 const WEBHOOKS: SettingKind<Committed<WebhookState>> = {
   stored: { kind: WEBHOOK_KIND, label: LABEL_WEBHOOK },
   ...recordsOf(decodeWebhook, ({ spec }) => webhookActorId(spec.name)),
-  broadcast: { channel: "webhook/news", since: "0.4.0" },
+  channel: "webhook/news",
   // Alone, a node misses only a change whose outcome it didn't learn.
   rereadMs: { cluster: 2_000, alone: 15_000 },
   mayVanish: ({ state }) => state.deletedAtMs !== null,

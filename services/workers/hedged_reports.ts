@@ -45,9 +45,7 @@ export class HedgedReports {
   }
 }
 
-/** A supervisor before 0.6.0 recognizes only an attempt's latest request about waits (workers.HR1). */
+/** (workers.HR1) */
 function mayCopy(reports: readonly Report[]): boolean {
-  const asking = reports.filter(({ kind }) => kind === "wait").map(({ token }) => token);
-  return reports.every(({ kind, seq }) => seq !== undefined || kind === "end") &&
-    (asking.length < 2 || new Set(asking).size === asking.length);
+  return reports.every(({ kind, seq }) => seq !== undefined || kind === "end");
 }

@@ -20,13 +20,12 @@ import {
   type Verdict,
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
-import { blameAmong, type KindCounts } from "../../dispatch/workers/blame.ts";
+import { blameAmong } from "../../dispatch/workers/blame.ts";
 import { type AttemptCounts, sumOf } from "../../dispatch/workers/recent_attempts.ts";
 import type { ConnectedWorker, WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import {
   JOBS_LISTED_MAX,
   type RemoteWorkers,
-  type WorkerLoad,
 } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -170,7 +169,7 @@ export class WorkerService {
       ),
     ]);
     const loadsOf = Map.groupBy(answers.flat(), ({ workerId }) => workerId);
-    const isFailing = blameAmong(answers.flat().flatMap(kindsOf));
+    const isFailing = blameAmong(answers.flat().flatMap(({ recent }) => recent.kinds));
     const workers = registry.all().filter(({ worker }) => isVisible(worker, namespaces))
       .map(({ worker, state, connectedAtMs, lastSeenAtMs }): WorkerRecord => {
         const own = loadsOf.get(worker.id) ?? [];
@@ -178,10 +177,10 @@ export class WorkerService {
         const jobs = own.flatMap((load) => load.jobs)
           .sort((one, other) => one.startedAtMs - other.startedAtMs)
           .slice(0, JOBS_LISTED_MAX.worker);
-        const counts = sumOf(own.flatMap(({ recent }) => recent ?? []));
-        const recent = { ...counts, failing: isFailing(own.flatMap(kindsOf)) };
+        const counts = sumOf(own.map(({ recent }) => recent));
+        const recent = { ...counts, failing: isFailing(own.flatMap(({ recent }) => recent.kinds)) };
         const paused = registry.isPaused(worker.id);
-        const probation = [...new Set(own.flatMap((load) => load.probation ?? []))].sort();
+        const probation = [...new Set(own.flatMap((load) => load.probation))].sort();
         const load = { running, jobs, recent, probation };
         return { worker, state, paused, connectedAtMs, lastSeenAtMs, ...load };
       })
@@ -409,11 +408,4 @@ function isVisible({ key }: WorkerInfo, namespaces: readonly string[] | null): b
   if (namespaces === null) return true;
   return key.namespaces?.some((one) => covers(namespaces, one)) === true ||
     key.namespaces !== null && namespaces.some((one) => covers(key.namespaces, one));
-}
-
-/** The attempts that an older node has counted are all of one kind. */
-function kindsOf({ recent }: Pick<WorkerLoad, "recent">): readonly KindCounts[] {
-  if (recent === undefined) return [];
-  return recent.kinds ??
-    [{ name: "", key: null, attempts: recent.attempts, failed: recent.failed }];
 }

@@ -41,7 +41,7 @@ export interface SimWorkerOptions extends Pick<WorkerInfo, "id" | "leaseMs"> {
   readonly names?: readonly string[];
   /** The node that gets all of its requests; absent: each goes to a random one. */
   readonly machine?: Machine | undefined;
-  /** Its polls end with the verdicts of their requests, as up to 0.5.0. Absent: by chance. */
+  /** Its polls end with the verdicts of their requests, as those of a worker without a library. Absent: by chance. */
   readonly isOld?: boolean;
   readonly isPaused?: boolean;
 }

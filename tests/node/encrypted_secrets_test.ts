@@ -142,7 +142,7 @@ Deno.test("stored secrets get encrypted, keep working, and their keys can be rot
   await node.end();
   assert.match(
     await doctor(),
-    /^ok 5 channels and webhooks are encrypted[^]*^error 0.2.0 does not support encrypted secrets/m,
+    /^ok 5 channels and webhooks are encrypted/m,
   );
 
   await setKeys(WRONG);

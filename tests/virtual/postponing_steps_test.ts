@@ -49,7 +49,7 @@ Deno.test("neither a repeated report nor the attempt's end begins a cooldown ane
   assert.deepEqual(await pauses(), []);
 });
 
-Deno.test("a cooldown that comes only with the end, as from a library of 0.7.0, begins then", async () => {
+Deno.test("a cooldown that comes only with the end begins then", async () => {
   const { ask, submit, workerOf } = await protocolNode();
   const worker = workerOf("w");
   await submit();

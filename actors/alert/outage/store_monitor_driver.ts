@@ -60,7 +60,7 @@ export class StoreMonitor {
 
   /** The silence of some incident has changed. */
   silenced(): void {
-    for (const node of this.options.nodes.since("0.6.0").all()) {
+    for (const node of this.options.nodes.all()) {
       this.#silenceNotices.tell(node, null);
     }
   }
@@ -177,7 +177,7 @@ export class StoreMonitor {
   async #compare(note: OutageNote): Promise<ReadonlyMap<string, OutageNote | null>> {
     const notes = new Map<string, OutageNote | null>();
     await Promise.allSettled(
-      this.options.nodes.since("0.6.0").others().map(async ({ boot }) =>
+      this.options.nodes.others().map(async ({ boot }) =>
         notes.set(boot, await deadline(this.#calls.ask(boot, note), ANSWER_MS, this.options))
       ),
     );

@@ -296,7 +296,7 @@ export type StepTry = readonly [name: string, turn: number, tries: number];
 
 /**
  * A try that has to run again. It has `beforeMs` if it was undone without being stored: a lost attempt may yet store it,
- * but otherwise the step's next try gets its number, and must not run again. Older nodes ignore that time.
+ * but otherwise the step's next try gets its number, and must not run again.
  */
 export type RerunTry =
   | StepTry

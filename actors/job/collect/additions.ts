@@ -79,7 +79,7 @@ function offered(job: JobState, offering: Offering): JobStep {
 }
 
 function added(job: JobState, { spec: before, message, context }: Offering): JobStep {
-  const { items, options = [], receipts } = message;
+  const { items, options, receipts } = message;
   const { nowMs } = context;
   const { lines } = before.collect.open;
   const { taken, isNextKnown, isFull } = offer(before, items);

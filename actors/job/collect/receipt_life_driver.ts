@@ -22,7 +22,6 @@ import {
   receiptIdOfOwn,
 } from "./receipts_driver.ts";
 
-/** Nodes before 0.10.0 host no receipts, and answer `busy`. */
 export type ReceiptMessage =
   /** Its sender is gone for good. */
   | { readonly kind: "sender-ended" }

@@ -2,8 +2,7 @@
  * Hold: a job whose code doesn't fit its history stays unfinished, and is tried again until it does.
  *
  * Intuition: such a mismatch is the fault of a deploy, which can be taken back, while a failure would undo the job's
- * steps for good. A hold lasts from the first mismatch until an attempt ends in another way. To versions before 0.5.0,
- * the job is an ordinary retrying one.
+ * steps for good. A hold lasts from the first mismatch until an attempt ends in another way.
  *
  * Invariant: job.J26. A mismatch uses no attempt, and changes none of the job's steps, waits, signals and children.
  * Not here: accepting a change (commands/retry_held.ts).

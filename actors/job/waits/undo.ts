@@ -52,7 +52,7 @@ export function storeUndo(
   if (job.running?.token !== token) return refused(job, "the attempt is no longer the current one");
   const change = new WaitsChange(job, nowMs);
   const { undos = [], undoLines = 0, rerun } = change.waits;
-  // A try that was undone without being stored leaves its number to this one. Older nodes list it without `beforeMs`.
+  // A try that was undone without being stored leaves its number to this one. Earlier versions stored it without `beforeMs`.
   const others = rerun?.filter((one) => one[0] !== name || one[1] !== turn || one[2] !== tries);
   if (others?.length !== rerun?.length) change.set({ rerun: others });
   const check = fnv1a(child.job.payload);

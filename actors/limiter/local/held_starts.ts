@@ -15,7 +15,6 @@ import {
   RATE_IDLE_MS,
   RATE_LEAD_MS,
   RATE_START_KEPT_MS,
-  STORED_AHEAD_MS_MAX,
 } from "../../../runtime/limits.ts";
 import type { Rate } from "../limits.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
@@ -167,9 +166,7 @@ export class HeldStarts {
       this.#granted.push({ fromMs: nowMs + inMs, atMs, count });
     }
     this.#granted.sort((one, other) => one.fromMs - other.fromMs);
-    // A limiter of version 0.5.0 may name a time of a wrong clock.
-    const waitMsMax = this.rate.perMs + STORED_AHEAD_MS_MAX;
-    this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + Math.min(nextInMs, waitMsMax);
+    this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + nextInMs;
     this.#isNeeded = this.#isNeedNew && starts.length === 0;
     if (starts.length > 0 && this.#claimsAhead) {
       this.#portion = Math.min(PORTION_MAX, 2 * this.#portion);

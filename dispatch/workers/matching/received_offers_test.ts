@@ -19,7 +19,7 @@ Deno.test("an offer stands until its time is up (worker.OF1)", () => {
   assert.deepEqual([pollsAt(10_001), offers.isEmpty], [[], true]);
 });
 
-Deno.test("an older node's offer is for one poll, and stands for a fixed time", () => {
+Deno.test("an offer without terms is for one poll, and stands for a fixed time", () => {
   const { add, pollsAt } = setup();
   add({});
   assert.deepEqual([pollsAt(2_500), pollsAt(2_501)], [[1], []]);

@@ -37,7 +37,7 @@ const GOLDEN_RATIO = 0.618034;
 export interface RemotePollsOptions {
   readonly clock: Clock;
   readonly self: InstanceId;
-  readonly peers: Pick<Peers, "all" | "older">;
+  readonly peers: Pick<Peers, "all">;
   /** Tells whether a worker's next poll may go to another node than its last. */
   readonly doWorkersRoam: () => boolean;
   /** The answer is true if a poll follows. */
@@ -148,8 +148,7 @@ export class RemotePolls {
 
   #repeatMs(): number {
     const { peers } = this.options;
-    // An older node lets an offer stand for a fixed time.
-    if (this.jobs.level || peers.older().length > 0) return REPEAT_MS_MIN;
+    if (this.jobs.level) return REPEAT_MS_MIN;
     const spread = 0.5 + ++this.#sent * GOLDEN_RATIO % 1;
     return Math.max(REPEAT_MS_MIN, Math.round(spread * REPEAT_TO_ONE_MS * peers.all().length));
   }

@@ -9,7 +9,7 @@ const AT_MOST_ONCE: DueJobs = { ...JOBS, level: 0, needsNewPoll: true };
 
 /** A pool of the node "a". Nodes are named by letters; those in `waiting` answer that a poll follows. */
 function setup(
-  { others = "bcdefgh", older = "", waiting = "", hanging = "", jobs = JOBS, roam = false } = {},
+  { others = "bcdefgh", waiting = "", hanging = "", jobs = JOBS, roam = false } = {},
 ) {
   const clock = new VirtualClock();
   const sent: { to: InstanceId; offer: Offer; isAsked: boolean }[] = [];
@@ -17,7 +17,7 @@ function setup(
   const remote = new RemotePolls(jobs, {
     clock,
     self: "a" as InstanceId,
-    peers: { all: () => [...others] as InstanceId[], older: () => [...older] as InstanceId[] },
+    peers: { all: () => [...others] as InstanceId[] },
     doWorkersRoam: () => roam,
     offers: {
       ask(to, offer) {
@@ -85,14 +85,6 @@ Deno.test("a backlog's offers are repeated slowly, and before they end (worker.O
   }
   assert.equal(untilMs.size, 25);
   assert.ok(count < 5 * 60, `${count} offers in a minute`);
-});
-
-Deno.test("an older node hears of a backlog every second (worker.OF2)", async () => {
-  const { clock, offer } = setup({ older: "c" });
-  for (let round = 0; round < 3; round++) {
-    assert.match(await offer(1_000), /c/);
-    clock.advance(1_000);
-  }
 });
 
 Deno.test("a take brings a new offer at once, unless it was refused (worker.OF2)", async () => {

@@ -21,22 +21,21 @@ const MOVED_CHARS_MAX = 1024 * 1024;
 
 type System = Pick<ActorSystem, "ref" | "journal">;
 
-/** Returns false if the flow's node is too old for that. Rejects with `Fault`. */
+/** Rejects with `Fault`. */
 export async function eraseInFlow(
   system: System,
   flowId: string,
   jobIds: readonly ActorId[],
-): Promise<boolean> {
+): Promise<void> {
   const id = flowActorId(flowId);
   for (let message: FlowMessage = { kind: "erase", jobIds };;) {
     const outcome = await system.ref<FlowMessage, FlowReply>(FLOW_KIND, id).ask(message);
-    if (outcome.kind === "missing") return true;
+    if (outcome.kind === "missing") return;
     if (outcome.kind !== "replied") {
       throw new Fault("flow.erase", "unavailable", { message: `${id}: ${outcome.kind}` });
     }
-    if (!("canErase" in outcome.reply)) return false;
     const left = linesToMove(decodeFlow(outcome.snapshot));
-    if (left.length === 0) return true;
+    if (left.length === 0) return;
     message = await movingOf(system, id, left);
   }
 }

@@ -337,8 +337,7 @@ export class Removal {
     await mapConcurrently([...byFlow], async ([flowId, members]) => {
       const ids = members.map(({ known }) => known.id);
       const outcome = await eraseInFlow(this.deps.system, flowId, ids).catch(unknownAfter);
-      if (outcome === false) this.#log.warnings.add("cannotErase");
-      else if (outcome !== true) members.forEach((step) => unmet.set(step, outcome));
+      if (outcome !== undefined) members.forEach((step) => unmet.set(step, outcome));
     }, READS_IN_FLIGHT_MAX);
   }
 }

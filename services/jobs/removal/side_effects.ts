@@ -33,8 +33,6 @@ export const REMOVAL_WARNINGS = {
     "their flows have ended. Such a flow may start further jobs, unless you cancel it first",
   keepsResults: "upfront flows keep their copies of these jobs' results and errors; only a purge " +
     "with descendants (--descendants) erases them",
-  cannotErase: "an upfront flow keeps its copies of these jobs' results and errors until it " +
-    "expires, because its node is older than 0.8.0",
 } as const;
 
 export type RemovalWarning = keyof typeof REMOVAL_WARNINGS;

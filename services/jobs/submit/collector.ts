@@ -15,10 +15,8 @@ import { withoutItems } from "../../../actors/job/collect/additions.ts";
 import {
   additionOf,
   closed,
-  type Differences,
   isOpen,
   type Item,
-  NO_ITEMS,
   offer,
   type OpenSpec,
   withAddition,
@@ -29,7 +27,6 @@ import {
   warningOfList,
   withOptionsOf,
 } from "../../../actors/job/collect/mixed_options.ts";
-import { differencesOf } from "../../../actors/job/collect/option_table.ts";
 import {
   decodeReceipt,
   draftOfReceipt,
@@ -62,7 +59,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { joiningOf, keepsOrder, needsPlaceNow, overtakingWarning } from "./list_order.ts";
+import { joiningOf, keepsOrder, needsPlaceNow } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -293,15 +290,10 @@ class ListsOfKey implements Rounds {
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
     const { taken, isNextKnown, isNews, differences } = asked.reply.list!;
-    const { ofItems, news } = differences ?? differencesFrom(record, items.slice(0, taken));
+    const { ofItems, news } = differences ?? { ofItems: [], news: [] };
     if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
     if (isNews && joining) await logInJob(deps, jobId, joining.warning);
-    // Only an owner before 0.10.0 takes items for a list that was to close.
-    const overtaking = joining?.kind === "closes" && taken > 0
-      ? overtakingWarning(ordered!)
-      : undefined;
-    if (overtaking && deps.areAccepted) await logInJob(deps, jobId, overtaking);
-    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at], overtaking));
+    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
@@ -430,17 +422,9 @@ async function shownList({ deps, spec }: Request, id: ActorId): Promise<ShownLis
 function joinedOutcome(
   record: JobRecord,
   differences: readonly string[] = [],
-  other?: string,
 ): SubmitOutcome {
-  const warning = [other, differences.length > 0 && warningOfItem(differences)].filter(Boolean)
-    .join("; also, ");
-  return { kind: "merged", how: "collected", record, ...(warning !== "" && { warning }) };
-}
-
-/** The owner of a list before 0.10.0 compares nothing. Its log isn't told, because nothing would bound those lines. */
-function differencesFrom({ job: { spec } }: JobRecord, items: readonly Request[]): Differences {
-  const list = spec.collect && { ...spec, collect: { ...spec.collect, open: NO_ITEMS } };
-  return { ofItems: items.map((item) => list ? differencesOf(item.spec, list) : []), news: [] };
+  const warned = differences.length > 0 && { warning: warningOfItem(differences) };
+  return { kind: "merged", how: "collected", record, ...warned };
 }
 
 const LIST_IS_GONE = "this item is a repetition of one with the same idempotency key, so it was " +

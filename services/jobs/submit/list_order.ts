@@ -78,13 +78,6 @@ function joiningAt(standing: Standing, { concurrencyKey: key }: OpenSpec): Joini
   return { kind: "overtakes", warning };
 }
 
-/** For an item that has joined a list which was to close. */
-export function overtakingWarning({ concurrencyKey: key }: OpenSpec): string {
-  return `an item has joined an earlier list, so it may run before a job of the ordered key "${key}" ` +
-    "that was submitted before it: the list's node is older than 0.10.0, and can't close it. " +
-    "Upgrade all nodes";
-}
-
 function closing(why: string): Joining {
   return { kind: "closes", warning: `this list has closed before it was full, because ${why}` };
 }

@@ -88,6 +88,8 @@ export class OrderedSubmissions {
   async #work(key: ActorId, waiting: Request[]): Promise<void> {
     const [{ deps: { clock } }] = waiting as [Request];
     this.#waiting.set(key, waiting);
+    // Lets the submissions of this turn gather into one round.
+    await Promise.resolve();
     try {
       while (waiting.length > 0) {
         const items = waiting.splice(0, leadingItemsOf(waiting));

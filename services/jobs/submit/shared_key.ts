@@ -136,7 +136,7 @@ export async function askForKey(
   if (found.exists) return await ask();
   const first = system.mayRefuseActors ? undefined : await ask();
   if (first !== undefined && first.kind !== "missing" && first.kind !== "busy") return first;
-  // Its owner is an older node, or something refuses new records: then this rejects with the reason.
+  // Something may refuse new records: then this rejects with the reason.
   await system.create(admitted(draftOfUniqueKey(key.id, clock.wallMs()), deps));
   return first?.kind === "busy" ? first : await ask();
 }
