@@ -25,6 +25,7 @@ import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
 import type { Unchecked } from "./sdk/typescript/client/handler_types.ts";
+import { STRICT_RULE } from "./runtime/defaults.ts";
 import { parseInstant } from "./runtime/instant.ts";
 
 /** The exports of a handler file. */
@@ -37,9 +38,9 @@ export interface TestNodeOptions {
   readonly handlers?: HandlerList<JobDefinition<never>>;
   /** Runs around each attempt of the handlers, as in a worker. */
   readonly middleware?: readonly Middleware[];
-  /** Uses the options that this release recommends, as on a node and its workers. */
+  /** Gives the handlers a timeout of ten minutes, as in a worker. */
   readonly defaults?: "0.10";
-  /** Makes the handlers strict, as in a worker. */
+  /** Has no effect: every handler is strict. */
   readonly strict?: boolean;
   /** Drops half an answer, as in a worker. */
   readonly dropLateResults?: boolean;
@@ -97,16 +98,15 @@ export function createTestNode<
   Handlers extends object = AnyHandlers,
   Use extends unknown = "call",
 >(options: GivenOptions<Use> = {}): TestNode<Handlers> {
-  const { handlers = [], defaults, strict, config = {}, now = START, patienceMs = PATIENCE_MS } =
-    options;
-  const { dropLateResults } = options;
+  const { handlers = [], defaults, config = {}, now = START, patienceMs = PATIENCE_MS } = options;
+  const { dropLateResults, strict = true } = options;
+  if (strict !== true) throw new TypeError(`createTestNode: \`strict\` ${STRICT_RULE}`);
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
   const world = makeWorld({
     handlers: files.definitions,
     middleware,
-    strict,
     config: {
       ...config,
       ...(defaults !== undefined && { defaults }),
@@ -129,7 +129,7 @@ export function createTestNode<
     client: createClient<Handlers>(connection),
     async replay(definitions, options = {}) {
       const trial = new Trial(new TrialSource([connection]), options);
-      return await replayInline(trial, { definitions, middleware, strict: world.strict });
+      return await replayInline(trial, { definitions, middleware });
     },
     get now() {
       return new Date(time.nowMs);

@@ -29,8 +29,6 @@ export interface HandlerInfo {
   readonly timeoutMs: number | null;
   /** That is the node's default timeout, which each result of a step begins anew. */
   readonly stepsRestartTimeout?: true;
-  /** It is strict unless its code says otherwise. */
-  readonly isStrictByDefault?: true;
   /** As in `HandlerDefaults`. */
   readonly dropLateResults?: boolean | undefined;
   /** From the signal to an attempt's end, whatever its code does, ms; absent: the default. */

@@ -258,7 +258,7 @@ class NodeExecutor implements Executor {
     const own = this.#builtins.get(name) ?? this.#programHandlers.get(name) ?? replaceable?.run;
     // The program's own handlers parse the payload's text where its digits matter.
     const inline = own
-      ? { run: own, bigint: false, strict: false, unwind: undefined, retry: undefined }
+      ? { run: own, bigint: false, unwind: undefined, retry: undefined }
       : trusted.get(name);
     const handler = placement.get(name);
     const info = modules.get(name)?.info;
@@ -276,11 +276,10 @@ class NodeExecutor implements Executor {
       info?.options,
     );
     if (inline) {
-      const { run, bigint, strict, unwind } = inline;
+      const { run, bigint, unwind } = inline;
       this.#inline.start(ruled, {
         run,
         bigint,
-        strict: strict ?? info?.isStrictByDefault,
         unwind,
         retry: inline.retry,
         around: own ? undefined : this.#watchingFetches(order.key),

@@ -450,15 +450,15 @@ export interface HandlerContext extends Submit {
   readonly name: string;
   /** The queue that the job is in. */
   readonly queue: string;
-  /** The job's. Nodes before 0.6.0 don't tell: then there are none. */
+  /** The job's. */
   readonly tags: readonly string[];
   /** The job's, or an empty object. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** When the job was created. Nodes before 0.6.0 don't tell: then it is `scheduledFor`. */
+  /** When the job was created. */
   readonly createdAt: Date;
   /** 1 for the first. An attempt that was lost or interrupted is repeated under the same number. */
   readonly attempt: number;
-  /** The number of the last attempt that the retry rules allow. Nodes of 0.3.0 don't tell: then it is `attempt`. */
+  /** The number of the last attempt that the retry rules allow. */
   readonly maxAttempts: number;
   /** No retry follows if this attempt fails. An error that isn't retried fails the job earlier. */
   readonly isLastAttempt: boolean;
@@ -637,7 +637,7 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
    * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
    */
   readonly bigint?: boolean;
-  /** Its replays follow fixed rules and guess nothing: a job whose code breaks them is held. */
+  /** Has no effect: every handler is strict. */
   readonly strict?: boolean;
   /** When steps that can't go on throw an `AttemptEndedError`, so that `finally` runs around them. Default: `end`. */
   readonly unwind?: Unwind;

@@ -24,7 +24,7 @@ import {
 } from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
 import { withMarks } from "./attempt/retry_classes.ts";
-import { NO_TIMEOUT } from "../runtime/defaults.ts";
+import { NO_TIMEOUT, STRICT_RULE } from "../runtime/defaults.ts";
 
 export { DEFAULT_OPTIONS, type DefaultOptions };
 
@@ -108,9 +108,12 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
       ? []
       : ['`isolation` must be "worker" or "inline"']),
     ...retryProblems(retry),
-    ...["bigint", "strict"]
-      .filter((flag) => !["undefined", "boolean"].includes(typeof raw.fields[flag]))
-      .map((flag) => `\`${flag}\` must be true or false`),
+    ...(["undefined", "boolean"].includes(typeof raw.fields.bigint)
+      ? []
+      : ["`bigint` must be true or false"]),
+    ...(raw.fields.strict === undefined || raw.fields.strict === true
+      ? []
+      : [`\`strict\` ${STRICT_RULE}`]),
     ...([undefined, "end", "always", "never"].includes(raw.fields.unwind as string)
       ? []
       : ['`unwind` must be "end", "always" or "never"']),

@@ -43,7 +43,7 @@ import {
   type OrderedStopReason,
 } from "../actors/job/attempt/attempt.ts";
 
-/** What built-in handlers know of a job beyond its `ctx`. An older owner sends no `queue` and no `series`. */
+/** What built-in handlers know of a job beyond its `ctx`. */
 export interface InlineJob {
   readonly queue: string | undefined;
   /** Differs between the jobs that had an id one after another, and between a job's runs. */
@@ -70,7 +70,6 @@ export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unw
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
-  readonly strict?: boolean | undefined;
   /** Calls `begin` at once, with more in the attempt's async context. */
   readonly around?: ((begin: () => void) => void) | undefined;
   /** Called just before the attempt's end is reported. */
@@ -212,7 +211,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, strict, unwind, retry, sha256, stepsRestartTimeout, dropLateResults }: InlineCode,
+    { bigint, unwind, retry, sha256, stepsRestartTimeout, dropLateResults }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -242,7 +241,6 @@ export class InlineRunner {
       waits: attempt.order.waits,
       checkpointFinal: attempt.order.checkpointFinal,
       checkpointNote: attempt.order.checkpointNote,
-      revision: attempt.order.revision,
       valueBytesMax: attempt.order.valueBytesMax,
       parents,
       idempotencyKey: idempotencyKeyOf(attempt.order),
@@ -251,7 +249,6 @@ export class InlineRunner {
       signal: () => (attempt.controller ??= new AbortController()).signal,
       spans: trace && this.#spans,
       bigint,
-      strict,
       unwind,
       retry,
       sha256,

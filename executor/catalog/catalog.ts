@@ -234,7 +234,6 @@ function handlerOf(
       ...(rules.defaults?.stepsRestartTimeout && description.hasDefaultTimeout &&
         { stepsRestartTimeout: true }),
       file,
-      ...(rules.defaults?.strict && { isStrictByDefault: true }),
       ...(rules.defaults?.dropLateResults !== undefined &&
         { dropLateResults: rules.defaults.dropLateResults }),
       ...(graceMs === null ? {} : { graceMs }),

@@ -8,7 +8,6 @@
  * called at most once.
  * @module
  */
-import { readCompat } from "../../runtime/compat_driver.ts";
 import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import {
   type HostEvent,
@@ -88,7 +87,6 @@ export class SandboxLink {
       code: profile.code,
       modules: MODULES,
       variables: variablesOf(profile.permissions),
-      compat: readCompat(),
     };
     this.#thread.postMessage(message, [port2]);
   }

@@ -29,7 +29,6 @@ export interface InlineModule {
   readonly run: InlineRun;
   /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
   readonly bigint: boolean | undefined;
-  readonly strict: boolean | undefined;
   readonly unwind: Unwind | undefined;
   readonly retry: RetryWithClasses | undefined;
   /** Its file's hooks. */
@@ -70,11 +69,10 @@ export async function importInline(
       try {
         const exported = fileExports(await importAsRead(url, code));
         const definition = definitionOf<Definition>(exported, name);
-        const { bigint, strict, unwind, retry } = definition;
+        const { bigint, unwind, retry } = definition;
         modules.set(name, {
           code,
           bigint,
-          strict,
           unwind,
           retry,
           file: { ...exported, url },
@@ -95,7 +93,6 @@ function notingDelivery(run: InlineRun): InlineRun {
 interface Definition {
   run: InlineRun;
   readonly bigint?: boolean;
-  readonly strict?: boolean;
   readonly unwind?: Unwind | undefined;
   readonly retry?: RetryWithClasses;
 }

@@ -117,7 +117,6 @@ export function wireOrderOf(
     timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
     ...(order.timeoutMs === null && handler.info.stepsRestartTimeout &&
       { stepsRestartTimeout: true }),
-    ...(handler.info.isStrictByDefault && { isStrictByDefault: true }),
     ...(handler.info.dropLateResults !== undefined &&
       { dropLateResults: handler.info.dropLateResults }),
     graceMs: handler.info.graceMs ?? GRACE_MS,
@@ -126,7 +125,6 @@ export function wireOrderOf(
     checkpoint: order.checkpoint,
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,
-    revision: order.revision,
     valueBytesMax: order.valueBytesMax,
     steps: [...order.steps],
     begun: order.begun,

@@ -10,7 +10,6 @@
  * @module
  */
 import { dirname } from "node:path";
-import { COMPAT_VARIABLE } from "../../runtime/compat_driver.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import {
   hostsAreTraced,
@@ -227,9 +226,7 @@ function spawn(
   },
 ): Deno.ChildProcess {
   const env = Object.fromEntries(
-    Object.entries(Deno.env.toObject()).filter(([name]) =>
-      !name.startsWith("ORRERY_") || name === COMPAT_VARIABLE
-    ),
+    Object.entries(Deno.env.toObject()).filter(([name]) => !name.startsWith("ORRERY_")),
   );
   const child = new Deno.Command(Deno.execPath(), {
     args: [

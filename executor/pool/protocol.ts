@@ -66,7 +66,6 @@ export interface WireOrder {
   readonly payload: string;
   readonly timeoutMs: number | null;
   readonly stepsRestartTimeout?: true;
-  readonly isStrictByDefault?: true;
   readonly dropLateResults?: boolean | undefined;
   /** From its signal until its end, whatever it does. */
   readonly graceMs: number;
@@ -75,7 +74,6 @@ export interface WireOrder {
   readonly checkpoint: string;
   readonly checkpointFinal?: AttemptOrder["checkpointFinal"];
   readonly checkpointNote?: AttemptOrder["checkpointNote"];
-  readonly revision?: AttemptOrder["revision"];
   readonly valueBytesMax?: AttemptOrder["valueBytesMax"];
   readonly steps: readonly KeptStep[];
   readonly waits?: StoredWaits | undefined;

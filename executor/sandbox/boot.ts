@@ -6,7 +6,6 @@
  * (host_port.ts).
  * @module
  */
-import { fixCompat } from "../../runtime/compat_driver.ts";
 import { preventResends } from "../../runtime/http/resends_driver.ts";
 import { watchFetches } from "../silent_fetches.ts";
 import { returnMemoryWhenIdle } from "../idle_memory.ts";
@@ -43,8 +42,6 @@ export interface BootMessage {
   readonly modules: ModuleOptions;
   /** Names of the environment variables that handlers may read. */
   readonly variables: readonly string[];
-  /** The node's `ORRERY_COMPAT`. */
-  readonly compat: string;
 }
 
 /** What a sandbox tells its host apart from attempts. `stopped` answers the host's second message, `stop`. */
@@ -106,7 +103,6 @@ async function start(
   preventResends(() => runner.isAtMostOnce);
   watchFetches(() => runner.fetches);
   softenEnvironment(variables);
-  fixCompat(message.compat);
   addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
     runner.uncaught(event.reason, "unhandled rejection");
@@ -165,8 +161,8 @@ async function loadFile(
       try {
         const definition = definitionOf<Loaded>(exported, name);
         const run = afterStart(checkedRun(definition));
-        const { bigint, strict, unwind, retry } = definition;
-        return { kind: "loaded", url: file[0], bigint, strict, unwind, retry, run };
+        const { bigint, unwind, retry } = definition;
+        return { kind: "loaded", url: file[0], bigint, unwind, retry, run };
       } catch (error) {
         return { kind: "failed", error };
       }

@@ -41,7 +41,6 @@ export type LoadedHandler =
     /** Its file: an error that belongs to no attempt is assigned by its stack. */
     readonly url: string;
     readonly bigint?: BigIntChoice;
-    readonly strict?: boolean | undefined;
     readonly unwind?: Unwind | undefined;
     readonly retry?: RetryWithClasses | undefined;
     run(ctx: HandlerContext, payload: unknown): unknown;
@@ -250,7 +249,7 @@ export class Runner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: LiveAttempt,
-    { bigint, strict, unwind, retry }: LoadedHandler & { kind: "loaded" },
+    { bigint, unwind, retry }: LoadedHandler & { kind: "loaded" },
   ): HandlerContext {
     const outbox = this.#reports;
     const facts: AttemptFacts = attempt.order;
@@ -258,7 +257,6 @@ export class Runner {
       signal: () => (attempt.controller ??= controllerOf(attempt)).signal,
       spans: attempt.order.traceparent === undefined ? undefined : this.#spans,
       bigint,
-      strict: strict ?? attempt.order.isStrictByDefault,
       unwind,
       retry,
       neighbours: this.#neighbours,

@@ -7,7 +7,6 @@
  * Not here: the functions of `ctx` (context.ts).
  * @module
  */
-import { behavesAs, type CompatVersion } from "../../runtime/compat_driver.ts";
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import {
   type PauseScope,
@@ -15,16 +14,7 @@ import {
   RESTART_AT_MS,
 } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
-import {
-  BACKOFF,
-  DROPPED_UNDO_REVISION,
-  HOLD_REVISION,
-  MAX_FAILURES_REVISION,
-  ORDER_REVISION,
-  STARTS_REVISION,
-  STREAM_REVISION,
-  type WaitRequest,
-} from "../../actors/job/attempt/waits.ts";
+import { BACKOFF, type WaitRequest } from "../../actors/job/attempt/waits.ts";
 import {
   type AttemptNews,
   type AttemptOutcome,
@@ -35,7 +25,7 @@ import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { slaWarnings, TIMEOUT_UNIT, unitWarnings } from "../../runtime/duration.ts";
 import type { CurrentStep } from "../define.ts";
 import { type GuardParts, ReplayGuard, type Work } from "../replay/guard.ts";
-import { TrialGuard, unsafeCheckpoint } from "../replay/trial_guard.ts";
+import { TrialGuard } from "../replay/trial_guard.ts";
 import { isPatchMarker, Patches } from "../replay/patches.ts";
 import type { Neighbours } from "../replay/patience.ts";
 import {
@@ -52,10 +42,8 @@ import type { StepScope } from "../steps/scope.ts";
 import type { Backoff, StepHost } from "../steps/parts.ts";
 import { notRunAgain } from "../steps/step_errors.ts";
 import { Steps } from "../steps/steps.ts";
-import { wrapCombinators } from "../guesses/combinators.ts";
-import { SUBMISSION_AFTER_CHECKPOINT } from "../guesses/warnings.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
-import { endWatching, never } from "../waits/watched.ts";
+import { never } from "../waits/watched.ts";
 import { cut, reportOf } from "./error_report.ts";
 import { failureOf } from "./failure.ts";
 import { encodeJson, encodeValue } from "./json.ts";
@@ -65,8 +53,6 @@ import type { AttemptFacts, ContextParts } from "./parts.ts";
 import { Date, JSON, Object, Promise } from "./primordials.ts";
 import { StatusReports } from "./status.ts";
 
-/** How soon a job looks again whether all nodes are upgraded, ms. */
-const UPGRADE_POLL_MS = 10_000;
 /** The longest backoff of a step for which the job isn't suspended, ms. */
 const IN_PLACE_MS_MAX = 5_000;
 /** What `ctx.continueAsNew` returns. */
@@ -85,10 +71,6 @@ type Failure = AttemptOutcome & { readonly kind: "error" };
 
 export class Attempt implements StepHost, CheckpointHost {
   readonly steps: Steps;
-  readonly hasRevision: boolean;
-  readonly hasHoldRevision: boolean;
-  readonly hasOrderRevision: boolean;
-  readonly #hasStartsRevision: boolean;
   readonly after: StepHost["after"];
   /** When its timeout began, or began anew. */
   #timedFromMs: number;
@@ -115,23 +97,16 @@ export class Attempt implements StepHost, CheckpointHost {
   #warned: Set<string> | undefined;
 
   constructor(facts: AttemptFacts, parts: ContextParts) {
-    const { sink, signal, spans, bigint, strict, nextTurn } = parts;
-    if (facts.waits?.isTrial && !strict && facts.checkpoint !== "null") throw unsafeCheckpoint();
-    if (!strict) wrapCombinators();
+    const { sink, signal, spans, bigint, nextTurn } = parts;
     this.#facts = facts;
     this.#parts = parts;
     this.#write = boundedLog(sink.log);
-    this.hasRevision = facts.revision !== undefined;
-    this.hasHoldRevision = (facts.revision ?? 1) >= HOLD_REVISION;
-    this.#hasStartsRevision = (facts.revision ?? 1) >= STARTS_REVISION;
-    this.hasOrderRevision = (facts.revision ?? 1) >= ORDER_REVISION;
     this.after = parts.after ?? afterRealTime;
     this.#timedFromMs = this.#nowMs();
     this.steps = new Steps(facts.steps, {
       signal,
       spans,
       bigint,
-      strict,
       retry: parts.retry,
       unwind: parts.unwind,
       dropLateResults: facts.dropLateResults,
@@ -264,17 +239,17 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   get status(): StatusReports {
-    return this.#status ??= new StatusReports((news) => {
-      if (this.#hasStartsRevision) this.#parts.sink.news(news);
-    }, this.#facts.restoresStatus === true);
+    return this.#status ??= new StatusReports(
+      this.#parts.sink.news,
+      this.#facts.restoresStatus === true,
+    );
   }
 
   get #hasHistory(): boolean {
     return this.steps.tries.length > 0 || this.#facts.waits !== undefined;
   }
 
-  get begun(): BegunSteps | undefined {
-    if (!this.#hasStartsRevision) return undefined;
+  get begun(): BegunSteps {
     return this.#begun ??= new BegunSteps({
       nowMs: () => this.#nowMs(),
       after: this.after,
@@ -287,12 +262,7 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: this.#parts.sink.wait,
       after: this.after,
       fail: (error) => this.endWith(this.#fate ?? failureOf(error)),
-      mayUse: () => this.#mayUseSince(STREAM_REVISION, "ctx.emit", "0.9.0"),
     });
-  }
-
-  get replacesUndos(): boolean {
-    return (this.#facts.revision ?? 1) >= DROPPED_UNDO_REVISION;
   }
 
   get checkpoints(): Checkpoints {
@@ -302,7 +272,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   get guard(): ReplayGuard {
     if (this.#guard !== undefined) return this.#guard;
-    const { steps: { tries, deliveries }, after, hold, warn } = this;
+    const { steps: { tries, deliveries }, after, hold } = this;
     const { waits, name: handler } = this.#facts;
     const { signal, sink, neighbours } = this.#parts;
     const parts: GuardParts = {
@@ -312,7 +282,6 @@ export class Attempt implements StepHost, CheckpointHost {
       signal,
       after,
       hold,
-      warn,
       handler,
       neighbours,
       hasRunningSteps: () => this.steps.areRunning,
@@ -330,19 +299,13 @@ export class Attempt implements StepHost, CheckpointHost {
 
   get waits(): WaitFunctions {
     const { sink, signal, bigint } = this.#parts;
-    const { steps, hasRevision, checkpoints, guard, hold, after, log, warn } = this;
+    const { steps, guard, hold, after, log, warn } = this;
     return this.#waits ??= new WaitFunctions(this.#facts.waits, {
       deliveries: steps.deliveries,
       steps,
-      checkpoints,
       guard,
       hold,
-      hasRevision,
-      hasStartsRevision: this.#hasStartsRevision,
       valueBytesMax: this.valueBytesMax,
-      mayUse: (feature) => this.mayUse(feature),
-      mayLimitChildren: (option) =>
-        this.#facts.waits?.isTrial || this.#mayUseSince(MAX_FAILURES_REVISION, option, "0.10.0"),
       signal,
       bigint,
       log,
@@ -353,7 +316,6 @@ export class Attempt implements StepHost, CheckpointHost {
       ask: sink.wait,
       end: (outcome) => {
         this.#logSubmitted(outcome);
-        this.#warnOfSubmission();
         this.#watchLateCalls(outcome);
         sink.end(outcome);
       },
@@ -382,13 +344,6 @@ export class Attempt implements StepHost, CheckpointHost {
     );
   }
 
-  /** The attempt ends without completing its job. Unlike `warn`, this also logs once it is halted. */
-  #warnOfSubmission(): void {
-    if (this.#checkpoints?.mayLoseSubmission && this.#isFirst(SUBMISSION_AFTER_CHECKPOINT)) {
-      this.#write(REPLAY_WARNING + SUBMISSION_AFTER_CHECKPOINT);
-    }
-  }
-
   /** The attempt ends with `outcome`, however its code ends. */
   endWith(outcome: AttemptOutcome): void {
     if (!this.#isHeld) this.#parts.sink.postpone(this.#fate = outcome);
@@ -397,11 +352,10 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly hold = (mismatch: ReplayMismatchError): void => {
     this.steps.scope?.fail(mismatch);
     if (this.#isHeld) return;
-    const { change, message } = mismatch;
+    const { change } = mismatch;
     const failure = failureOf(mismatch);
     const error = { ...failure.error, ...(change && { details: { change } }) };
-    // An older node would fail the job, and undo its steps.
-    if (this.mayUse(`${message}. Holding the job`)) void this.#halt({ ...failure, error });
+    void this.#halt({ ...failure, error });
     this.#isHeld = true;
   };
 
@@ -430,7 +384,6 @@ export class Attempt implements StepHost, CheckpointHost {
       bigint,
       ask: sink.wait,
       hold: this.hold,
-      mayUse: (feature) => this.mayUse(feature),
       judgeSaving: (step) => this.steps.judgeSaving(step, "saves a cursor"),
     });
     return this.#currentSteps.of(scope);
@@ -445,18 +398,12 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   stepCompleted(scope: StepScope): Promise<unknown> | undefined {
-    if (scope.submitted.length > 0) this.checkpoints.submissions.stored(scope.submitted);
     return this.#currentSteps?.completed(scope);
-  }
-
-  /** No release before 0.5.0 had strict handlers. */
-  behavesAs(version: CompatVersion): boolean {
-    return (version === "0.5" || !this.#parts.strict) && behavesAs(version);
   }
 
   /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
   isShort(delayMs: number): boolean {
-    if (this.behavesAs("0.4") || this.#facts.waits?.isTrial) return false;
+    if (this.#facts.waits?.isTrial) return false;
     const endsAfterMs = this.#nowMs() + delayMs - this.#timedFromMs;
     return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
   }
@@ -467,7 +414,7 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#begun?.close();
     this.#emitter?.close();
     this.steps.close();
-    endWatching(this.steps.deliveries);
+    this.steps.deliveries.isOver = true;
   }
 
   isEnding(): boolean {
@@ -483,18 +430,9 @@ export class Attempt implements StepHost, CheckpointHost {
     if (refusal !== undefined) throw new Error(refusal.message);
   }
 
-  restart(feature?: string): void {
-    void this.#halt(
-      feature === undefined ? this.#postponement(RESTART_AT_MS) : this.#untilUpgrade(feature),
-    );
-  }
-
-  restartAfter(stored: Promise<void>): void {
-    void this.#halt(this.#postponement(RESTART_AT_MS), stored);
-  }
-
-  refuse(error: Error): void {
-    void this.#halt(failureOf(error));
+  restart(): void {
+    const error = postponedReport(RESTART_AT_MS);
+    void this.#halt({ kind: "interrupted", error, postponedToMs: RESTART_AT_MS });
   }
 
   /** `ctx.continueAsNew`. */
@@ -524,7 +462,6 @@ export class Attempt implements StepHost, CheckpointHost {
 
   #complete(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
     if (this.#facts.begun && this.steps.haveRun && !this.isEnding()) this.patches.logReplaced();
-    this.#guard?.warnOfUnreached({ isComplete: !this.isEnding() });
     return this.#waits?.finish().then(() => this.#success(value, encode)) ??
       this.#success(value, encode);
   }
@@ -535,7 +472,6 @@ export class Attempt implements StepHost, CheckpointHost {
     const fits = this.#guardEnd({ kind: "end", cause: error });
     if (fits !== undefined) await fits;
     steps.deliveries.isClosed = true;
-    if (!this.signal.aborted) this.#guard?.warnOfUnreached({ isComplete: false });
     steps.unwinding.end();
     const running = steps.finish(error); // (handler.AT1, handler.AT2)
     if (running !== undefined) await running;
@@ -568,13 +504,11 @@ export class Attempt implements StepHost, CheckpointHost {
     if (value !== CONTINUES && value !== undefined) {
       throw this.#refuseToContinue(`the handler then returned another value: ${RETURN_IT}`);
     }
-    if (!this.hasRevision) return this.#untilUpgrade("ctx.continueAsNew");
     return { kind: "ok", result: this.#next, continues: { unread } };
   }
 
   /** The attempt's end, with what it means for the steps that have thrown. */
   #judged(error: unknown, reached: AttemptOutcome): AttemptOutcome {
-    this.#warnOfSubmission();
     let outcome = this.#fate ?? reached;
     if (this.signal.aborted && this.#fate === undefined) return outcome;
     const decision = this.steps.judge(error, { isPostponed: outcome.kind === "interrupted" });
@@ -596,11 +530,11 @@ export class Attempt implements StepHost, CheckpointHost {
   }
 
   /** Ends the attempt when its running steps have. Meanwhile the handler begins nothing new. */
-  async #halt(outcome: AttemptOutcome, stored?: Promise<void>): Promise<void> {
+  async #halt(outcome: AttemptOutcome): Promise<void> {
     const { steps } = this;
     steps.deliveries.isClosed = true;
     this.endWith(this.#fate ?? outcome);
-    await Promise.allSettled([stored, steps.settled()]);
+    await Promise.allSettled([steps.settled()]);
     steps.deliveries.isHalted = true;
     this.#parts.sink.end(outcome);
   }
@@ -611,44 +545,15 @@ export class Attempt implements StepHost, CheckpointHost {
     return error;
   }
 
-  mayUse(feature: string): boolean {
-    return this.#mayUseSince(HOLD_REVISION, feature, "0.5.0");
-  }
-
-  #mayUseSince(revision: number, feature: string, version: string): boolean {
-    const isKnown = (this.#facts.revision ?? 1) >= revision;
-    if (!isKnown) void this.#halt(this.#untilUpgrade(feature, version));
-    return isKnown;
-  }
-
-  /** Pauses the job's queue or key now, because the attempt's end may be far. False: the nodes can't, as its log says. */
-  coolDown(scope: PauseScope, untilMs: number): boolean {
-    if (this.hasOrderRevision) {
-      if (!this.signal.aborted && untilMs > (this.#cooldowns?.[scope] ?? 0)) {
-        this.#cooldowns = { ...this.#cooldowns, [scope]: untilMs };
-        this.#parts.sink.news({ cooldowns: this.#cooldowns });
-      }
-      return true;
-    }
-    this.#write(
-      `only this job is postponed: pausing its ${scope} needs version 0.7.0 on all nodes`,
-    );
-    return false;
+  /** Pauses the job's queue or key now, because the attempt's end may be far. */
+  coolDown(scope: PauseScope, untilMs: number): void {
+    if (this.signal.aborted || untilMs <= (this.#cooldowns?.[scope] ?? 0)) return;
+    this.#cooldowns = { ...this.#cooldowns, [scope]: untilMs };
+    this.#parts.sink.news({ cooldowns: this.#cooldowns });
   }
 
   #nowMs(): number {
     return (this.#parts.now ?? Date.now)();
-  }
-
-  #untilUpgrade(feature: string, version = "0.4.0"): AttemptOutcome {
-    this.#write(
-      `${feature} needs version ${version} on all nodes, so the job waits for their upgrade`,
-    );
-    return this.#postponement(this.#nowMs() + UPGRADE_POLL_MS);
-  }
-
-  #postponement(postponedToMs: number): AttemptOutcome {
-    return { kind: "interrupted", error: postponedReport(postponedToMs), postponedToMs };
   }
 }
 

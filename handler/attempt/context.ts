@@ -65,7 +65,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     parents: {},
     step: ((name, fn, options) => {
       attempt.warnOfUnit("the timeout of ctx.step", options?.timeout);
-      return steps.use(name, fn, withUndoForNode(options, facts) as StepOptions<never>);
+      return steps.use(name, fn, withUndoForNode(options) as StepOptions<never>);
     }) as HandlerContext["step"],
     currentStep: (() => attempt.currentStep()) as HandlerContext["currentStep"],
     emit: (value) => attempt.emitter.emit(StepScope.latestOf(steps), value),
@@ -76,10 +76,10 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       attempt.waits.call(
         handlerName(handler),
         payload,
-        forNode(options, facts) as CallOptions,
+        forNode(options) as CallOptions,
       ) as never,
     callEach: (handler, items, options) =>
-      attempt.waits.callEach(handlerName(handler), items, forNode(options, facts)) as never,
+      attempt.waits.callEach(handlerName(handler), items, forNode(options)) as never,
     continueAsNew: (payload) => attempt.continueAsNew(payload) as never,
     async checkpoint(value) {
       const text = encodeJson(value, {
@@ -107,7 +107,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     submit: createSubmit(
       (call) => steps.unwinding.unlessOver("ctx.submit", attempt.submit(call)),
       attempt,
-      (options) => forNode(options, facts),
+      forNode,
     ),
     postpone: createPostpone(attempt, now),
     log,

@@ -7,7 +7,6 @@
  * Not here: the report of the error (error_report.ts).
  * @module
  */
-import { behavesAs } from "../../runtime/compat_driver.ts";
 import { parseDelay } from "../../runtime/duration.ts";
 import { parseRetryAfter, RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -66,9 +65,8 @@ const MOMENT = /^\s*([A-Za-z]{3,9},? \d|\d{4}-\d\d-\d\d)/;
 /** Parses `value`, of any type, at `nowMs` (wall clock). */
 export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
   if (value === undefined || value === null) return {};
-  const isNegative = typeof value === "number" && value < 0;
   const ms = parseDelay(value) ?? headerMs(value, nowMs);
-  if (ms !== undefined && !(isNegative && behavesAs("0.4"))) {
+  if (ms !== undefined) {
     if (typeof value !== "number" || value <= 0 || value > SECONDS_LIKELY_MAX) return { ms };
     const note = `\`retryAfter: ${value}\` is read as ${ms} ms; for seconds write "${value}s"`;
     return { ms, note };

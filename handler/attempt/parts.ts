@@ -24,7 +24,7 @@ export interface AttemptFacts {
   readonly jobId: string;
   readonly name: string;
   readonly attempt: number;
-  /** Absent: the job's node is too old to tell, so any attempt may be the last. */
+  /** Absent: this attempt is the last. */
   readonly maxAttempts?: number | undefined;
   /** Null or absent: it has none. */
   readonly timeoutMs?: number | null;
@@ -40,9 +40,7 @@ export interface AttemptFacts {
   readonly checkpoint: string;
   readonly checkpointFinal?: true | undefined;
   readonly checkpointNote?: string | undefined;
-  /** Of the worker protocol; absent: the first. */
-  readonly revision?: number | undefined;
-  /** The limit of results and payloads; absent: a node is too old for large ones. */
+  /** The limit of results and payloads. */
   readonly valueBytesMax?: number | undefined;
   readonly steps: Iterable<KeptStep>;
   readonly begun?: readonly StepUse[] | undefined;
@@ -94,7 +92,6 @@ export interface ContextParts {
   readonly lateCalls?: LateCalls | undefined;
   /** The handler's declarations. */
   readonly bigint?: BigIntChoice;
-  readonly strict?: boolean | undefined;
   readonly unwind?: Unwind | undefined;
   readonly retry?: RetryWithClasses | undefined;
 }

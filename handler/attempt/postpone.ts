@@ -5,7 +5,6 @@
  * and counts however the handler ends. The same applies to an invalid time, which fails the attempt.
  * @module
  */
-import { asksFor08 } from "../../runtime/compat_driver.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
 import {
@@ -45,7 +44,7 @@ export function createPostpone(
   return (when, options) => {
     const nowMs = now();
     const givenMs = momentOf(when, nowMs);
-    const isUsable = givenMs !== undefined && (givenMs > nowMs || asksFor08());
+    const isUsable = givenMs !== undefined && givenMs > nowMs;
     const chosen = isUsable ? when : options?.fallback ?? when;
     const askedMs = momentOf(chosen, nowMs);
     if (askedMs === undefined) {
@@ -61,8 +60,8 @@ export function createPostpone(
     const atMs = askedMs === RESTART_AT_MS ? nowMs : askedMs; // (job.PP1)
     const error = postponedReport(atMs);
     attempt.warnOfUnit("ctx.postpone", chosen);
-    const pausing = pause !== undefined && attempt.coolDown(pause, atMs) && { pause };
-    attempt.endWith({ kind: "interrupted", error, postponedToMs: atMs, ...pausing });
+    if (pause !== undefined) attempt.coolDown(pause, atMs);
+    attempt.endWith({ kind: "interrupted", error, postponedToMs: atMs, ...(pause && { pause }) });
     throw new Postponed(error.message);
   };
 }

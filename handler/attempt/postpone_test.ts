@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { isPostponed } from "../../actors/job/attempt/postponement.ts";
-import { fixCompat } from "../../runtime/compat_driver.ts";
 import { createPostpone } from "./postpone.ts";
 
 function call(
@@ -86,13 +85,8 @@ Deno.test("ctx.postpone() uses its fallback for a time that is missing, invalid 
   assert.equal(call("soon", "later").noted.kind, "error");
 });
 
-Deno.test("ctx.postpone() keeps a time that has passed only if ORRERY_COMPAT names 0.8", () => {
-  const passed = [0, "0", new Date(Date.now() - 5), "Sun, 06 Nov 1994 08:49:37 GMT"];
-  using _ = { [Symbol.dispose]: () => fixCompat(undefined) };
-  for (const compat of ["", "0.4", "0.7", "0.9", "0.8", "0.7,0.8"]) {
-    fixCompat(compat);
-    const usesFallback = (when: unknown) => momentOf(when, "1h") > Date.now();
-    for (const when of passed) assert.equal(usesFallback(when), !compat.includes("0.8"), compat);
-    assert.ok(usesFallback("soon") && usesFallback(null));
+Deno.test("ctx.postpone() takes the fallback for a time that has passed", () => {
+  for (const when of [0, "0", new Date(Date.now() - 5), "Sun, 06 Nov 1994 08:49:37 GMT"]) {
+    assert.ok(momentOf(when, "1h") > Date.now(), String(when));
   }
 });

@@ -1,23 +1,23 @@
 /**
  * ReplayGuard: holds a job before its replay does new work on another way than its history took.
  *
- * A strict handler must come to every entry that no checkpoint skips. Any handler must come to the one that followed a stored
- * error, because it gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
+ * A handler must come to every entry that no checkpoint skips, and to the one that followed a stored error, because it
+ * gets only a copy of that error. Each key is a sequence of its own, so items may change their order.
  *
  * Invariant: handler.RG1. No step runs, no wait is reported and the job doesn't end while such an entry is unreached,
  * unless an operator has accepted that.
  * @module
  */
-import { behavesAs, compatHint } from "../../runtime/compat_driver.ts";
-import { waitId } from "../../actors/job/attempt/waits.ts";
+import { type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import type { Promise } from "../attempt/primordials.ts";
-import { ChangedCode, type ChangedCodeParts } from "../guesses/changed_code.ts";
-import { isNextItem } from "../guesses/next_item.ts";
+import type { StoredTry } from "../steps/step_history.ts";
+import type { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { never } from "../waits/watched.ts";
 import { Acceptance } from "./acceptance.ts";
 import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
+  addedKey,
   keyAfterCheckpoint,
   otherWay,
   repeatedKey,
@@ -27,7 +27,10 @@ import {
 } from "./mismatches.ts";
 import { Patience, type PatienceParts } from "./patience.ts";
 
-export interface GuardParts extends ChangedCodeParts, PatienceParts {
+export interface GuardParts extends PatienceParts {
+  readonly tries: readonly StoredTry[];
+  readonly waits: StoredWaits | undefined;
+  readonly deliveries: DeliveryQueue;
   readonly signal: () => AbortSignal;
   /** Absent: the job has no marker that new work could void. */
   readonly patches?: { readonly hasDoubts: boolean; voidUnasked(): Promise<void> } | undefined;
@@ -47,29 +50,25 @@ interface Fork {
 }
 
 export class ReplayGuard {
-  /** The handler is strict, and has read its checkpoint outside of steps. */
+  /** The handler has read its checkpoint outside of steps. */
   needsKeys = false;
   /** It has read a checkpoint of an earlier attempt, and may skip anything. */
   hasResumed = false;
-  /** An entry that is passed over only gets a warning. */
-  protected readonly mayPassOver: boolean;
   readonly #parts: GuardParts;
   readonly #reached = new Set<string>();
-  readonly #changes: ChangedCode | undefined;
+  /** The kinds and names that the handler has used with a key. */
+  readonly #keyed = new Set<string>();
   readonly #acceptance: Acceptance | undefined;
   #patience: Patience | undefined;
   #entries: readonly Entry[] | undefined;
   #required: Entry[] | undefined;
   #forks: Fork[] = [];
   #hasEnded = false;
-  #hasNewWork = false;
   /** An item's error may have ended its loop, before items that came earlier in another attempt. */
   #hasItemFailed = false;
 
   constructor(parts: GuardParts) {
     this.#parts = parts;
-    this.mayPassOver = !parts.deliveries.isStrict;
-    if (!parts.deliveries.isStrict) this.#changes = new ChangedCode(this, parts);
     const accepted = parts.waits?.accepted;
     if (accepted?.length) this.#acceptance = new Acceptance(this, accepted, parts.deliveries);
   }
@@ -104,6 +103,10 @@ export class ReplayGuard {
     return this.#parts.waits?.accepted?.includes(changeOf(use)) === true;
   }
 
+  accepts({ change }: ReplayMismatchError): boolean {
+    return this.#parts.waits?.accepted?.includes(change!) === true;
+  }
+
   /** The handler calls a step or wait. Returns the rule that this breaks, if any. */
   reach(use: Use, { isInStep = false } = {}): ReplayMismatchError | undefined {
     const id = waitId(use);
@@ -112,10 +115,11 @@ export class ReplayGuard {
     if (this.#patience && this.entries.some((entry) => entry.id === id)) this.#patience.renew();
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
-      if (!isInStep) this.#changes?.warnOfOrder(use);
-      const isRepeated = this.#parts.deliveries.isStrict && use.kind === "step" && use.turn > 1;
-      return isRepeated ? repeatedName(use) : undefined;
+      if (use.kind !== "step" || use.turn === 1) return undefined;
+      const mismatch = repeatedName(use);
+      return this.accepts(mismatch) ? undefined : mismatch;
     }
+    this.#keyed.add(changeOf(use));
     // A loop that followed an error may begin with another item now.
     this.#forks = this.#forks.filter(({ failed, next }) =>
       failed.key !== undefined || changeOf(next) !== changeOf(use)
@@ -131,7 +135,7 @@ export class ReplayGuard {
   /** The handler gets the stored error at this position. */
   thrownAgain(position: number): void {
     const failed = this.entries.find((entry) => entry.position === position);
-    if (failed === undefined || !this.#parts.deliveries.isStrict && behavesAs("0.4")) return;
+    if (failed === undefined) return;
     const { key } = failed;
     const later = this.entries.filter((entry) => entry.position > position);
     const next = later.find((entry) => key === undefined || entry.key === key) ??
@@ -142,32 +146,25 @@ export class ReplayGuard {
   /** Undefined: `work` may begin now. Otherwise it waits for the promise, which never settles if the job is held. */
   before(work: Work): Promise<void> | undefined {
     if (work.kind === "end") this.#hasEnded = true;
-    else this.#hasNewWork = true;
     const mayVoid = "name" in work && this.#parts.patches?.hasDoubts;
     return this.#mismatchOf(work) || mayVoid ? this.#afterReplay(work) : undefined; // (handler.RG1)
   }
 
   /** The handler can only wait for these ids. False: the guard ends the attempt, or lets it look again. */
   maySuspend(_awaited: readonly string[]): boolean {
-    this.warnOfUnreached({ isComplete: false });
     return true;
   }
 
-  /** The attempt ends. Warns of the first entry that a handler which isn't strict has passed over. */
-  warnOfUnreached({ isComplete }: { readonly isComplete: boolean }): void {
-    if (isComplete || this.#hasNewWork) this.#changes?.warnOfUnreached({ isComplete });
-  }
-
   /** The entries that the replay has yet to reach, and that no checkpoint may skip. */
-  protected required(): readonly Entry[] {
+  #unreached(): readonly Entry[] {
     return this.#required = (this.#required ?? this.entries)
       .filter((entry) => this.#lacks(entry) && !(this.hasResumed && entry.key !== undefined));
   }
 
   /** The first of them that should have come before `work`. */
-  protected passedOver(work: Work): Entry | undefined {
+  #passedOver(work: Work): Entry | undefined {
     const key = keyOfWork(work);
-    return this.required().find(
+    return this.#unreached().find(
       this.#hasItemFailed ? (entry) => (entry.key ?? key) === key : blockerOf(work),
     );
   }
@@ -200,24 +197,26 @@ export class ReplayGuard {
 
   #mismatchOf(work: Work): ReplayMismatchError | undefined {
     const key = keyOfWork(work);
-    const { isStrict, isReplaying } = this.#parts.deliveries;
-    const maySkipItems = !(isStrict || isReplaying || "cause" in work);
-    this.#forks = this.#forks.filter((fork) =>
-      this.#lacks(fork.next) && !(maySkipItems && isNextItem(fork, this, "name" in work))
-    );
+    this.#forks = this.#forks.filter(({ next }) => this.#lacks(next));
     const fork = this.#forks.find(({ failed, next }) =>
       this.hasResumed || failed.key !== undefined && next.key === undefined
         ? key !== undefined && key === failed.key
         : blockerOf(work)(next)
     );
-    if (fork !== undefined) {
-      return otherWay(fork.failed, fork.next, isStrict ? "" : compatHint("0.4"));
-    }
-    const entry = this.mayPassOver ? undefined : this.passedOver(work);
+    if (fork !== undefined) return otherWay(fork.failed, fork.next);
+    const entry = this.#passedOver(work);
     if (entry === undefined) return undefined;
     const isAccepted = work.kind !== "end" &&
       this.#acceptance?.letsPass("name" in work ? work : undefined, entry);
-    return isAccepted ? undefined : unreached(entry);
+    if (isAccepted) return undefined;
+    return this.#hasGotKey(entry) ? addedKey(entry) : unreached(entry);
+  }
+
+  /** Tells whether the handler uses this entry's name with a key, as no earlier attempt has. */
+  #hasGotKey(entry: Entry): boolean {
+    const change = changeOf(entry);
+    return entry.key === undefined && this.#keyed.has(change) &&
+      !this.entries.some((one) => one.key !== undefined && changeOf(one) === change);
   }
 
   #lacks(entry: Entry): boolean {

@@ -2,7 +2,6 @@
  * Mismatches: the errors with which a job is held, because its code doesn't fit its history or breaks a rule of replays.
  * @module
  */
-import { compatHint } from "../../runtime/compat_driver.ts";
 import { REPLAY_MISMATCH } from "../../actors/job/attempt/error.ts";
 import { Error, JSON } from "../attempt/primordials.ts";
 import { changeOf, type Use } from "./entries.ts";
@@ -10,17 +9,21 @@ import { changeOf, type Use } from "./entries.ts";
 export class ReplayMismatchError extends Error {
   override readonly name = REPLAY_MISMATCH;
   readonly retryable = false;
-  /** Undefined: no operator can accept it. */
-  readonly change: string | undefined;
 
-  constructor(message: string, changed?: Use) {
+  /** Without a `change`, no operator can accept it. */
+  constructor(message: string, readonly change?: string) {
     super(message);
-    this.change = changed && changeOf(changed);
   }
 }
 
 const MISFIT = "the replay doesn't fit this job's history:";
 const USE_KEY = "give it the option `key`, such as its item's id";
+const PAGE = "docs/upgrades.md#workflows-that-were-not-strict";
+const IF_NOT_STRICT = `If a handler that wasn't strict began the job, see ${PAGE}`;
+const WITHOUT_CHECKPOINT =
+  "To finish a job that has stored it without a key, let the handler start " +
+  "from the beginning without reading its checkpoint, which repeats the work outside of steps, or " +
+  `use a worker of version 0.10.0. See ${PAGE}`;
 const KINDS = { step: "step", sleep: "sleep", signal: "signal", call: "call", each: "fan-out" };
 
 export function titleOf({ kind, name }: Pick<Use, "kind" | "name">): string {
@@ -32,8 +35,8 @@ export function otherTerms(wait: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${MISFIT} use ${wait.turn} of ${titleOf(wait)} was stored for ${what}. Either the code has ` +
       "changed, or a payload differs from run to run. Restore the job's code, or accept the change. " +
-      "The payload of a call with a `name` or a `key` isn't compared" + compatHint("0.4"),
-    wait,
+      "The payload of a call with a `name` or a `key` isn't compared",
+    changeOf(wait),
   );
 }
 
@@ -43,19 +46,28 @@ export function unreached(stored: Use): ReplayMismatchError {
       titleOf(stored)
     }. Restore the job's code and ` +
       "put the change behind ctx.patched, or accept the change. If the code is the same, read the " +
-      "clock, random numbers and your database only in steps",
-    stored,
+      `clock, random numbers and your database only in steps. ${IF_NOT_STRICT}`,
+    changeOf(stored),
+  );
+}
+
+export function addedKey(stored: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${MISFIT} ${titleOf(stored)} is stored without a key, but now has one, so its work would be ` +
+      "done again. Put the key behind ctx.patched. Accept the change only if that work may be " +
+      `repeated. See ${PAGE}`,
+    changeOf(stored),
   );
 }
 
 /** `next` followed the error of the step `failed`. */
-export function otherWay(failed: Use, next: Use, hint: string): ReplayMismatchError {
+export function otherWay(failed: Use, next: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${MISFIT} after the error of ${titleOf(failed)}, the handler went on to ${titleOf(next)}, ` +
       "but now it takes another way. A replay throws a copy of the error: let catch decide by its name, code or " +
       "other plain fields. In a loop whose items change, use keys. If the code has changed, " +
-      `restore it, or accept the change${hint}`,
-    next,
+      `restore it, or accept the change. ${IF_NOT_STRICT}`,
+    changeOf(next),
   );
 }
 
@@ -66,16 +78,39 @@ export function repeatedKey(use: Use): ReplayMismatchError {
   );
 }
 
+/** Its change is not the step's own, whose acceptance would let a replay pass over the stored uses. */
 export function repeatedName(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
-    `${titleOf(use)} is used a second time, which a strict handler doesn't allow: ${USE_KEY}`,
+    `${
+      titleOf(use)
+    } is used a second time: ${USE_KEY}. To finish a job that has stored it without ` +
+      "a key, keep that job's code, and accept the change. Each use then gets the stored result " +
+      `with its number, which is right only if the order is the same. See ${PAGE}`,
+    `repeated:${use.name}`,
+  );
+}
+
+export function concurrentName(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} is used a second time while it is still running: ${USE_KEY}`,
+  );
+}
+
+export function repeatedSubmission(job: string): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `ctx.submit(${
+      JSON.stringify(job)
+    }) may repeat a job that was stored with the checkpoint, and ` +
+      "that is created anyway. If it is the same job, skip the call when there is a checkpoint. If " +
+      `it is another one, accept the change. See ${PAGE}`,
+    `submitted:${job}`,
   );
 }
 
 export function keyAfterCheckpoint(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${titleOf(use)} comes after the handler has read its checkpoint (as { ...ctx } does too), ` +
-      `so a replay may take it for one that it has skipped: ${USE_KEY}`,
+      `so a replay may take it for one that it has skipped: ${USE_KEY}. ${WITHOUT_CHECKPOINT}`,
   );
 }
 
@@ -101,7 +136,7 @@ export function patchAfterCheckpoint(id: string): ReplayMismatchError {
 export function keyInStep(use: Use, outer: string): ReplayMismatchError {
   return new ReplayMismatchError(
     `${titleOf(use)} is inside the step ${JSON.stringify(outer)}, which has a key or resumes ` +
-      `where it stopped, so a replay may take it for another one: ${USE_KEY}`,
+      `where it stopped, so a replay may take it for another one: ${USE_KEY}. ${WITHOUT_CHECKPOINT}`,
   );
 }
 

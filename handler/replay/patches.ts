@@ -9,7 +9,6 @@ import { keyOf, withKey } from "../../actors/job/attempt/keys.ts";
 import type { StepUse } from "../../actors/job/attempt/step_starts.ts";
 import { isMarker, PATCH, type StoredWaits, waitId } from "../../actors/job/attempt/waits.ts";
 import { JSON, Map, Promise } from "../attempt/primordials.ts";
-import { patchBehindCheckpoint, type Warn } from "../guesses/warnings.ts";
 import { isOver, type StoredTry } from "../steps/step_history.ts";
 import type { Steps } from "../steps/steps.ts";
 import { changeOf, type Entry, useOf } from "./entries.ts";
@@ -24,8 +23,7 @@ export interface PatchParts {
   readonly host: {
     readonly steps: Steps;
     readonly guard: ReplayGuard;
-    readonly checkpoints: { readonly isAhead: boolean; readonly position: number };
-    readonly warn: Warn;
+    readonly checkpoints: { readonly isAhead: boolean };
   };
   readonly begun: readonly StepUse[];
   readonly cursors: NonNullable<StoredWaits["cursors"]>;
@@ -73,11 +71,6 @@ export class Patches {
     const marker = this.#markers.get(name);
     const voidedAt = marker?.position ?? Infinity;
     const isPatched = marker?.wasTrue || !this.#hasPassed(voidedAt);
-    const { host } = this.#parts;
-    const mayBeMisled = !isPatched && host.guard.hasResumed && !host.steps.deliveries.isStrict;
-    if (mayBeMisled && !this.#hasPassed(voidedAt, host.checkpoints.position)) {
-      host.warn(patchBehindCheckpoint(id));
-    }
     this.#answers.set(name, isPatched);
     if (!isPatched || marker?.isTrue || !this.#parts.host.steps.mayBegin) return isPatched;
     void this.#store(name, true);
@@ -137,14 +130,11 @@ export class Patches {
     return this.#parts.host.steps.mark(name, { result: String(isTrue), tries: tries + 1 });
   }
 
-  /**
-   * Tells whether the job has progress beyond the running code. Whatever came after `voidedAt` is the old code's.
-   * Steps and waits before the position `from` don't count.
-   */
-  #hasPassed(voidedAt: number, from = -Infinity): boolean {
+  /** Tells whether the job has progress beyond the running code. Whatever came after `voidedAt` is the old code's. */
+  #hasPassed(voidedAt: number): boolean {
     const { host: { guard, checkpoints }, cursors } = this.#parts;
     const unreached = guard.entries.filter((entry) =>
-      entry.position >= from && !guard.hasReached(entry) && !guard.isAccepted(entry) &&
+      !guard.hasReached(entry) && !guard.isAccepted(entry) &&
       (!entry.isOptional || entry.position > voidedAt)
     );
     return this.#hasEntryBeyond(unreached) || cursors.some((step) => this.#isToCome(step)) ||

@@ -10,7 +10,6 @@ import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import { BACKOFF } from "../../actors/job/attempt/waits.ts";
 import { never } from "../waits/watched.ts";
-import { changeOf, type Entry } from "./entries.ts";
 import { type GuardParts, ReplayGuard, type Work } from "./guard.ts";
 
 /** The `code` of an error that says why a trial can't judge its job. */
@@ -28,14 +27,7 @@ const UNDECIDED: AttemptOutcome = {
   },
 };
 
-/** Thrown instead of calling a handler that may resume at new work outside of steps. */
-export function unsafeCheckpoint(): Error {
-  const why = "it has a checkpoint and its handler isn't strict, so a replay could do new work";
-  return Object.assign(new Error(why), { code: TRIAL_SKIPPED });
-}
-
 export class TrialGuard extends ReplayGuard {
-  protected override readonly mayPassOver = false;
   readonly #deliveries: GuardParts["deliveries"];
   readonly #end: (outcome: AttemptOutcome) => void;
 
@@ -57,15 +49,6 @@ export class TrialGuard extends ReplayGuard {
     const names = keyed.length > 0 ? keyed : [""];
     if (names.every((name) => super.before({ kind: "sleep", name }) === undefined)) this.#stop();
     return false;
-  }
-
-  /** A loop that isn't strict may have entries without keys between its items. */
-  protected override passedOver(work: Work): Entry | undefined {
-    if (this.#deliveries.isStrict || !("name" in work)) return super.passedOver(work);
-    const key = keyOf(work.name);
-    const isOtherItem = key !== undefined &&
-      this.entries.some((one) => one.key !== undefined && changeOf(one) === changeOf(work));
-    return isOtherItem ? this.required().find((one) => one.key === key) : super.passedOver(work);
   }
 
   async #stopAfter(fits: Promise<void> | undefined): Promise<void> {

@@ -26,8 +26,6 @@ export interface CurrentStepParts {
   readonly bigint: BigIntChoice;
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
   readonly hold: (error: ReplayMismatchError) => void;
-  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
-  readonly mayUse: (feature: string) => boolean;
   /** Throws if the step was told to stop, and may no longer save a cursor. */
   readonly judgeSaving: (scope: StepScope) => void;
 }
@@ -45,7 +43,7 @@ export class CurrentSteps {
   of(scope: StepScope): CurrentStep {
     const { idempotencyKey, stepKeys, signal, sha256, bigint } = this.#parts;
     const read = () => {
-      this.#assertUsable(scope);
+      if (scope.failure !== undefined) throw scope.failure;
       scope.resumes = true;
       return parseOwnJson(this.#cursors.get(useOf(scope)) ?? "null", bigint);
     };
@@ -75,7 +73,7 @@ export class CurrentSteps {
     const { ask, hold, bigint } = this.#parts;
     const { name, turn } = scope;
     const what = `the cursor of step ${JSON.stringify(name)}`;
-    this.#assertUsable(scope);
+    if (scope.failure !== undefined) throw scope.failure;
     if (!scope.isOpen) throw new StepRefusedError(`${what} can't be saved after the step's end`);
     if (scope.submitted.length > 0) {
       const mismatch = skippedSubmission("cursor");
@@ -88,13 +86,6 @@ export class CurrentSteps {
     const { refusal } = await ask({ kind: "cursor", name, turn, value });
     if (refusal) throw new StepRefusedError(`${what} was refused: ${refusal.message}`);
     this.#cursors.set(useOf(scope), value);
-  }
-
-  #assertUsable(scope: StepScope): void {
-    if (scope.failure === undefined && !this.#parts.mayUse("a step's cursor")) {
-      scope.fail(new StepRefusedError("a step's cursor needs version 0.5.0 on all nodes"));
-    }
-    if (scope.failure !== undefined) throw scope.failure;
   }
 }
 

@@ -31,8 +31,6 @@ export interface EmitterParts {
   readonly after: (ms: number, run: () => void) => () => void;
   /** Makes the attempt fail with this error, however its code ends. */
   readonly fail: (error: Error) => void;
-  /** False: a node doesn't know streams, so the attempt ends, and its job waits for the upgrade. */
-  readonly mayUse: () => boolean;
 }
 
 /** Entries that are sent together. */
@@ -84,9 +82,6 @@ export class Emitter {
     try {
       const failure = scope.failure ?? this.#failure;
       if (failure !== undefined) throw failure;
-      if (!this.#parts.mayUse()) {
-        throw new StepRefusedError("ctx.emit needs version 0.9.0 on all nodes");
-      }
       const what = `a chunk of step ${JSON.stringify(name)}`;
       const value = encodeJson(chunk, { charsMax: CHUNK_CHARS_MAX, what, digits: true });
       this.#add({ name, turn, value });

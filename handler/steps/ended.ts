@@ -6,7 +6,6 @@
  * @module
  */
 import { Error, JSON, Promise } from "../attempt/primordials.ts";
-import { behavesAs } from "../../runtime/compat_driver.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { Unwind } from "../define.ts";
 import { never } from "../waits/watched.ts";
@@ -65,8 +64,7 @@ export class Unwinding {
 
   /** Settles like `goesOn`, unless the handler ends first. */
   unlessEnded<Value>(step: string, goesOn: Promise<Value> = never()): Promise<Value> {
-    const isOff = this.#when === undefined ? behavesAs("0.5") : this.#when === "never";
-    if (isOff) return this.hasEnded ? never() : goesOn;
+    if (this.#when === "never") return this.hasEnded ? never() : goesOn;
     const message = `the step ${JSON.stringify(step)} can't run, because its handler has ended`;
     return this.#raced(goesOn, this.#forHandler ??= new Set(), { message, isDue: this.hasEnded });
   }

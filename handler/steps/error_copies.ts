@@ -13,8 +13,7 @@ import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
 import { handlerMarksOf, isMark, marksByCopy } from "../attempt/retry_classes.ts";
 import type { RetryWithClasses } from "../define.ts";
-import { takeClassesByName } from "../guesses/classes_by_name.ts";
-import { classByName, fieldNotStored, type Warn } from "../guesses/warnings.ts";
+import { fieldNotStored, type Warn } from "../replay/warnings.ts";
 import { errorOf } from "../waits/errors.ts";
 
 const TEXT_CHARS_MAX = 200;
@@ -29,8 +28,6 @@ const RESPONSE_FIELDS = ["data", "body", "statusCode", "headers", "ok", "url"];
 export interface CopyOptions {
   readonly step: string;
   readonly retryable: boolean;
-  /** Then `instanceof` isn't changed. */
-  readonly isStrict: boolean;
   readonly warn: Warn;
 }
 
@@ -70,7 +67,7 @@ function withDetails(report: ErrorReport, all: object): ErrorReport {
 
 export function copyOf(
   report: ErrorReport,
-  { step, retryable, isStrict, warn }: CopyOptions,
+  { step, retryable, warn }: CopyOptions,
 ): Error {
   const { classes, retryMarks, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
@@ -92,7 +89,6 @@ export function copyOf(
     );
   } else if (typeof classes === "string") {
     classesByCopy.set(copy, classes.split(" "));
-    if (!isStrict) takeClassesByName(copy, (name) => warn(classByName(step, name)));
   }
   return copy;
 }

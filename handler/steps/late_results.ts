@@ -27,15 +27,12 @@ export function lineOfStored(
 /** It promises no repetition, because the handler may catch the error, or a checkpoint may skip the step. */
 export function lineOfDropped(
   { name, inner }: StepScope,
-  { hasUndo, replacesUndos }: Record<"hasUndo" | "replacesUndos", boolean>,
+  { hasUndo }: { hasUndo: boolean },
 ): string {
-  const undo = replacesUndos
-    ? ". If the step returns again, only its latest result is undone"
-    : ". Until all nodes have version 0.10.0, this result is undone as well as a later one";
   return `${toldToStop(name, "returned")}. Its result may be half an answer, so dropLateResults ` +
     "drops it, and this try of the step fails" +
     (inner.length > 0 ? ", but the steps inside it that are stored stay" : "") +
-    (hasUndo ? undo : "");
+    (hasUndo ? ". If the step returns again, only its latest result is undone" : "");
 }
 
 /** Comes before the step does that. Throws the reason for the stop if that is refused (handler.LR1). */

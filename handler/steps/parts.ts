@@ -2,7 +2,6 @@
  * StepParts: what steps need of their attempt and its node.
  * @module
  */
-import type { CompatVersion } from "../../runtime/compat_driver.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
@@ -12,12 +11,11 @@ import type { CodeSpans } from "../attempt/spans.ts";
 import type { StatusReports } from "../attempt/status.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
 import type { ReplayMismatchError } from "../replay/mismatches.ts";
-import type { Visit } from "../guesses/checkpoint_loops.ts";
-import type { KeptSubmissions } from "../guesses/kept_submissions.ts";
-import type { Warn } from "../guesses/warnings.ts";
+import type { Warn } from "../replay/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 import type { ValueLimit } from "../attempt/json.ts";
 import type { BegunSteps } from "./begun.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import type { Emitter } from "./emitter.ts";
 import type { RunningParts } from "./running.ts";
 import type { StepScope } from "./scope.ts";
@@ -35,31 +33,16 @@ export interface Backoff {
 /** What steps need of the rest of their attempt. */
 export interface StepHost
   extends ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
-  readonly checkpoints: {
-    readonly submissions: KeptSubmissions;
-    readonly maySkip: boolean;
-    before(use: Visit): Promise<void> | undefined;
-  };
+  readonly checkpoints: Pick<Checkpoints, "batches" | "hasResumed">;
   readonly warn: Warn;
-  /** False while a node doesn't know the worker protocol's present revision. */
-  readonly hasRevision: boolean;
-  readonly hasHoldRevision: boolean;
-  readonly hasOrderRevision: boolean;
-  /** All nodes replace the undo of a dropped result by the step's next one. */
-  readonly replacesUndos: boolean;
   readonly status: StatusReports;
   readonly guard: ReplayGuard;
   readonly emitter: Emitter;
-  /** Undefined: a node keeps no times of steps. */
-  readonly begun: BegunSteps | undefined;
+  readonly begun: BegunSteps;
   /** Starts a timer, and returns the function that cancels it. */
   readonly after: (ms: number, run: () => void) => () => void;
   /** Ends the attempt, so that its job is held. */
   hold(error: ReplayMismatchError): void;
-  /** False: a node doesn't know `feature`, so the attempt ends, and its job waits for the upgrade. */
-  mayUse(feature: string): boolean;
-  /** Tells whether `ORRERY_COMPAT` asks for the results of this release. */
-  behavesAs(version: CompatVersion): boolean;
   /** Tells whether a backoff is so short that the attempt waits for it in place. */
   isShort(delayMs: number): boolean;
   /** Says so if the attempt would time out before this step does. */
@@ -71,8 +54,8 @@ export interface StepHost
   backOff(backoff: Backoff): Promise<void>;
   /** Resolves when that is durable. */
   keepUndo(undo: WaitRequest & { readonly kind: "undo" }): Promise<void>;
-  /** Ends the attempt, and runs the job again: at once, or when all nodes know `feature`. */
-  restart(feature?: string): void;
+  /** Ends the attempt, and runs the job again at once. */
+  restart(): void;
 }
 
 export interface StepParts {
@@ -90,7 +73,6 @@ export interface StepParts {
   /** Absent: the attempt is not traced. */
   readonly spans?: CodeSpans | undefined;
   readonly bigint?: BigIntChoice;
-  readonly strict?: boolean | undefined;
   /** As in `HandlerDefaults`. */
   readonly dropLateResults?: boolean | undefined;
   readonly unwind?: Unwind | undefined;

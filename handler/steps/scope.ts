@@ -24,8 +24,7 @@ interface Place {
   readonly name: string;
   readonly turn: number;
   readonly tries: number;
-  /** Absent: a node doesn't record it. */
-  readonly order?: CallOrder | undefined;
+  readonly order: CallOrder;
 }
 
 /** A call of `ctx.submit`, and the node's answer. */
@@ -47,12 +46,12 @@ export class StepScope {
   readonly name: string;
   readonly turn: number;
   tries: number;
-  readonly order: CallOrder | undefined;
+  readonly order: CallOrder;
   /** A step inside it has thrown. */
   hasInnerError = false;
   /** As in `StepEffects`. */
   status: string | undefined;
-  /** When its function was called, and when that ended or timed out, ms. Set only if the node keeps such times. */
+  /** When its function was called, and when that ended or timed out, ms. */
   startedAtMs: number | undefined;
   endedAtMs: number | undefined;
   /** False once its function has ended: later calls belong to the step around it. */
@@ -70,8 +69,6 @@ export class StepScope {
   /** It has read where an earlier try stopped. */
   resumes = false;
   hasReadCheckpoint = false;
-  /** It has repeated a call of `ctx.submit` that was kept with a checkpoint. */
-  hasRepeatedCall = false;
   /** Its own calls of `ctx.submit` so far. */
   calls = 0;
   readonly submitted: SentCall[] = [];
@@ -110,7 +107,7 @@ export class StepScope {
 
   /** Notes the status for this step, and those around it. */
   noteStatus(status: string): void {
-    if (this.order !== undefined) this.status = status;
+    this.status = status;
     this.outer?.noteStatus(status);
   }
 
@@ -182,8 +179,8 @@ export class StepScope {
     });
   }
 
-  /** What every try stores, if the nodes take it. */
-  get record(): Pick<StepEffects, keyof CallOrder | "status"> | undefined {
+  /** What every try stores. */
+  get record(): Pick<StepEffects, keyof CallOrder | "status"> {
     const { order, status } = this;
     return status === undefined ? order : { status, ...order };
   }

@@ -4,15 +4,13 @@
  * Intuition: an error that the handler has built on must come again in every replay, or `catch` blocks would be half
  * done. One that fails the attempt must not, or no retry could succeed. An error can be both, after `catch` or
  * `finally`. These look alike from here, and the block may have undone earlier steps, which a retry passes over. So
- * if it has waited, the job is not retried; if it has only run steps, the job's log says so.
- * The job of a strict handler is retried in neither case. There, what other items do builds on no error (items.ts).
+ * the job is not retried. What other items do builds on no error (items.ts).
  * @module
  */
 import { type StepTry, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
 import type { Rerun } from "../../actors/job/attempt/attempt.ts";
 import { read } from "../attempt/error_report.ts";
 import { JSON } from "../attempt/primordials.ts";
-import { type Named, retryAfterReaction, type Warn } from "../guesses/warnings.ts";
 import { type ItemError, Items, type ItemUse } from "./items.ts";
 import type { Listeners } from "../waits/watched.ts";
 
@@ -22,7 +20,7 @@ export interface ThrownStep {
   readonly error: unknown;
   /** Those of the step's promise. */
   readonly listeners: Listeners;
-  /** Set if it has a key, and the handler is strict. */
+  /** Set if it has a key. */
   readonly item: ItemUse | undefined;
   /** `replayed`: by an earlier attempt. */
   stored: "no" | "yes" | "replayed";
@@ -32,14 +30,10 @@ export interface ThrownStep {
 
 interface Tracked {
   readonly step: ThrownStep;
-  /** A step or child had completed before. */
-  readonly hadWork: boolean;
   /** The first step that has completed, or child that was called, since the handler got the error. */
   reaction?: string;
   /** The steps that have begun since, and are running or have failed half done. */
   running: number;
-  /** The first step that has begun since. */
-  follower?: string;
   /** It has waited since. */
   hasWaited?: true;
   /** The ids of the unnamed sleeps since. If the step succeeds in a retry, other sleeps get their turns. */
@@ -75,11 +69,8 @@ const ERRORS_MAX = 2_000;
 
 export class StepErrors {
   readonly #tracked: Tracked[] = [];
-  #items: Items | undefined;
-  #hasWork = false;
+  readonly #items = new Items();
   #isClosed = false;
-
-  constructor(private readonly isStrict: boolean, private readonly warn: Warn) {}
 
   /** Tells whether `thrown` is, or comes from, the last error of a step with retries of its own. */
   isSpent(thrown: unknown): boolean {
@@ -94,8 +85,8 @@ export class StepErrors {
   }
 
   add(step: ThrownStep): void {
-    const item = step.item && this.#items!.errorOf(step.item);
-    this.#tracked.push({ step, hadWork: this.#hasWork, running: 0, sleeps: [], item, others: 0 });
+    const item = step.item && this.#items.errorOf(step.item);
+    this.#tracked.push({ step, running: 0, sleeps: [], item, others: 0 });
   }
 
   /** The handler has thrown. Steps that end from now on build on nothing. */
@@ -104,18 +95,14 @@ export class StepErrors {
   }
 
   stepBegins(name: string, listeners: Listeners): StepUnderWay {
-    const item = this.#itemOf({ kind: "step", name }, listeners);
+    const item = this.#items.begin({ kind: "step", name }, listeners);
     const [received, others] = this.#received(item);
-    for (const one of received) {
-      one.running++;
-      one.follower ??= name;
-    }
+    for (const one of received) one.running++;
     const ended = (how: StepEnd) => {
-      this.#items?.end(item);
+      this.#items.end(item);
       if (how === "half done" || this.#isClosed) return;
       for (const one of received) one.running--;
       if (how === "failed") return others.forEach((one) => one.others--);
-      this.#hasWork = true;
       this.#noteBranch(others, name, item);
       for (const one of received) {
         one.reaction ??= name;
@@ -128,7 +115,7 @@ export class StepErrors {
   /** Returns the function to call at its end. */
   waitBegins(wait: WaitKey, listeners: Listeners): () => void {
     const { kind, name } = wait;
-    const item = this.#itemOf(wait, listeners);
+    const item = this.#items.begin(wait, listeners);
     const [received, others] = this.#received(item);
     this.#noteBranch(others, name, item);
     for (const one of received) {
@@ -136,32 +123,17 @@ export class StepErrors {
       if (kind === "call" || kind === "each") one.reaction ??= name;
       else if (kind === "sleep" && name === "sleep") one.sleeps.push(waitId(wait));
     }
-    return () => this.#items?.end(item);
+    return () => this.#items.end(item);
   }
 
-  #itemOf(use: Named, listeners: Listeners): ItemUse | undefined {
-    return this.isStrict ? (this.#items ??= new Items()).begin(use, listeners) : undefined;
-  }
-
-  childCompleted(): void {
-    this.#hasWork = true;
-  }
-
-  /**
-   * The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. `keepsReplayed`:
-   * no step runs again whose error an earlier attempt has kept.
-   */
-  judge(
-    thrown: unknown,
-    { isEarly, keepsReplayed }: { isEarly: (step: string) => boolean; keepsReplayed: boolean },
-  ): RerunDecision {
+  /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
+  judge(thrown: unknown, isEarly: (step: string) => boolean): RerunDecision {
     const errors = errorsIn(thrown);
     const hasEscaped = ({ step }: Tracked) => errors.has(step.error);
     const isBuiltOn = ({ reaction, hasWaited }: Tracked) => (reaction ?? hasWaited) !== undefined;
     const escaped = this.#tracked.filter(hasEscaped);
     const strayed = escaped.find(({ step }) => step.stored === "replayed" && isEarly(step.use[0]));
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
-    const isAnotherSteps = !escaped.every(isBuiltOn);
     // What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
     const keepsStored = !escaped.some(({ step }) => step.stored === "replayed");
     const isFollowed = ({ step, running }: Tracked) =>
@@ -172,17 +144,9 @@ export class StepErrors {
     const isReplaced = ({ others, item }: Tracked, at: number) =>
       others > 0 && !(first >= 0 && first < at) && !(item?.isInBranch && hasItemsFailed);
     const rerun = this.#tracked.filter((one, at) =>
-      hasEscaped(one) ||
-      !isBuiltOn(one) && !(this.isStrict && (isFollowed(one) || isReplaced(one, at))) ||
-      !(this.isStrict || one.hasWaited || one.isSuperseded || one.step.isSpent || isAnotherSteps)
-    ).filter(({ step }) => !(keepsReplayed && step.stored === "replayed"));
-    const risky = rerun.filter(({ hadWork, reaction }) => hadWork && reaction !== undefined);
-    const unsafe = this.isStrict ? rerun.find(isBuiltOn) : risky.find(({ hasWaited }) => hasWaited);
-    const guess = risky[0] ??
-      rerun.find((one) => (one.reaction !== undefined || one.running > 0) && !hasEscaped(one));
-    if (guess && !unsafe) {
-      this.warn(retryAfterReaction(guess.step.use[0], guess.reaction ?? guess.follower!));
-    }
+      hasEscaped(one) || !isBuiltOn(one) && !isFollowed(one) && !isReplaced(one, at)
+    );
+    const unsafe = rerun.find(isBuiltOn);
     const mayRetry = unsafe === undefined && !escaped.some(({ step }) => step.isSpent);
     const besideOthers = mayRetry ? escaped.find(({ inBranch }) => inBranch) : undefined;
     const staying = this.#tracked.findLast((one) => !one.isSuperseded && !rerun.includes(one));
@@ -202,7 +166,7 @@ export class StepErrors {
     const [own, others]: [Tracked[], Tracked[]] = [[], []];
     for (const one of this.#tracked) {
       if (one.step.listeners.count === 0) continue;
-      (use && one.item && this.#items!.otherness(one.item, use) ? others : own).push(one);
+      (use && one.item && this.#items.otherness(one.item, use) ? others : own).push(one);
     }
     for (const one of others) one.others++;
     return [own, others];
@@ -210,7 +174,7 @@ export class StepErrors {
 
   #noteBranch(errors: readonly Tracked[], name: string, use: ItemUse | undefined): void {
     for (const one of errors) {
-      if (this.#items!.otherness(one.item!, use!) === "branch") one.inBranch ??= name;
+      if (this.#items.otherness(one.item!, use!) === "branch") one.inBranch ??= name;
     }
   }
 }

@@ -38,10 +38,6 @@ export class StepWriter {
     this.#deliveries = deliveries;
   }
 
-  get unstoredErrors(): number {
-    return this.#unstored.length;
-  }
-
   get hasErrorsToStore(): boolean {
     return this.#unstored.length > 0 && !this.#deliveries.isClosed;
   }
@@ -58,7 +54,7 @@ export class StepWriter {
     // The handler may end before they are.
     for (const { thrown } of unstored) thrown.stored = "yes";
     for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
-      const retryable = this.#parts.host.hasRevision && read(thrown.error, "retryable") !== false;
+      const retryable = read(thrown.error, "retryable") !== false;
       const effects = {
         ...await scope.effects(),
         ...(retryable && { retryable }),
@@ -67,7 +63,7 @@ export class StepWriter {
       };
       this.assertRoom();
       this.#history.length++;
-      const times = this.#parts.host.begun?.storing(scope);
+      const times = this.#parts.host.begun.storing(scope);
       await this.#parts.keep(scope.name, "null", scope.turn, effects, times);
       this.#deliveries.length++;
     }
@@ -81,11 +77,11 @@ export class StepWriter {
   ): Promise<void> {
     const { name, turn, tries, submitted, inner } = scope;
     const { keep, waits, host } = this.#parts;
-    const nested = scope.outer !== undefined && host.hasHoldRevision;
+    const nested = scope.outer !== undefined;
     const isPlain = submitted.length + inner.length === 0 && tries === 1 && failure === undefined;
     const emitted = failure === undefined && scope.emitted;
     const effects = isPlain && !nested && !emitted
-      ? scope.order && { submitted: [], inner: [], ...scope.record }
+      ? { submitted: [], inner: [], ...scope.record }
       : {
         ...await scope.effects(),
         ...failure,
@@ -95,13 +91,10 @@ export class StepWriter {
     const isReceived = failure?.backoffMs === undefined && !isMarker(name);
     this.#history.length++;
     await this.#deliveries.append(async (position) => {
-      const times = host.begun?.storing(scope);
+      const times = host.begun.storing(scope);
       // The outcome of a wait may reach the journal first.
-      if ((waits ?? this.#deliveries.onQuiet) !== undefined) {
-        await keep(name, result, turn, { submitted: [], inner: [], ...effects, position }, times);
-      } else if (times !== undefined) await keep(name, result, turn, effects, times);
-      else if (effects !== undefined) await keep(name, result, turn, effects);
-      else await (turn === 1 ? keep(name, result) : keep(name, result, turn));
+      const isPlaced = (waits ?? this.#deliveries.onQuiet) !== undefined;
+      await keep(name, result, turn, isPlaced ? { ...effects, position } : effects, times);
       if (failure === undefined) await host.stepCompleted(scope);
       stored();
     }, isReceived ? scope.id : undefined);

@@ -1,8 +1,8 @@
 /**
  * Steps: `ctx.step`: runs each piece of work once in a job's life, with its own retries, and notes what undoes it.
  *
- * Intuition: where the order of a name's uses is not certain, results cannot be assigned. So two uses at once fail the
- * attempt, whether or not the handler waits for them: otherwise work would be skipped.
+ * Intuition: where the order of a name's uses is not certain, results cannot be assigned. So two uses at once hold the
+ * job, whether or not the handler waits for them: otherwise work would be skipped.
  *
  * A later attempt skips a completed step's code, so the step is stored with its effects: the jobs that it submitted,
  * which every later attempt submits again at its start, and the steps that it used, whose numbers are then passed over.
@@ -17,7 +17,7 @@
  * @module
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StepOptions } from "../define.ts";
 import { type KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CallOrder, StepUse } from "../../actors/job/attempt/step_starts.ts";
@@ -28,13 +28,12 @@ import { encodeValue } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
+  concurrentName,
   keyInStep,
   repeatedKey,
-  repeatedName,
-  type ReplayMismatchError,
+  ReplayMismatchError,
 } from "../replay/mismatches.ts";
-import { enterSection, outsideOfSection } from "../guesses/combinators.ts";
-import { resultOfLaterUse } from "../guesses/warnings.ts";
+import { resultOfLaterUse } from "../replay/warnings.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import { endedBefore, Unwinding } from "./ended.ts";
@@ -50,7 +49,7 @@ import { judgeSaving, lineOfDropped, lineOfStored } from "./late_results.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
-import { type SentCall, StepScope, StepTimeoutError } from "./scope.ts";
+import { StepScope, StepTimeoutError } from "./scope.ts";
 import {
   type RerunDecision,
   StepErrors,
@@ -61,8 +60,6 @@ import { StepWriter } from "./step_writer.ts";
 
 /** Longest name of a step. */
 const NAME_CHARS_MAX = 200;
-const STRICT_NESTING = "a strict handler's step inside another";
-const USE_KEYS = "give each a key, as in { key: item.id }";
 
 /** One call of `ctx.step`. */
 interface StepCall extends StepRules {
@@ -70,16 +67,10 @@ interface StepCall extends StepRules {
   readonly fn: () => unknown;
   readonly outer: StepScope | undefined;
   readonly listeners: Listeners;
-  readonly order: CallOrder | undefined;
+  readonly order: CallOrder;
   /** A try has failed, a part of which the next one may skip. */
   isHalfDone?: boolean;
   item?: ThrownStep["item"];
-}
-
-interface Marking {
-  readonly submitted?: readonly SentCall[];
-  readonly result?: string;
-  readonly tries?: number;
 }
 
 /** How a try ended, unless with the step's final error. */
@@ -105,7 +96,6 @@ export class Steps {
     this.#history = new StepHistory(kept, ended);
     this.deliveries = new DeliveryQueue(this.#history.length + ended.length, {
       resumeAt,
-      isStrict: parts.strict === true,
       nextTurn: parts.nextTurn,
     });
     this.unwinding = new Unwinding(parts.unwind, this.deliveries.nextTurn);
@@ -115,7 +105,7 @@ export class Steps {
   restoreSubmissions(): void {
     if (this.tries.length === 0) return;
     const { submit, host } = this.#parts;
-    for (const call of [...host.checkpoints.submissions.calls, ...this.#history.submitted]) {
+    for (const call of [...host.checkpoints.batches?.calls ?? [], ...this.#history.submitted]) {
       // A refusal fails the attempt at the node (executor.SU2).
       submit({ ...call, restored: true }).catch(() => {});
     }
@@ -135,14 +125,8 @@ export class Steps {
     return this.#history.tries;
   }
 
-  /** The length of the history. Undefined: a step that has begun has no position yet. */
-  get settledLength(): number | undefined {
-    const { working, length } = this.deliveries;
-    return working > 0 ? undefined : length + (this.#writer?.unstoredErrors ?? 0);
-  }
-
   get errors(): StepErrors {
-    return this.#errors ??= new StepErrors(this.deliveries.isStrict, this.#parts.host.warn);
+    return this.#errors ??= new StepErrors();
   }
 
   get writer(): StepWriter {
@@ -185,7 +169,6 @@ export class Steps {
   /** It has thrown `thrown`. Resolves when the steps that are running are stored. Undefined: there are none. */
   finish(thrown: unknown): Promise<unknown> | undefined {
     this.#errors?.close();
-    if (this.#running && this.#parts.host.behavesAs("0.5")) return this.finishUndoable();
     const isRethrown = this.#errors?.isRethrown(thrown) === true;
     // Their last errors are noted when they are delivered.
     return this.#running?.finish({ isRethrown })?.then(() => this.deliveries.delivered());
@@ -201,7 +184,7 @@ export class Steps {
   noteFailure(name: string): void {
     const { host } = this.#parts;
     host.guard.thrown(name);
-    if (host.hasOrderRevision) host.status.noteError();
+    host.status.noteError();
     this.#running?.noteFailure();
   }
 
@@ -216,12 +199,8 @@ export class Steps {
     const isEarly = (name: string) =>
       keyOf(name) === undefined &&
       (this.deliveries.isReplaying || this.#history.usesOf(name).hasUnusedResults);
-    const decision = this.#errors?.judge(thrown, {
-      isEarly,
-      keepsReplayed: isPostponed && this.#parts.host.behavesAs("0.3"),
-    });
+    const decision = this.#errors?.judge(thrown, isEarly);
     if (decision === undefined || decision.rerun.length === 0) return decision;
-    if (!this.#parts.host.hasRevision) return { rerun: [], mayRetry: false, note: undefined };
     return {
       ...decision,
       rerun: [...this.#history.toRerun(), ...decision.rerun].slice(0, JOURNAL_LINES_MAX),
@@ -237,23 +216,26 @@ export class Steps {
     } catch (reason) {
       return Promise.reject(reason);
     }
-    const { submit, host: { checkpoints: { submissions, maySkip } } } = this.#parts;
-    const repeated = maySkip && asked.kind === "submit" ? submissions.repeatedBy(asked) : undefined;
-    if (repeated !== undefined) {
-      if (scope !== undefined) scope.hasRepeatedCall = true;
-      return submit(repeated);
-    }
-    const call = asked.kind === "unfit"
-      ? asked
-      : submissions.numbered(() =>
-        scope === undefined
-          ? { ...asked, number: ++this.#calls }
-          : { ...asked, step: [scope.name, scope.turn, ++scope.calls] }
-      );
-    const sent = { call, accepted: submit(call) };
-    scope?.submitted.push(sent);
-    if (maySkip) submissions.sent(sent);
-    return sent.accepted;
+    const call = asked.kind === "unfit" ? asked : this.#placed(asked, scope);
+    if (call instanceof ReplayMismatchError) return this.#hold(call);
+    const accepted = this.#parts.submit(call);
+    scope?.submitted.push({ call, accepted });
+    return accepted;
+  }
+
+  /** Adds the call's number, within its step or outside of steps. */
+  #placed(
+    asked: JobRequestCall,
+    scope: StepScope | undefined,
+  ): JobRequestCall | ReplayMismatchError {
+    const next = (): JobRequestCall =>
+      scope === undefined
+        ? { ...asked, number: ++this.#calls }
+        : { ...asked, step: [scope.name, scope.turn, ++scope.calls] };
+    const { host } = this.#parts;
+    const { batches, hasResumed } = host.checkpoints;
+    return batches?.place(next, { hasResumed, accepts: (one) => host.guard.accepts(one) }) ??
+      next();
   }
 
   /** A checkpoint or cursor may be built on any stored result, and lets the handler skip it. */
@@ -265,9 +247,8 @@ export class Steps {
     if (outcome !== undefined) this.deliveries.noteReceived(outcome);
   }
 
-  /** For a step or wait that the handler calls now. Undefined: a node doesn't record it. */
-  orderOfCall(outer?: StepScope): CallOrder | undefined {
-    if (!this.#parts.host.hasOrderRevision) return undefined;
+  /** For a step or wait that the handler calls now. */
+  orderOfCall(outer?: StepScope): CallOrder {
     const { after } = this.deliveries;
     if (outer === undefined) return { after };
     const afterError = outer.withOuter.some(({ hasInnerError }) => hasInnerError);
@@ -275,7 +256,7 @@ export class Steps {
   }
 
   /** Stores a step of the library's own, before any later one. If that fails, so does the attempt. */
-  mark(name: string, { submitted = [], result = "true", tries = 1 }: Marking): Promise<void> {
+  mark(name: string, { result, tries }: { result: string; tries: number }): Promise<void> {
     if (this.deliveries.isHalted) return never();
     this.writer.assertRoom();
     const scope = new StepScope({
@@ -286,7 +267,6 @@ export class Steps {
       tries,
       order: this.orderOfCall(),
     });
-    scope.submitted.push(...submitted);
     const stored = this.writer.store(scope, result, { stored() {} });
     stored.catch(this.#parts.fail);
     return stored;
@@ -306,10 +286,7 @@ export class Steps {
       if (outer === undefined) deliveries.onLateCall?.(name);
       return Watched.of(unwinding.unlessEnded(name));
     }
-    if (outer === undefined) {
-      deliveries.used();
-      enterSection(deliveries);
-    }
+    if (outer === undefined) deliveries.used();
     const listeners = new Listeners(outer === undefined ? deliveries : undefined);
     const result = this.#checked(
       { name, fn, outer, listeners, order: this.orderOfCall(outer) },
@@ -320,10 +297,6 @@ export class Steps {
   }
 
   #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
-    // Without its mark, a replay would require the inner step before the outer one may run again.
-    if (asked.outer && this.deliveries.isStrict && !this.#parts.host.mayUse(STRICT_NESTING)) {
-      asked.outer.fail(new StepRefusedError(`${STRICT_NESTING} needs version 0.5.0 on all nodes`));
-    }
     if (asked.outer?.failure !== undefined) return Promise.reject(asked.outer.failure);
     let call = asked;
     try {
@@ -335,13 +308,7 @@ export class Steps {
     const uses = this.#history.usesOf(name);
     if (uses.busy) {
       const use = { kind: "step", name, turn: 2 } as const;
-      if (keyOf(name) !== undefined) return this.#hold(repeatedKey(use));
-      if (this.deliveries.isStrict) return this.#hold(repeatedName(use));
-      const advice = `await one before the next, or ${USE_KEYS}`;
-      return this.#refuse(
-        name,
-        `is still running, and concurrent steps need different names or keys: ${advice}`,
-      );
+      return this.#hold(keyOf(name) === undefined ? concurrentName(use) : repeatedKey(use));
     }
     if (call.outer === undefined || (call.retry ?? call.undo) === undefined) {
       // V8 is slow to add fields to an object that begins with a spread.
@@ -372,24 +339,19 @@ export class Steps {
     try {
       const turn = uses.nextTurn();
       const use = { kind: "step", name, turn } as const;
+      const isInStep = outer !== undefined;
       const around = keyOf(name) === undefined ? outer?.needingKeys : undefined;
-      const broken = around === undefined
-        ? this.#parts.host.guard.reach(use, { isInStep: outer !== undefined })
-        : keyInStep(use, around);
+      const { guard } = this.#parts.host;
+      const broken = around === undefined ? guard.reach(use, { isInStep }) : keyInStep(use, around);
       if (broken !== undefined) return await this.#hold(broken);
       for (let scope = outer; scope !== undefined; scope = scope.outer) {
         scope.inner.push([name, turn]);
       }
       const kept = this.#keptOf(uses, turn);
+      if (kept instanceof ReplayMismatchError) return await this.#hold(kept);
       const isStored = kept !== undefined && isOver(kept);
-      const isInStep = outer !== undefined;
       if (!isInStep) underWay = this.errors.stepBegins(name, call.listeners);
       call.item = underWay?.item;
-      const position = kept && (isStored ? kept.position : Infinity);
-      const visit = { position, isInStep, comesAgain: uses.kept.has(turn + 1), ...use };
-      const noted = this.#parts.host.checkpoints.before(visit);
-      if (noted !== undefined) await noted;
-      if (!isInStep && !this.mayBegin) return await this.unwinding.unlessEnded(name);
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
       underWay?.ended("completed");
       return parseOwnJson(text, this.#parts.bigint);
@@ -403,15 +365,21 @@ export class Steps {
     }
   }
 
-  #keptOf(uses: StepUses, turn: number): StoredStep | undefined {
+  #keptOf(uses: StepUses, turn: number): StoredStep | ReplayMismatchError | undefined {
     const kept = uses.keptOf(turn);
+    if (kept === uses.kept.get(turn)) return kept;
     if (kept !== "ambiguous") {
-      if (kept !== uses.kept.get(turn)) this.#parts.host.warn(resultOfLaterUse(uses.name));
-      return kept;
+      const { guard, warn } = this.#parts.host;
+      const [later] = uses.kept.keys();
+      const repeated = guard.reach({ kind: "step", name: uses.name, turn: later! }, {
+        isInStep: true,
+      });
+      if (repeated === undefined) warn(resultOfLaterUse(uses.name));
+      return repeated ?? kept;
     }
     const why =
       `the step ${JSON.stringify(uses.name)} failed in an earlier attempt that then reused the ` +
-      `name, so its saved results are ambiguous: ${USE_KEYS}`;
+      `name, so its saved results are ambiguous: give each a key, as in { key: item.id }`;
     this.#parts.log(why);
     throw new StepRefusedError(why);
   }
@@ -431,7 +399,6 @@ export class Steps {
     const error = copyOf(kept.error, {
       step: uses.name,
       retryable: kept.retryable === true,
-      isStrict: this.deliveries.isStrict,
       warn: this.#parts.host.warn,
     });
     this.#parts.host.guard.thrownAgain(kept.position);
@@ -445,10 +412,6 @@ export class Steps {
   async #run(call: StepCall, turn: number, kept: StoredStep | undefined): Promise<string> {
     const { name, uses, outer, listeners } = call;
     const { host, spans } = this.#parts;
-    if (!host.hasRevision && (call.retry ?? call.undo) !== undefined) {
-      host.restart("a step with retry or undo");
-      return await never();
-    }
     let { tries = 0, failures = 0, backoffMs: delayMs } = kept ?? {};
     for (let hadEffects = false;; failures++) {
       if (delayMs !== undefined) {
@@ -474,7 +437,7 @@ export class Steps {
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
       if ("result" in end) return end.result;
       delayMs = end.backoffMs;
-      hadEffects = scope.submitted.length + scope.inner.length > 0 || scope.hasRepeatedCall;
+      hadEffects = scope.submitted.length + scope.inner.length > 0;
     }
   }
 
@@ -482,7 +445,6 @@ export class Steps {
   async #storeErrorsFirst(): Promise<void> {
     const { deliveries } = this;
     const { host } = this.#parts;
-    if (!host.hasRevision) return;
     deliveries.working++;
     try {
       await deliveries.exclusively(async () =>
@@ -504,10 +466,9 @@ export class Steps {
     const ended = running.add(scope, {
       listeners,
       hasUndo: undo !== undefined,
-      storeTimeout:
-        retry && (countsTimeout(retry) || host.behavesAs("0.5")) && !host.behavesAs("0.4")
-          ? (error, stored) => this.writer.storeFailure(scope, error, { retry, failures, stored })
-          : undefined,
+      storeTimeout: retry && countsTimeout(retry)
+        ? (error, stored) => this.writer.storeFailure(scope, error, { retry, failures, stored })
+        : undefined,
     });
     let working: Promise<string>;
     let result: string | undefined;
@@ -523,7 +484,7 @@ export class Steps {
     };
     deliveries.working++;
     host.status.caughtUp();
-    host.begun?.began(scope);
+    host.begun.began(scope);
     try {
       result = await (timeoutMs === undefined
         ? work()
@@ -546,7 +507,7 @@ export class Steps {
       scope.hasThrown = true;
       if (scope.emitted !== undefined) host.emitter.discard(scope);
       if (deliveries.isOver && result !== undefined) throw endedBefore(name, error);
-      host.begun?.failed(scope, error);
+      host.begun.failed(scope, error);
       call.isHalfDone ||= scope.resumes || scope.inner.length > 0;
       const thrown = { use: [name, turn, tries] as const, error, listeners, item };
       if (retry !== undefined && !host.isEnding()) {
@@ -570,7 +531,7 @@ export class Steps {
       throw error;
     } finally {
       ended();
-      this.haveResumed ||= scope.resumes || scope.hasReadCheckpoint || scope.inner.length > 0;
+      this.haveResumed ||= scope.resumes || scope.inner.length > 0;
       deliveries.working--;
     }
   }
@@ -596,11 +557,11 @@ export class Steps {
 
   /** Calls the step's function, and stores what undoes it (handler.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { bigint, lost, dropLateResults, host: { replacesUndos } } = this.#parts;
-    const value = await outsideOfSection(() => scope.run(fn));
+    const { bigint, lost, dropLateResults } = this.#parts;
+    const value = await scope.run(fn);
     const abort = scope.abortOf(this.#parts.signal());
     const isDropped = abort !== undefined && scope.hasChunks && dropLateResults === true;
-    this.#parts.host.begun?.returned(scope);
+    this.#parts.host.begun.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
     try {
@@ -616,7 +577,7 @@ export class Steps {
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given, isDropped });
     }
     if (isDropped) { // (handler.LR1)
-      lost(lineOfDropped(scope, { hasUndo: undo !== undefined, replacesUndos }));
+      lost(lineOfDropped(scope, { hasUndo: undo !== undefined }));
       throw scope.hasFailed ? scope.failure : abort.reason;
     }
     if (!scope.hasFailed) {
@@ -651,7 +612,7 @@ export class Steps {
         host,
         { what: "its payload", digits: true },
       );
-      const mark = isDropped && host.replacesUndos && { dropped: true } as const;
+      const mark = isDropped && { dropped: true } as const;
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload, ...mark });
     } catch (error) {
       await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);

@@ -1,44 +1,60 @@
 import assert from "node:assert/strict";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import type { HandlerContext } from "../define.ts";
-import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
+import type { AttemptOutcome, KeptStep } from "../../actors/job/attempt/attempt.ts";
+import { Attempt } from "../attempt/attempt.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
+import type { HandlerContext } from "../define.ts";
 import { StepRefusedError } from "./options.ts";
-import type { StepHost } from "./parts.ts";
-import { Steps } from "./steps.ts";
+
+const REPEATED = ["repeated:send"];
 
 /** An attempt with the stored steps `kept`; new results are added to them, for the next one. */
-function attempt(kept: KeptStep[] = [], spans?: CodeSpans) {
+function attempt(
+  kept: KeptStep[] = [],
+  { spans, accepted = [] }: { spans?: CodeSpans; accepted?: string[] } = {},
+) {
   const logged: string[] = [];
-  const failed: Error[] = [];
+  const end = Promise.withResolvers<AttemptOutcome>();
   const controller = new AbortController();
-  const stored = [...kept];
   let durable: () => Promise<void> = () => Promise.resolve();
-  const steps = new Steps(stored, {
-    submit: () => Promise.resolve("id"),
+  const { steps } = new Attempt({
+    jobId: "job",
+    name: "mail",
+    attempt: 1,
+    fence: 1,
+    scheduledForMs: 0,
+    checkpoint: "null",
+    valueBytesMax: 1024 * 1024,
+    steps: [...kept],
+    waits: { ended: [], open: [], signals: 0, accepted },
+  }, {
     signal: () => controller.signal,
     spans,
-    host: {
-      checkpoints: { before: () => undefined },
-      status: { caughtUp() {} },
-      guard: { reach() {}, thrown() {}, before() {} },
-      stepCompleted() {},
-      warn() {},
-      hasRevision: false,
-    } as unknown as StepHost,
-    log: (...parts) => logged.push(parts.join(" ")),
-    lost: (...parts) => logged.push(parts.join(" ")),
-    fail: (error) => failed.push(error),
-    async keep(...step) {
-      await durable();
-      kept.push(step);
+    // No step is reported as begun.
+    after: () => () => {},
+    sink: {
+      progress() {},
+      news() {},
+      postpone() {},
+      log: (line) => void logged.push(line),
+      end: end.resolve,
+      async step(...step) {
+        await durable();
+        kept.push(step);
+      },
+      checkpoint: () => assert.fail("a checkpoint"),
+      submit: () => assert.fail("a submission"),
+      wait: () => assert.fail("a wait"),
     },
   });
   const step = steps.use.bind(steps) as HandlerContext["step"];
   const answer = (by: () => Promise<void>) => {
     durable = by;
   };
-  return { steps, step, kept, logged, failed, controller, answer };
+  /** The error with which the attempt ends while its handler waits. */
+  const held = end.promise.then((outcome) => "error" in outcome ? outcome.error : undefined);
+  const results = () => kept.map(([name, result, turn]) => [name, result, turn]);
+  return { steps, step, kept, results, logged, held, controller, answer };
 }
 
 /** A mailer that records its recipients; `bounces` are refused once each. */
@@ -58,103 +74,78 @@ function mailer(...bounces: string[]) {
 const LIST = ["a", "b", "c"];
 
 Deno.test("ctx.step() stores and returns the value as JSON keeps it", async () => {
-  const { step, kept } = attempt();
+  const { step, results } = attempt();
   assert.deepEqual(await step("s", () => ({ at: new Date(0) })), {
     at: "1970-01-01T00:00:00.000Z",
   });
-  assert.deepEqual(kept, [["s", '{"at":"1970-01-01T00:00:00.000Z"}']]);
+  assert.deepEqual(results(), [["s", '{"at":"1970-01-01T00:00:00.000Z"}', 1]]);
 });
 
-Deno.test("ctx.step() does the work of each use of a name in a loop, once over all attempts (handler.C1)", async () => {
+Deno.test("ctx.step() does the work of each key once over all attempts, in any order (handler.C1)", async () => {
   const { sent, send } = mailer();
-  const first = attempt();
-  for (const to of LIST) assert.equal(await first.step("send", () => send(to)), `to ${to}`);
-  assert.deepEqual(sent, LIST);
-  assert.deepEqual(first.kept, [["send", '"to a"'], ["send", '"to b"', 2], ["send", '"to c"', 3]]);
-  const second = attempt(first.kept);
-  for (const to of LIST) assert.equal(await second.step("send", () => send(to)), `to ${to}`);
-  assert.deepEqual(sent, LIST);
+  const kept: KeptStep[] = [];
+  for (const list of [LIST, LIST.toReversed()]) {
+    const { step } = attempt(kept);
+    for (const key of list) assert.equal(await step("send", () => send(key), { key }), `to ${key}`);
+    assert.deepEqual(sent, LIST);
+  }
 });
 
 Deno.test("ctx.step() continues in the middle of a loop that a crash or an error ended", async () => {
   const { sent, send } = mailer("b");
-  const first = attempt();
-  await assert.rejects(async () => {
-    for (const to of LIST) await first.step("send", () => send(to));
-  }, /b bounced/);
-  const second = attempt(first.kept);
-  for (const to of LIST) await second.step("send", () => send(to));
+  const kept: KeptStep[] = [];
+  const loop = async () => {
+    const { step } = attempt(kept);
+    for (const key of LIST) await step("send", () => send(key), { key });
+  };
+  await assert.rejects(loop, /b bounced/);
+  await loop();
   assert.deepEqual(sent, LIST);
 });
 
-Deno.test("ctx.step() gives a result stored under a plain name to its first use", async () => {
-  const { step } = attempt([["s", '{"id":7}']]);
-  assert.deepEqual(await step("s", () => assert.fail("ran")), { id: 7 });
-  assert.equal(await step("s", () => "another"), "another");
+Deno.test("ctx.step() gives a stored result to the first use of its name, and holds the job at the second", async () => {
+  const { step, held } = attempt([["send", '{"id":7}']]);
+  assert.deepEqual(await step("send", () => assert.fail("ran")), { id: 7 });
+  void step("send", () => assert.fail("ran"));
+  assert.deepEqual((await held)?.details, { change: "repeated:send" });
 });
 
-Deno.test("ctx.step() fails the attempt at two uses of a name at once, also when the first ran in an earlier attempt", async () => {
-  for (const kept of [[], [["send", '"to a"']]] satisfies KeptStep[][]) {
-    const begun = kept.length === 0 ? ["a"] : [];
-    const { sent, send } = mailer();
-    const { step, failed } = attempt(kept);
-    const all = LIST.map((to) => step("send", () => send(to)));
-    await assert.rejects(Promise.all(all), (error) => {
-      assert.ok(error instanceof StepRefusedError && !error.retryable);
-      assert.match(
-        error.message,
-        /"send" is still running.*give each a key/,
-      );
-      return true;
-    });
-    assert.deepEqual(sent, begun);
-    assert.equal(failed.length, 2, "whoever waits for them, the attempt fails");
-    const named = LIST.map((to) => step(`send ${to}`, () => send(to)));
-    assert.deepEqual(await Promise.all(named), ["to a", "to b", "to c"]);
-  }
+Deno.test("ctx.step() numbers the uses of a name whose repetition was accepted", async () => {
+  const { sent, send } = mailer();
+  const { step, results } = attempt([["send", '"to a"']], { accepted: REPEATED });
+  for (const to of LIST) assert.equal(await step("send", () => send(to)), `to ${to}`);
+  assert.deepEqual(sent, ["b", "c"]);
+  assert.deepEqual(results().slice(1), [["send", '"to b"', 2], ["send", '"to c"', 3]]);
 });
 
-Deno.test("ctx.step() may be repeated after it failed, and then counts for later attempts", async () => {
-  const { sent, send } = mailer("a");
-  const first = attempt();
-  await assert.rejects(first.step("s", () => send("a")), /bounced/);
-  assert.equal(await first.step("s", () => send("a")), "to a");
-  const second = attempt(first.kept);
-  assert.equal(await second.step("s", () => assert.fail("ran")), "to a");
-  assert.deepEqual(sent, ["a"]);
+Deno.test("ctx.step() holds the job at two uses of a name at once, whatever was accepted", async () => {
+  const { sent, send } = mailer();
+  const { step, held } = attempt([["send", '"to a"']], { accepted: REPEATED });
+  for (const to of LIST) void step("send", () => send(to));
+  const error = await held;
+  assert.match(error!.message, /"send" is used a second time while it is still running.*`key`/);
+  assert.deepEqual([error!.details, sent], [undefined, []]);
+});
+
+/** Versions before 0.4.0 stored nothing for a use that failed. */
+const AFTER_FAILED_USE: KeptStep = ["send", '"to b"', 2];
+
+Deno.test("ctx.step() gives the first use a later one's result only if the repetition was accepted", async () => {
+  const first = attempt([AFTER_FAILED_USE]);
+  void first.step("send", () => assert.fail("ran"));
+  assert.deepEqual((await first.held)?.details, { change: "repeated:send" });
+  const { step, logged } = attempt([AFTER_FAILED_USE], { accepted: REPEATED });
+  assert.equal(await step("send", () => assert.fail("ran")), "to b");
+  assert.match(logged[0]!, /^ReplayWarning: .* got the result of the next use/);
+  await assert.rejects(step("send", () => assert.fail("ran")), StepRefusedError);
 });
 
 Deno.test("ctx.step() refuses to guess which use of a name an earlier attempt failed and went on from", async () => {
-  for (const bounced of LIST.slice(0, 2)) {
-    const { sent, send } = mailer(bounced);
-    const first = attempt();
-    for (const to of LIST) await first.step("send", () => send(to)).catch(() => {});
-    const rest = LIST.filter((to) => to !== bounced);
-    assert.deepEqual(sent, rest);
-    const { step, logged } = attempt(first.kept);
-    const got: unknown[] = [];
-    for (const to of LIST) got.push(await step("send", () => send(to)).catch(String));
-    assert.deepEqual(sent, rest, "nothing is done twice");
-    assert.match(
-      String(got[LIST.indexOf(bounced)]),
-      /failed in an earlier attempt.*give each a key/,
-    );
-    assert.deepEqual(
-      got.filter((value) => !String(value).includes("Refused")),
-      rest.map((to) => `to ${to}`),
-    );
-    assert.equal(logged.length, 1);
-  }
-});
-
-Deno.test("ctx.step() does not confuse a later try of the first use with the second use", async () => {
-  const { sent, send } = mailer("a");
-  const first = attempt();
-  for (const to of ["a", "b"]) await first.step("send", () => send(to)).catch(() => {});
-  const { step } = attempt(first.kept);
-  await step("send", () => send("a"));
-  await assert.rejects(step("send", () => send("b")), StepRefusedError);
-  assert.deepEqual(sent, ["b"]);
+  const { step } = attempt([AFTER_FAILED_USE, ["send", '"to c"', 3]], { accepted: REPEATED });
+  await assert.rejects(
+    step("send", () => assert.fail("ran")),
+    /failed in an earlier attempt.*give each a key/,
+  );
 });
 
 Deno.test("ctx.step() is a span if the attempt is traced, and none when it was stored before", async () => {
@@ -166,7 +157,7 @@ Deno.test("ctx.step() is a span if the attempt is traced, and none when it was s
       return run();
     },
   };
-  const { step } = attempt([["done", "1"]], spans);
+  const { step } = attempt([["done", "1"]], { spans });
   await step("done", () => assert.fail("it was done"));
   await step("s", () => 2);
   assert.deepEqual(stepped, ["s"]);
@@ -188,7 +179,9 @@ Deno.test("ctx.step() resolves only when its result is durable, and rejects when
 
 Deno.test("ctx.step() begins nothing after the signal (handler.C2) nor beyond its bound, and checks its arguments", async () => {
   const full = Array.from({ length: JOURNAL_LINES_MAX }, (_, at): KeptStep => [`s${at}`, "1"]);
-  await assert.rejects(attempt(full).step("more", () => assert.fail("ran")), /1000 steps at most/);
+  const last = attempt(full);
+  await Promise.all(full.map(([name]) => last.step(name, () => assert.fail("ran"))));
+  await assert.rejects(last.step("more", () => assert.fail("ran")), /1000 steps at most/);
   const { step, controller } = attempt();
   await assert.rejects(step("", () => 1), /1 to 200 characters/);
   await assert.rejects(step("s", 1 as unknown as () => number), /needs a function/);

@@ -5,7 +5,7 @@
  */
 import type { OpenWaitRef } from "../../actors/job/attempt/waits.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
-import type { Warn } from "../guesses/warnings.ts";
+import type { Warn } from "../replay/warnings.ts";
 import { useOf } from "../replay/entries.ts";
 
 /** The calls of one name. */
@@ -41,7 +41,7 @@ export class CallTurns {
     const calls = this.#callsOf(name);
     const { free, taken } = calls;
     const own = free.length > 0 ? payloadCheck?.() : undefined;
-    // An older node has stored no `payloadCheck`. The `check` of an unnamed call is that of its payload.
+    // Versions before 0.6.0 stored no `payloadCheck`. The `check` of an unnamed call is that of its payload.
     const match = own === undefined
       ? undefined
       : free.find((one) => one.check === check && (one.payloadCheck ?? own) === own);

@@ -12,7 +12,7 @@
  */
 import { setImmediate as nodeSetImmediate } from "node:timers";
 import { Promise } from "../attempt/primordials.ts";
-import type { TakenSignals } from "../guesses/taken_signals.ts";
+import type { TakenSignals } from "./taken_signals.ts";
 import { type Listeners, never, type Watcher } from "./watched.ts";
 
 /** Tests of handlers may replace the timers later. */
@@ -50,8 +50,6 @@ export class DeliveryQueue implements Watcher {
   after = "";
   /** Its position. A new error lies half a position before the next result. */
   #afterAt = -0.5;
-  readonly isStrict: boolean;
-  adopted: Set<object> | undefined;
   /** Set by the attempt's first `waitFor`. */
   signals: TakenSignals | undefined;
   /** Set while a report of waits is under way (handler.DQ2). */
@@ -87,13 +85,11 @@ export class DeliveryQueue implements Watcher {
   /** `length`: of the stored history. `resumeAt`: as in `StoredWaits`. `nextTurn`: the simulator has its own. */
   constructor(
     length: number,
-    { resumeAt, isStrict, nextTurn = setImmediate }: {
+    { resumeAt, nextTurn = setImmediate }: {
       readonly resumeAt: number | undefined;
-      readonly isStrict: boolean;
       readonly nextTurn: ((run: () => void) => void) | undefined;
     },
   ) {
-    this.isStrict = isStrict;
     this.nextTurn = nextTurn;
     this.length = this.#storedLength = length;
     this.#resumeAt = resumeAt;
@@ -220,10 +216,6 @@ export class DeliveryQueue implements Watcher {
     this.#turnsToSkip = LIBRARY_TURNS;
   }
 
-  unheard(loser: Listeners, value: unknown): void {
-    if (!this.isStrict) this.signals?.unheard(loser, value);
-  }
-
   /** Looks again in the next turn of the event loop. */
   schedule(): void {
     if (this.#isScheduled || this.isHalted) return;
@@ -256,7 +248,6 @@ export class DeliveryQueue implements Watcher {
 
   #deliverNext(): void {
     if (this.isHalted) return;
-    this.signals?.reacted();
     this.onTurn?.();
     const next = this.#queue[0];
     if (next === undefined) {

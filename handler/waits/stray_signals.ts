@@ -1,6 +1,6 @@
 /**
- * StraySignals: tells a job's log when a signal seems to have gone to a wait that has lost a race inside a function. A
- * strict handler's races are seen only if the wait is given directly. This changes nothing but the log.
+ * StraySignals: tells a job's log when a signal seems to have gone to a wait that has lost a race inside a function.
+ * Races are seen only if the wait is given directly. This changes nothing but the log.
  * @module
  */
 import { JSON, Map } from "../attempt/primordials.ts";

@@ -39,15 +39,11 @@ import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, keptLimitWarning, sendItems } from "./fan_out.ts";
 import { formerText } from "./former_text.ts";
 import { type WaitCall, type WaitParts, Waits } from "./waits.ts";
-import { never, Watched } from "./watched.ts";
+import { Watched } from "./watched.ts";
 
 export interface WaitFunctionParts extends WaitParts, ValueLimit {
   readonly warnOfUnit: (path: string, value: unknown) => void;
   readonly warnOfUnits: (method: string, options: Pick<CallOptions, "timeout" | "sla">) => void;
-  /** If a node doesn't know `feature`, the attempt is closed, and its job waits for the upgrade. */
-  readonly mayUse: (feature: string) => boolean;
-  /** Likewise, for these options of a call or a fan-out. */
-  readonly mayLimitChildren: (option: "maxFailures" | "sla.cancelAfter") => boolean;
   readonly bigint?: BigIntChoice;
 }
 
@@ -113,7 +109,6 @@ export class WaitFunctions {
       const payload = this.#encode(value, "the payload", lost);
       const undo = undoing === undefined ? undefined : undoOf(undoing);
       if (undo?.payloadOf) throw new TypeError("undo takes no payload: it gets the child's result");
-      if (undo !== undefined) this.#parts.mayUse("ctx.call with undo");
       return {
         kind: "call",
         name,
@@ -124,13 +119,15 @@ export class WaitFunctions {
           const text = isNamed ? undefined : formerText(value);
           return text && checkOf(text);
         },
-        terms: () =>
-          this.#mayUseDeadline(job)
-            ? { kind: "call", request, payload, detached, ...(undo && { undo: undo.request }) }
-            : never(),
+        terms: () => ({
+          kind: "call",
+          request,
+          payload,
+          detached,
+          ...(undo && { undo: undo.request }),
+        }),
         valueOf: (outcome) => {
-          if (outcome.error === undefined) this.#parts.steps.errors.childCompleted();
-          else this.#parts.steps.noteFailure(name);
+          if (outcome.error !== undefined) this.#parts.steps.noteFailure(name);
           return this.#valueOf(outcome, "the child's result");
         },
       };
@@ -149,7 +146,7 @@ export class WaitFunctions {
       const lost = lostIfRepeated(this.#waits.hasBegun("each", name));
       const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnits("ctx.callEach", job);
-      const { deliveries, steps, guard, hasRevision } = this.#parts;
+      const { deliveries, guard } = this.#parts;
       const ask: Waits["ask"] = (asked) => deliveries.request(() => this.#waits.ask(asked));
       const encode = (item: unknown, what: string) => this.#encode(item, what);
       const parse = (text: string) => this.#parse(text, "a child's result");
@@ -161,16 +158,11 @@ export class WaitFunctions {
           if (deliveries.isBefore(this.#emptyBelow ?? -Infinity)) return null;
           const fits = guard.before(key);
           if (fits !== undefined) await fits;
-          if (limit && !this.#parts.mayLimitChildren("maxFailures")) return never();
-          if (!this.#mayUseDeadline(job)) return never();
           const sent = await sendItems(items, { key, request, encode, ask });
-          return sent.total === 0 && !hasRevision
-            ? null
-            : { kind: "each", request, concurrency, ...limit, ...sent };
+          return { kind: "each", request, concurrency, ...limit, ...sent };
         },
         valueOf: ({ result, error }) => {
           if (error !== undefined) throw storedError(error);
-          steps.errors.childCompleted();
           const ended = result === undefined ? NO_ITEMS : JSON.parse(result);
           const warning = keptLimitWarning(withoutKey(name), ended, maxFailures);
           if (warning !== undefined) this.#parts.warn(warning);
@@ -178,10 +170,6 @@ export class WaitFunctions {
         },
       };
     });
-  }
-
-  #mayUseDeadline({ sla }: Pick<CallOptions, "sla">): boolean {
-    return sla?.cancelAfter === undefined || this.#parts.mayLimitChildren("sla.cancelAfter");
   }
 
   #use<Value>(title: string, describe: () => WaitCall<Value>): Promise<Value> {
@@ -194,9 +182,9 @@ export class WaitFunctions {
             "call it before or after the step",
         );
       }
-      if (this.#parts.deliveries.isStrict && globalThis.Promise !== Promise) {
+      if (globalThis.Promise !== Promise) {
         throw new TypeError(
-          "a library such as zone.js or Bluebird has replaced the global Promise, so a strict " +
+          "a library such as zone.js or Bluebird has replaced the global Promise, so a " +
             "handler can't tell which wait has lost a race: run it in a process without that",
         );
       }

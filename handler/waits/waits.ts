@@ -31,14 +31,11 @@ import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { Map, Promise } from "../attempt/primordials.ts";
 import type { ReplayGuard, Work } from "../replay/guard.ts";
-import type { Visit } from "../guesses/checkpoint_loops.ts";
-import type { Warn } from "../guesses/warnings.ts";
+import type { Warn } from "../replay/warnings.ts";
 import { otherTerms, type ReplayMismatchError, unseenRace } from "../replay/mismatches.ts";
-import type { Checkpoints } from "../steps/checkpoints.ts";
 import type { Backoff } from "../steps/parts.ts";
 import type { Steps } from "../steps/steps.ts";
-import { enterSection } from "../guesses/combinators.ts";
-import { type SignalWait, TakenSignals } from "../guesses/taken_signals.ts";
+import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
 import { StraySignals } from "./stray_signals.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
@@ -52,11 +49,7 @@ export interface WaitParts {
   /** Ends the attempt, so that its job is held. */
   readonly hold: (error: ReplayMismatchError) => void;
   readonly warn: Warn;
-  readonly checkpoints: Pick<Checkpoints, "before" | "maySkip">;
   readonly log: (...parts: readonly unknown[]) => void;
-  /** False while a node doesn't know the worker protocol's present revision. */
-  readonly hasRevision: boolean;
-  readonly hasStartsRevision: boolean;
   readonly signal: () => AbortSignal;
   /** Rejects when the attempt is over. */
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
@@ -93,7 +86,6 @@ interface PendingWait {
   readonly isBackoff: boolean;
   /** The job isn't suspended meanwhile. */
   readonly isInPlace: boolean;
-  readonly signalWait: SignalWait | undefined;
   readonly settle: (outcome: PlacedOutcome) => void;
   /** `DeliveryQueue.appended` when the handler began it. */
   readonly appended: number;
@@ -135,9 +127,7 @@ export class Waits {
     this.#signals = stored?.signals ?? 0;
     parts.deliveries.onQuiet = () => this.#decide();
     parts.deliveries.isInStep = () => parts.steps.current !== undefined;
-    parts.deliveries.onTurn = parts.deliveries.isStrict
-      ? () => this.#finished ?? this.#strays?.reacted()
-      : () => this.#passOnSpareSignal();
+    parts.deliveries.onTurn = () => this.#finished ?? this.#strays?.reacted();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
@@ -149,7 +139,7 @@ export class Waits {
   }
 
   #begin<Value>(call: WaitCall<Value>, listeners: Listeners): Promise<Value> {
-    const { deliveries, guard, hold, warn } = this.#parts;
+    const { deliveries, guard, hold } = this.#parts;
     deliveries.onLateCall?.(withoutKey(call.name));
     if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff } = call;
@@ -162,27 +152,17 @@ export class Waits {
     const storedCheck = stored === undefined ? this.#open.get(id) : stored.check;
     const fits = isNew || storedCheck === check || guard.isAccepted(key) ||
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
-    // To a guess, a wait that an outdated suspension didn't begin is like an open one.
-    const isFirstCall = isNew && !this.#stored?.notBegun?.includes(id);
-    const position = isFirstCall ? undefined : stored?.position ?? Infinity;
-    const ended = backoff === undefined
-      ? this.#announce({ ...key, position, hasOtherTerms: !fits }, listeners)
-      : undefined;
+    const ended = backoff === undefined ? this.#announce(key, listeners) : undefined;
     if (kind === "signal") this.#lookForUnseenRace(key, check!);
     if (deliveries.isClosed) return never();
     if (!fits) { // (handler.WT1)
       hold(otherTerms(key));
       return never();
     }
-    const section = enterSection(deliveries);
     const signalWait = kind === "signal"
-      ? (deliveries.signals ??= new TakenSignals(warn)).begin({
-        signal: check!,
-        listeners,
-        section,
-      })
+      ? (deliveries.signals ??= new TakenSignals()).begin({ signal: check!, listeners })
       : undefined;
-    const receiver = signalWait && deliveries.isStrict
+    const receiver = signalWait
       ? (this.#strays ??= new StraySignals(deliveries, this.#parts.log))
         .begin({ signal: check!, hasKey: keyOf(name) !== undefined, listeners })
       : undefined;
@@ -205,7 +185,6 @@ export class Waits {
         work: isNew ? { kind, name } : { kind: "waiting" } as const,
         isBackoff,
         isInPlace: backoff?.isInPlace === true,
-        signalWait,
         settle,
         appended: deliveries.appended,
         unsent: undefined,
@@ -233,14 +212,7 @@ export class Waits {
   }
 
   #nextTurn({ kind, name, check, payloadCheck }: WaitCall<unknown>): number {
-    if (kind === "call") {
-      // What a checkpoint skips is found by the order of calls.
-      return this.#calls.take(
-        name,
-        check!,
-        this.#parts.checkpoints.maySkip && this.#parts.guard.hasResumed ? undefined : payloadCheck,
-      );
-    }
+    if (kind === "call") return this.#calls.take(name, check!, payloadCheck);
     const use = `${kind}:${name}`;
     const turn = (this.#turns.get(use) ?? 0) + 1;
     this.#turns.set(use, turn);
@@ -251,22 +223,17 @@ export class Waits {
    * Tells the other parts of the attempt that the handler begins a wait. That may close the attempt.
    * Returns the function to call at the wait's end.
    */
-  #announce(key: WaitKey & Visit, listeners: Listeners): (() => void) | undefined {
-    const { deliveries, steps, checkpoints, guard, hold, fail } = this.#parts;
+  #announce(key: WaitKey, listeners: Listeners): (() => void) | undefined {
+    const { deliveries, steps, guard, hold } = this.#parts;
     const broken = guard.reach(key);
     if (broken !== undefined) return void hold(broken);
     deliveries.used();
-    const ended = steps.errors.waitBegins(key, listeners);
-    checkpoints.before(key)?.catch((error) => fail(failureOf(error)));
-    return ended;
+    return steps.errors.waitBegins(key, listeners);
   }
 
   #lookForUnseenRace(key: WaitKey, signal: string): void {
-    const { deliveries, hold, warn } = this.#parts;
-    if (!deliveries.signals?.mayHaveLostUnseen(signal)) return;
-    const mismatch = unseenRace({ ...key, name: signal });
-    if (deliveries.isStrict) hold(mismatch);
-    else warn(mismatch.message);
+    const { deliveries, hold } = this.#parts;
+    if (deliveries.signals?.mayHaveLostUnseen(signal)) hold(unseenRace({ ...key, name: signal }));
   }
 
   #deliver(
@@ -289,25 +256,6 @@ export class Waits {
       if (wait?.taken !== undefined) deliveries.signals?.deliver(wait);
       resolve();
     });
-  }
-
-  /** Gives a spare signal to the latest wait for it. */
-  #passOnSpareSignal(): void {
-    const { signals } = this.#parts.deliveries;
-    if (signals === undefined || this.#finished !== undefined) return;
-    for (const [id, { signalWait, listeners, settle }] of [...this.#pending].reverse()) {
-      const spare = signalWait && listeners.interest !== "lost" &&
-        signals.takeSpare(signalWait.signal, keyOf(id));
-      if (!spare) continue;
-      this.#pending.delete(id);
-      return settle({
-        id,
-        result: spare.body,
-        position: spare.position,
-        signalKey: spare.signalKey,
-        byKey: spare.byKey,
-      });
-    }
   }
 
   /** Sends the node a request. If it is refused, the attempt fails, and this resolves with undefined. */
@@ -423,15 +371,15 @@ export class Waits {
       known: this.#known,
       begin: begin.map((wait) => this.#withStepsSince(wait)),
       awaited,
-      ...(this.#parts.hasRevision && { revision: REVISION }),
+      revision: REVISION,
     };
   }
 
   /** A rerun from one of those steps keeps the wait. */
   #withStepsSince(wait: NewWait): NewWait {
-    const { deliveries, hasStartsRevision } = this.#parts;
+    const { deliveries } = this.#parts;
     const stepsSince = deliveries.appended - this.#pending.get(waitId(wait))!.appended;
-    return hasStartsRevision && stepsSince > 0 ? { ...wait, stepsSince } : wait;
+    return stepsSince > 0 ? { ...wait, stepsSince } : wait;
   }
 
   async #report(report: WaitReport): Promise<void> {

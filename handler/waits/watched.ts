@@ -4,8 +4,6 @@
  * A wait that has lost a `Promise.race` must neither take a signal nor keep its job waiting. `Promise.race` hands the
  * same resolving functions to all of its promises, so once one of them has called such a function, the others know
  * that theirs is spent. The same holds for `Promise.any`, and for the rejection of `Promise.all`.
- *
- * Not here: how the other promises of a race come to be watched (guesses/combinators.ts).
  * @module
  */
 import { Object, Promise } from "../attempt/primordials.ts";
@@ -15,26 +13,12 @@ export type Interest = "none" | "awaited" | "lost";
 
 /** The attempt that a watched promise belongs to. */
 export interface Watcher {
-  /** Then only the promises of its own steps and waits are watched. */
-  readonly isStrict: boolean;
   /** It has ended, and nothing is noted for it any more. */
   isOver: boolean;
-  /** The native promises that it watches. */
-  adopted: Set<object> | undefined;
   /** One of its promises has a new listener. */
   listened(listeners: Listeners): void;
   /** A promise library has got a value, and passes it on in its own time. */
   handedToLibrary(): void;
-  /** One that has lost its race has settled, and nobody got its value. */
-  unheard(listeners: Listeners, value: unknown): void;
-}
-
-/** One call of `Promise.all`, `race` or the like. */
-export interface Combination {
-  /** Those of the promise that it has returned. */
-  result: Listeners | undefined;
-  /** The values that it lacks, if it needs all; otherwise 0. */
-  missing: number;
 }
 
 type Callback<Value, Result> = ((value: Value) => Result | PromiseLike<Result>) | null | undefined;
@@ -48,23 +32,17 @@ const spentWith = new WeakMap<object, object>();
 const listenersByPromise = new WeakMap<object, Listeners>();
 /** True while this module calls the native `then`, which reads `constructor`, too. */
 let isOwnCall = false;
-/** The combinator that is being called. */
-let combining: Combination | undefined;
 
 /** Who listens to one promise. */
 export class Listeners {
   /** How often it was awaited, and how often it was listened to in any way. */
   awaits = 0;
   count = 0;
-  /** One of its races has seen it settle. */
-  isSettled = false;
   /** The function of a step has listened to it. */
   isInStep = false;
-  /** The promise is the application's, and may live much longer than the attempt. */
-  isForeign = false;
   /** A library such as Bluebird settles a promise of its own with it, and doesn't tell whether that loses a race. */
   isInLibrary = false;
-  readonly races: { ok: object; fail: object; within: Combination | undefined }[] = [];
+  readonly races: { ok: object; fail: object }[] = [];
   readonly derived: Listeners[] = [];
 
   constructor(readonly watcher: Watcher | undefined) {}
@@ -73,37 +51,19 @@ export class Listeners {
     if (this.awaits > 0) return "awaited";
     if (this.races.length + this.derived.length === 0) return "none";
     const isLost = this.derived.every(({ interest }) => interest === "lost") &&
-      this.races.every(({ ok, fail, within }) =>
-        spent.has(ok) || spent.has(fail) || within?.result?.interest === "lost"
-      );
+      this.races.every(({ ok, fail }) => spent.has(ok) || spent.has(fail));
     return isLost ? "lost" : "awaited";
   }
 
   /** Like the interest `lost`, but not because a `Promise.all` has failed. */
   get hasLostRace(): boolean {
     return this.interest === "lost" && this.derived.every((one) => one.hasLostRace) &&
-      this.races.every(({ ok, fail, within }) =>
-        spent.has(ok) || spentWith.get(fail) === ok || within?.result?.hasLostRace
-      );
+      this.races.every(({ ok, fail }) => spent.has(ok) || spentWith.get(fail) === ok);
   }
 
   /** Tells whether a step may be waiting for the promise. */
   get holdsUpStep(): boolean {
-    return this.isInStep || this.derived.some((one) => one.holdsUpStep) ||
-      this.races.some(({ within }) => within?.result?.holdsUpStep);
-  }
-
-  /** Tells whether its value has gone only to calls of `Promise.all` that lack another one. */
-  get isStuck(): boolean {
-    return this.awaits === 0 && this.races.length + this.derived.length > 0 &&
-      this.derived.every((one) => one.isStuck) &&
-      this.races.every(({ within }) => within?.missing || within?.result?.isStuck);
-  }
-
-  /** These, and those of the lost combinations that the promise is part of. */
-  get losers(): Listeners[] {
-    const results = this.races.flatMap(({ within }) => within?.result ?? []);
-    return [this, ...results.flatMap((one) => one.interest === "lost" ? one.losers : [])];
+    return this.isInStep || this.derived.some((one) => one.holdsUpStep);
   }
 
   add(): void {
@@ -158,60 +118,16 @@ export class Watched<Value> extends Promise<Value> {
     }
     // The read of `constructor` just before was not an `await`.
     if (listeners.awaits > 0) listeners.awaits--;
-    const within = combining;
-    listeners.races.push({ ok, fail, within });
-    const settled = (by: object, value: unknown) => {
-      if (!listeners.isSettled && listeners.interest === "lost") {
-        listeners.watcher?.unheard(listeners, value);
-      } else if (!listeners.isSettled && listeners.isForeign) release(this);
-      listeners.isSettled = true;
-      if (within?.missing) within.missing--;
+    listeners.races.push({ ok, fail });
+    const settled = (by: object) => {
       spent.add(by);
       if (by === fail && !spentWith.has(fail)) spentWith.set(fail, ok);
     };
     return ownThen(
       this,
-      (value) => (settled(ok, value), ok(value)),
-      (error) => (settled(fail, error), fail(error)),
+      (value) => (settled(ok), ok(value)),
+      (error) => (settled(fail), fail(error)),
     );
-  }
-}
-
-/** Undefined: `value` is no watched promise. */
-export function listenersOf(value: unknown): Listeners | undefined {
-  return listenersByPromise.get(value as object);
-}
-
-/** Watches a native promise from now on. Undefined: `value` is none. */
-export function adopt(value: unknown, watcher: Watcher): Listeners | undefined {
-  const isNative = value instanceof Promise && Object.getPrototypeOf(value) === Promise.prototype;
-  if (!isNative || !Object.isExtensible(value)) return undefined;
-  const listeners = new Listeners(watcher);
-  listenersByPromise.set(Object.setPrototypeOf(value, Watched.prototype), listeners);
-  (watcher.adopted ??= new Set()).add(value);
-  return listeners;
-}
-
-/** The attempt has ended: the promises that it has adopted are native ones again. */
-export function endWatching(watcher: Watcher): void {
-  watcher.isOver = true;
-  watcher.adopted?.forEach(release);
-}
-
-function release(promise: object): void {
-  listenersByPromise.get(promise)?.watcher?.adopted?.delete(promise);
-  if (Reflect.setPrototypeOf(promise, Promise.prototype)) listenersByPromise.delete(promise);
-}
-
-/** Calls a combinator. Its promises are lost when the one that it returns is. */
-export function combine<Result>(call: () => Result, watcher: Watcher, missing: number): Result {
-  const combination: Combination = combining = { result: undefined, missing };
-  try {
-    const result = call();
-    combination.result = adopt(result, watcher);
-    return result;
-  } finally {
-    combining = undefined;
   }
 }
 

@@ -23,7 +23,6 @@ export function executorOptionsOf(
     permissionsCap: handlers.permissionsCap,
     inlineAllowed: handlers.inline,
     handlerDefaults: {
-      strict: handlers.strict,
       timeoutMs: handlers.timeoutMs,
       stepsRestartTimeout: handlers.stepsRestartTimeout,
       dropLateResults: handlers.dropLateResults,

@@ -13,6 +13,13 @@ Deno.test("a test node purges a job with its descendants", async () => {
   assert.deepEqual((await client.jobs()).jobs, []);
 });
 
+Deno.test("a built-in handler leaves the functions of Promise as they are", async () => {
+  await (await createTestNode().client.submit("echo", 1)).result();
+  for (const name of ["race", "any", "all", "allSettled"] as const) {
+    assert.match(String(Promise[name]), /native code/, name);
+  }
+});
+
 Deno.test("a test node lists no workers", async () => {
   assert.deepEqual((await createTestNode().client.workers()).workers, []);
 });

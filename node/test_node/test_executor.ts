@@ -50,7 +50,6 @@ interface TestHandler extends
   /** Absent for built-in handlers, which no worker runs. */
   readonly middleware?: readonly Middleware[];
   readonly bigint?: boolean | undefined;
-  readonly strict?: boolean;
   readonly unwind?: Unwind | undefined;
   /** `retry` as it was given. */
   readonly rules?: RetryWithClasses | undefined;
@@ -63,8 +62,6 @@ export interface TestExecutorOptions {
   readonly clock: Clock;
   readonly handlers: readonly AnyJob[];
   readonly middleware: readonly Middleware[];
-  /** The default of the handlers. */
-  readonly strict: boolean;
   /** Those of the configuration. */
   readonly defaults: HandlerDefaults;
   /** The program's own handlers, which are in no list. */
@@ -101,7 +98,6 @@ export class TestExecutor implements Executor {
       clock,
       handlers,
       middleware,
-      strict,
       defaults,
       own,
       readSubmission,
@@ -120,9 +116,9 @@ export class TestExecutor implements Executor {
     };
     this.#clock = clock;
     this.#own = own;
-    this.#defaults = { ...defaults, strict: strict && defaults.strict };
+    this.#defaults = defaults;
     for (const [name, run] of Object.entries(BUILT_IN)) this.#handlers.set(name, { run, ...PLAIN });
-    for (const definition of handlers) this.#add(definition, { middleware, strict });
+    for (const definition of handlers) this.#add(definition, middleware);
     this.#submissions = new Submissions(readSubmission);
     const noteTimes = ({ begin }: WaitReport) => {
       for (const wait of begin) if ("untilMs" in wait && wait.untilMs) onTime?.(wait.untilMs);
@@ -215,7 +211,7 @@ export class TestExecutor implements Executor {
 
   #add(
     definition: AnyJob,
-    { middleware, strict }: Pick<TestExecutorOptions, "middleware" | "strict">,
+    middleware: readonly Middleware[],
   ): void {
     const { run, bigint, ...fields } = definition;
     const described = describe({
@@ -235,7 +231,6 @@ export class TestExecutor implements Executor {
     this.#handlers.set(name, {
       ...description,
       bigint,
-      strict: definition.strict ?? strict,
       unwind: definition.unwind,
       rules: definition.retry,
       run: checkedRun(definition),
@@ -264,7 +259,6 @@ export class TestExecutor implements Executor {
       // An error of middleware after the attempt's end is an unhandled rejection, which fails the test.
       ended: (outcome) => void chain?.end(outcome),
       bigint: handler.bigint,
-      strict: handler.strict,
       unwind: handler.unwind,
       retry: handler.rules,
       timeoutMs,

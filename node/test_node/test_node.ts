@@ -7,7 +7,7 @@
  * @module
  */
 import { handlerOfLane, keyOfLane, queueOfLane } from "../../actors/job/codec.ts";
-import { readCompat } from "../../runtime/compat_driver.ts";
+import { compatRefusal } from "../../runtime/environment_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import type { AnyJob } from "../../handler/define.ts";
 import type { Middleware } from "../../handler/middleware.ts";
@@ -37,7 +37,6 @@ export interface TestParts {
   readonly holdsJobs?: boolean;
   readonly handlers: readonly AnyJob[];
   readonly middleware?: readonly Middleware[];
-  readonly strict?: boolean | undefined;
   /** Fields of `cluster.json`. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly startMs: number;
@@ -55,8 +54,6 @@ export interface TestParts {
 
 /** A node with its clock and executor. */
 export interface TestWorld {
-  /** Its handlers are strict unless they say otherwise. */
-  readonly strict: boolean;
   readonly clock: TestClock;
   readonly store: MemoryStore;
   readonly system: NodeSystem;
@@ -97,7 +94,8 @@ const log: Log = (level, message, fields) => {
 
 /** Creates the node; it works while its clock is moved. Throws when the configuration or a handler is invalid. */
 export function makeWorld({ handlers, config: given, startMs, ...parts }: TestParts): TestWorld {
-  readCompat();
+  const refusal = compatRefusal();
+  if (refusal !== undefined) throw new TypeError(refusal);
   const config = configOf(given);
   if (requiresAuthentication(config.security)) warnOfOpenAccess();
   const clock = new TestClock(startMs);
@@ -117,12 +115,10 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     failsOnMismatch: !parts.holdsJobs,
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
-  const strict = parts.strict ?? config.handlers.strict;
   const executor = new TestExecutor({
     clock,
     handlers,
     middleware: parts.middleware ?? [],
-    strict,
     defaults: config.handlers,
     readSubmission: submissions.read,
     began: submissions.began,
@@ -151,7 +147,6 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   // A test's first request finds the declared schedules.
   const fetch: Gateway["fetch"] = (...request) => declaring.then(() => gateway.fetch(...request));
   return {
-    strict,
     clock,
     store,
     system,

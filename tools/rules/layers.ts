@@ -104,7 +104,6 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/typescript/bullmq.ts", "sdk/typescript/bullmq/**"],
     // (bullmq.B1)
     mayImport: [
-      "runtime/compat_driver.ts",
       "runtime/environment_driver.ts",
       "runtime/version.ts",
       "sdk/typescript/bullmq/**",
@@ -125,7 +124,6 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/names.ts",
       "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
-      "runtime/compat_driver.ts",
       "runtime/environment_driver.ts",
       "runtime/whole_delay.ts",
     ],

@@ -144,7 +144,6 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
-      strict: true,
       logger: { warn: log, error: log },
     })
       .on("released", ({ ctx }) => this.#left(ctx))

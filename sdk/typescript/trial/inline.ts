@@ -16,12 +16,11 @@ import type { Trial, TrialCode } from "./trial.ts";
 interface InlineHandlers extends Pick<TrialCode, "queues">, Pick<InlineCode, "around"> {
   readonly definitions: readonly AnyJob[];
   readonly middleware: readonly Middleware[];
-  readonly strict: boolean;
 }
 
 export async function replayInline(
   trial: Trial,
-  { definitions, middleware, strict, queues, around }: InlineHandlers,
+  { definitions, middleware, queues, around }: InlineHandlers,
 ): Promise<ReplayReport> {
   const byName = new Map(definitions.map((definition) => [definition.name, definition]));
   const runner = new InlineRunner({ reports: trial.reports, clock: CLOCK });
@@ -36,7 +35,6 @@ export async function replayInline(
       timeoutMs: order.timeoutMs,
       graceMs: 0,
       bigint: definition.bigint,
-      strict: definition.strict ?? strict,
     });
   };
   try {

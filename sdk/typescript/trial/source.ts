@@ -27,15 +27,8 @@ export class TrialSource {
     this.#nodes = nodes.map((options) => new Requester(options));
   }
 
-  async *replaysOf(name: string): AsyncGenerator<ReplayPage> {
-    try {
-      yield* this.#pages<ReplayPage>(`/replays?name=${encodeURIComponent(name)}`);
-    } catch (error) {
-      if (!isMissing(error)) throw error;
-      const detail =
-        "a trial replay needs a node of version 0.5.0 or later: upgrade it, or check the url";
-      throw new RefusedError({ ...error.problem, detail });
-    }
+  replaysOf(name: string): AsyncGenerator<ReplayPage> {
+    return this.#pages(`/replays?name=${encodeURIComponent(name)}`);
   }
 
   /** Those of all handlers. */

@@ -8,21 +8,15 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import {
   type JobRequestCall,
   SubmissionRefused,
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
-import {
-  HOLD_REVISION,
-  type WaitAnswer,
-  type WaitRequest,
-} from "../../../actors/job/attempt/waits.ts";
+import type { WaitAnswer, WaitRequest } from "../../../actors/job/attempt/waits.ts";
 import type { AttemptNews, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import type { PauseScope } from "../../../actors/job/attempt/postponement.ts";
 import { failureOf } from "../../../handler/attempt/failure.ts";
-import { isMark } from "../../../handler/attempt/retry_classes.ts";
 import { InlineRunner } from "../../../handler/inline_runner.ts";
 import { lateCallText } from "../../../handler/waits/late_calls.ts";
 import type { Clock } from "../../../runtime/clock.ts";
@@ -36,16 +30,7 @@ import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withList } from "../../../handler/attempt/list.ts";
 import { orderOf } from "./order.ts";
 import type { Outbox, Sender } from "./outbox.ts";
-import {
-  type Attempt,
-  type Call,
-  type End,
-  type Report,
-  type Step,
-  type StopOrder,
-  type Verdict,
-  withVersionAdvice,
-} from "./protocol.ts";
+import type { Attempt, Call, End, Report, Step, StopOrder, Verdict } from "./protocol.ts";
 import { inSentryScope } from "./sentry.ts";
 import type { Settings } from "./settings.ts";
 import { APPLICATION_SPANS } from "./spans.ts";
@@ -60,8 +45,6 @@ const OVER = "the attempt is over";
 interface HeldAttempt extends Sender {
   readonly jobId: string;
   readonly call: HandlerCall;
-  /** All nodes know the protocol's present revision. */
-  readonly hasRevision: boolean;
   forgotten: boolean;
   /** Its handler has ended, or its grace period has. */
   ended: boolean;
@@ -153,7 +136,6 @@ export class Attempts {
       dropLateResults: settings.dropLateResults,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
-      strict: handler?.definition.strict ?? settings.strict,
       unwind: handler?.definition.unwind,
       retry: handler?.definition.retry,
       sha256,
@@ -194,8 +176,6 @@ export class Attempts {
       token,
       jobId,
       call,
-      hasRevision: attempt.revision !== undefined,
-      takesLarge: attempt.valueBytesMax !== undefined,
       forgotten: false,
       ended: false,
       progress: undefined,
@@ -222,7 +202,6 @@ export class Attempts {
 
   #news(token: string, { status, beforeError, begun, cooldowns }: AttemptNews): void {
     for (const [scope, untilMs] of Object.entries(cooldowns ?? {})) {
-      // A node of 0.7.0 refuses this, and begins the cooldown at the attempt's end.
       void this.#ask(token, { kind: "cooldown", ...postponement(untilMs, scope as PauseScope) });
     }
     if (begun !== undefined && this.#held.has(token)) this.#parts.begun.set(token, begun);
@@ -314,19 +293,6 @@ export class Attempts {
   }
 
   #sendEnd(attempt: HeldAttempt, end: End, isReplacement = false): void {
-    // A node of 0.3.0 refuses `bases`.
-    if (end.kind === "failed" && !attempt.hasRevision) {
-      if (end.error.bases?.some(isMark)) {
-        this.#parts.settings.warn(
-          `the error of job ${attempt.jobId} can't match the classes in its retry rules: ` +
-            "upgrade all nodes to 0.4.0 or later, or list error names",
-        );
-      }
-      end = { ...end, error: withoutBases(end.error) };
-    }
-    if ("runMs" in end && (attempt.call.attempt.revision ?? 1) < HOLD_REVISION) {
-      end = { ...end, runMs: undefined };
-    }
     this.#parts.begun.sendBefore(attempt);
     this.#parts.outbox.add(attempt, end, (answer) => {
       const { verdict, message = "" } = answer;
@@ -335,7 +301,7 @@ export class Attempts {
           this.#parts.settings.warn(`the end of job ${attempt.jobId} was refused: ${message}`);
         }
         this.#forget(attempt);
-        return this.#parts.events.ended(attempt.call, end, withVersionAdvice(answer));
+        return this.#parts.events.ended(attempt.call, end, answer);
       }
       const error = { name: "ReportRefused", message: `the job's end was refused: ${message}` };
       this.#sendEnd(attempt, { kind: "failed", error, retryable: false }, true);
@@ -356,7 +322,7 @@ export class Attempts {
     this.#parts.begun.sendBefore(attempt);
     this.#parts.outbox.add(attempt, report, (verdict) => {
       if (verdict.verdict === "stale") this.#lose(attempt);
-      settle?.(withVersionAdvice(verdict));
+      settle?.(verdict);
     });
   }
 
@@ -391,10 +357,6 @@ function stepOf([name, result, turn = 1, effects, times]: KeptStep): Step {
 
 function callOf({ kind: _, ...call }: JobRequestCall): Call {
   return call;
-}
-
-function withoutBases({ bases: _, ...error }: ErrorReport): ErrorReport {
-  return error;
 }
 
 function endOf(outcome: AttemptOutcome, submitted?: readonly Call[]): End {

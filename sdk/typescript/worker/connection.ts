@@ -13,7 +13,6 @@ import * as https from "node:https";
 import { checkServerIdentity } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import { retryAfterMs } from "../../../actors/job/retry_after.ts";
-import { behavesAs } from "../../../runtime/compat_driver.ts";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
 import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
@@ -56,7 +55,7 @@ export function endpointOf(
   worker: { readonly id: string },
 ): Endpoint {
   const turn = new BigInt64Array(new SharedArrayBuffer(8));
-  if (!behavesAs("0.4")) turn[0] = BigInt(Math.floor(Math.random() * urls.length));
+  turn[0] = BigInt(Math.floor(Math.random() * urls.length));
   return { urls, key, turn, id: worker.id, declaration: JSON.stringify(worker) };
 }
 

@@ -36,7 +36,7 @@ export interface WorkerOptions {
   readonly onRefused?: ((error: Error) => unknown) | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
-  /** Uses the options that this release recommends, unless you set them. Give the nodes the same. */
+  /** Stands for `timeout: "10m"` and `stepsRestartTimeout: true`, unless you set them. */
   readonly defaults?: "0.10" | undefined;
   /** The timeout of its handlers that don't set one, or `"none"`. */
   readonly timeout?: DurationLike | undefined;
@@ -44,7 +44,7 @@ export interface WorkerOptions {
   readonly stepsRestartTimeout?: boolean | undefined;
   /** Drops what a step that has emitted returns after it was told to stop. Default: it is stored, with a warning. */
   readonly dropLateResults?: boolean | undefined;
-  /** Makes its handlers strict, except those that say `strict: false`. */
+  /** Has no effect: every handler is strict. */
   readonly strict?: boolean | undefined;
   /** Gets the failures of jobs with their stacks, and the worker's own warnings. Default: `console`. */
   readonly logger?: WorkerLogger | undefined;

@@ -22,7 +22,6 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     checkpoint: attempt.checkpoint ?? "null",
     checkpointFinal: attempt.checkpointFinal,
     checkpointNote: attempt.checkpointNote,
-    revision: attempt.revision,
     valueBytesMax: attempt.valueBytesMax,
     idempotencyKey: attempt.idempotencyKey,
     steps: attempt.steps?.map(keptStepOf) ?? [],

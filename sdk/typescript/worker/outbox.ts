@@ -12,7 +12,7 @@ const BATCH_REPORTS_MAX = 1_000;
 /** With the rest of the request, this stays under the 1 MiB that nginx allows. */
 const BATCH_BYTES_MAX = 768 * 1024;
 /** A node's limit. It may close the connection of a larger request before its 413 is read, so that is never sent. */
-const REQUEST_BYTES_MAX = { before06: 3 * 1024 * 1024, now: 7 * 1024 * 1024 } as const;
+const REQUEST_BYTES_MAX = 7 * 1024 * 1024;
 
 const STALE: Verdict = { verdict: "stale", message: "the attempt is over" };
 const TOO_LARGE: Verdict = {
@@ -25,8 +25,6 @@ export interface Sender {
   readonly token: string;
   /** Its reports are no longer sent. */
   readonly forgotten: boolean;
-  /** All nodes take large values. */
-  readonly takesLarge?: boolean;
 }
 
 interface Entry {
@@ -91,7 +89,7 @@ export class Outbox {
       else {
         const text = entry.text ??= textOf(entry);
         const size = Buffer.byteLength(text);
-        if (size > (entry.sender.takesLarge ? REQUEST_BYTES_MAX.now : REQUEST_BYTES_MAX.before06)) {
+        if (size > REQUEST_BYTES_MAX) {
           entry.settle(TOO_LARGE);
           taken++;
           continue;

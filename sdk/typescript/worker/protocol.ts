@@ -139,7 +139,7 @@ export interface Verdict extends Omit<WaitAnswer, "refusal"> {
   /** The id of a submitted job. */
   readonly id?: string;
   readonly retryable?: boolean;
-  /** What an end has made of its job; absent from nodes of 0.3.0. */
+  /** What an end has made of its job. */
   readonly state?: "completed" | "retrying" | "failed" | "cancelled" | "scheduled" | "pending";
   /** A failure that the node has recorded in place of the reported end. */
   readonly error?: ErrorReport;
@@ -156,23 +156,10 @@ export interface Answer {
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
   readonly heartbeatMs: number;
-  /** This and the next are absent before 0.7.0. */
   readonly pollWaitMs?: number;
   /** The node's process. Only for polls and reports in a cluster. */
   readonly instance?: string;
   readonly waitedMs: number;
   /** The digest to send in place of the declaration; absent: send all of it. */
   readonly declaration?: string;
-}
-
-/** The verdict, whose messages name the version that is needed if the node doesn't know a job's `sla.cancelAfter`. */
-export function withVersionAdvice(verdict: Verdict): Verdict {
-  const { message, error } = verdict;
-  if (!(message ?? error?.message)?.includes("sla.cancelAfter: unknown field")) return verdict;
-  const advice = ". It needs version 0.10.0 on all nodes";
-  return {
-    ...verdict,
-    ...(message && { message: message + advice }),
-    ...(error && { error: { ...error, message: error.message + advice } }),
-  };
 }

@@ -11,7 +11,7 @@ import type { Settings } from "./settings.ts";
 import { owningRejections, watchRejections } from "./stray_rejections.ts";
 
 export async function replay(settings: Settings, options: ReplayOptions): Promise<ReplayReport> {
-  const { urls, key, handlers, middleware, strict, queues, warn } = settings;
+  const { urls, key, handlers, middleware, queues, warn } = settings;
   const trial = new Trial(new TrialSource(urls.map((url) => ({ url, key }))), options);
   const definitions = Array.from(handlers.values(), ({ definition }) => definition);
   const onStray = (reason: unknown) =>
@@ -21,7 +21,7 @@ export async function replay(settings: Settings, options: ReplayOptions): Promis
   const around = (begin: () => void) => owningRejections(onStray, begin);
   const unwatch = watchRejections(settings.log);
   try {
-    return await replayInline(trial, { definitions, middleware, strict, queues, around });
+    return await replayInline(trial, { definitions, middleware, queues, around });
   } finally {
     unwatch();
   }

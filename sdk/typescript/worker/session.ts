@@ -16,10 +16,11 @@ import { hostname } from "node:os";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
-import { behavesAs } from "../../../runtime/compat_driver.ts";
+import { MAX_FAILURES_REVISION } from "../../../actors/job/attempt/waits.ts";
 import { STEPS_RESTART_MARK } from "../../../runtime/defaults.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
+import { PREVIOUS_RELEASE } from "../../../runtime/version_order.ts";
 import { RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
@@ -30,7 +31,7 @@ import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { hasTransfer, Holdings } from "./holdings.ts";
 import { type LaneName, Outbox } from "./outbox.ts";
-import { type Answer, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
+import { type Answer, type Attempt, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, type Settings } from "./settings.ts";
 import { findSentryTracer } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
@@ -45,6 +46,8 @@ const RETRY_MS = 250;
 const LAST_REPORTS_MS = 4_000;
 /** How long it then waits for listeners, the middleware of ended attempts, and Sentry. */
 const LISTENERS_MS = 2_000;
+/** The pause of polls after an attempt from a node that is too old. */
+const OLD_NODE_MS = 10_000;
 /** A problem that lasts is repeated so often. */
 const WARN_AGAIN_MS = 60_000;
 
@@ -190,7 +193,7 @@ export class Session {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
         if (isFinal) throw error;
-        if (left === 1 || behavesAs("0.4")) this.#warn((error as Error).message);
+        if (left === 1) this.#warn((error as Error).message);
       }
     }
   }
@@ -345,9 +348,23 @@ export class Session {
     this.#isPolling = false;
     if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
     for (const attempt of attempts ?? []) {
-      if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)
+      if ((attempt.revision ?? 0) < MAX_FAILURES_REVISION) this.#refuse(attempt);
+      else if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)
       else this.#attempts.giveBack(attempt);
     }
+  }
+
+  /** Only its attempts tell the revision of a node. */
+  #refuse(attempt: Attempt): void {
+    this.#attempts.giveBack(attempt);
+    if (this.#pauses.polls === undefined) {
+      this.#settings.log(
+        "error",
+        `job ${attempt.jobId} was given back, because a node is older than version ${PREVIOUS_RELEASE}. ` +
+          "This worker runs no jobs until all nodes are upgraded: see docs/upgrades.md",
+      );
+    }
+    this.#pause("polls", OLD_NODE_MS);
   }
 
   #giveUpPoll(): void {

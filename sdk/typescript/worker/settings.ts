@@ -3,7 +3,7 @@
  * @module
  */
 import { addressesOf, hasStrayComma } from "../client/addresses.ts";
-import { readCompat } from "../../../runtime/compat_driver.ts";
+import { compatRefusal } from "../../../runtime/environment_driver.ts";
 import { declaredRule } from "../../../handler/attempt/declared.ts";
 import type { AnyJob, HandlerContext } from "../../../handler/define.ts";
 import type { Middleware } from "../../../handler/middleware.ts";
@@ -19,7 +19,13 @@ import {
 } from "../../../runtime/duration.ts";
 import type { GivenOptions, WorkerOptions } from "./options.ts";
 import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";
-import { DEFAULTS, DEFAULTS_OPTIONS, defaultsRule, NO_TIMEOUT } from "../../../runtime/defaults.ts";
+import {
+  DEFAULTS,
+  DEFAULTS_OPTIONS,
+  defaultsRule,
+  NO_TIMEOUT,
+  STRICT_RULE,
+} from "../../../runtime/defaults.ts";
 
 const CONCURRENCY_DEFAULT = 10;
 const LEASE_MS = { default: 15_000, min: 1_000, max: 3_600_000 };
@@ -70,7 +76,6 @@ export interface Settings {
   readonly onReconnect: () => unknown;
   readonly onRefused: (error: Error) => unknown;
   readonly defaults: WorkerOptions["defaults"];
-  readonly strict: boolean;
   readonly stepsRestartTimeout: boolean;
   readonly dropLateResults: boolean | undefined;
   readonly middleware: readonly Middleware[];
@@ -84,7 +89,8 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { url, key, queues, name, defaults, concurrency = CONCURRENCY_DEFAULT } = options;
   const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
   check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
-  readCompat();
+  const refusal = compatRefusal();
+  if (refusal !== undefined) throw new TypeError(refusal);
   const urls = addressesOf(url);
   check(!hasStrayComma(urls), "`url` has a comma that no http:// or https:// follows");
   check(
@@ -100,7 +106,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(defaults === undefined || table !== undefined, `\`defaults\` ${defaultsRule(defaults)}`);
   const { strict = true, timeout = table?.timeout ?? NO_TIMEOUT } = options;
   check(isTimeout(timeout), '`timeout` must be a duration above zero, such as "10m", or "none"');
-  check(typeof strict === "boolean", "`strict` must be true or false");
+  check(strict === true, `\`strict\` ${STRICT_RULE}`);
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
   check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
   const { dropLateResults } = options;
@@ -178,7 +184,6 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     onReconnect,
     onRefused,
     defaults,
-    strict,
     stepsRestartTimeout,
     dropLateResults,
     middleware,

@@ -1,0 +1,277 @@
+/** Jobs that a handler of version 0.10.0 without `strict` has begun. Their reports are those that it sends. */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { makeWorld } from "../../node/test_node/test_node.ts";
+import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { createClient } from "../../sdk/typescript/client.ts";
+import { MemoryStore } from "../../runtime/store/memory.ts";
+import { copyStore } from "../../node/copy/copy_store.ts";
+import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+
+type Run = (ctx: HandlerContext) => unknown;
+
+const PAGE = /[Ss]ee docs\/upgrades\.md#workflows-that-were-not-strict$/;
+
+const step = (name: string, turn: number, result: unknown, more: Json = {}) => (
+  { kind: "step", name, turn, result: JSON.stringify(result), ...more }
+);
+const mail = (page: unknown, place: Json) => (
+  { request: '{"name":"mail"}', payload: JSON.stringify(page), ...place }
+);
+const batch = (key: number, ...submitted: Json[]) =>
+  step(`submitted before checkpoint [key ${key}]`, 1, true, { submitted });
+const checkpoint = (value: unknown, note: Json) => (
+  { kind: "checkpoint", value: JSON.stringify(value), note: JSON.stringify(note) }
+);
+const signal = (name: string) => ({ kind: "signal", name, turn: 1, check: name, signal: name });
+const waiting = (known: number, begin: Json[], open: string[] = []) => ({
+  kind: "waiting",
+  known,
+  begin,
+  awaited: [...open, ...begin.map(({ kind, turn, name }) => `${kind}:${turn}:${name}`)],
+  revision: 2,
+});
+const GO = waiting(0, [signal("go")]);
+const POSTPONED = { kind: "postponed", delayMs: 1_000 };
+const FIRST_PAGE = [
+  batch(1, mail(0, { number: 1 })),
+  checkpoint(1, { position: 0, submitted: [1] }),
+];
+
+/** Stores the reports of these attempts, and lets `run` go on with their job. Text stands for a signal. */
+async function upgraded(history: readonly (readonly Json[] | string)[], run: Run) {
+  const old = await protocolNode();
+  const worker = old.workerOf("old");
+  await old.submit({ id: "job" });
+  for (const reports of history) {
+    if (typeof reports === "string") await old.ask(`POST /job/job/signal/${reports}`, reports);
+    else {
+      const attempt = only(await worker.poll());
+      for (const report of reports) {
+        assert.equal(only(await worker.report(attempt, report)).verdict, "ok");
+      }
+    }
+  }
+  const store = new MemoryStore({ wallMs: () => 0 }, { shards: 1 });
+  old.world.system.drain();
+  await old.until(old.world.system.close());
+  await copyStore({ source: old.world.store, target: store, shards: 1, clock: old.world.clock });
+
+  const code = { run };
+  const mailed: unknown[] = [];
+  const world = makeWorld({
+    handlers: [
+      { name: "greet", run: (ctx: HandlerContext) => code.run(ctx) },
+      { name: "mail", run: (_ctx: HandlerContext, page: unknown) => void mailed.push(page) },
+    ],
+    config: {},
+    startMs: old.world.clock.wallMs(),
+    store,
+    boot: "new" as InstanceId,
+    holdsJobs: true,
+  });
+  const time = new TimeKeeper(world, { patienceMs: 5 });
+  const job = createClient({
+    url: "http://localhost",
+    fetch: (input, init) => time.fetch(new Request(input, init)),
+    wait: (ms) => time.pause(Math.ceil(ms)),
+  }).job("job");
+  const after = async (span: string) => (await time.pass(span), await job.get());
+  await time.pass("1s");
+  return {
+    job,
+    code,
+    /** Checks that the job is held, with this change. */
+    async held(message: RegExp, change?: string) {
+      const { state, error } = await after("5m");
+      assert.deepEqual([state, error?.name], ["retrying", "ReplayMismatchError"]);
+      assert.match(error!.message, message);
+      assert.match(error!.message, PAGE);
+      assert.equal(error!.details?.["change"], change);
+    },
+    accept: () => job.retry({ acceptChange: true }),
+    /** Checks that the job completes, and returns the payloads of the jobs that it has submitted. */
+    async completed() {
+      const { state, error } = await after("5h");
+      assert.equal(state, "completed", error?.message);
+      return mailed.toSorted();
+    },
+  };
+}
+
+async function pagesWithKeys(ctx: HandlerContext): Promise<void> {
+  for (let page = Number(ctx.lastCheckpoint ?? 0); page < 3; page++) {
+    await ctx.step("mail", () => ctx.submit("mail", page), { key: page });
+    await ctx.checkpoint(page + 1);
+    await ctx.sleep("1h", { key: page });
+  }
+}
+
+const SLEEPS = waiting(0, [{ kind: "sleep", name: "sleep [key 0]", turn: 1, delayMs: 3_600_000 }]);
+
+Deno.test("jobs that were stored with a checkpoint outlast later checkpoints", async () => {
+  const { completed } = await upgraded([[...FIRST_PAGE, SLEEPS]], pagesWithKeys);
+  assert.deepEqual(await completed(), [0, 1, 2]);
+});
+
+Deno.test("they are restored although a strict handler of 0.10.0 has dropped them from the note", async () => {
+  const { completed } = await upgraded([[
+    ...FIRST_PAGE,
+    step("mail [key 1]", 1, "id", { submitted: [mail(1, { step: ["mail [key 1]", 1, 1] })] }),
+    checkpoint(2, { position: 2 }),
+    POSTPONED,
+  ]], pagesWithKeys);
+  assert.deepEqual(await completed(), [0, 1, 2]);
+});
+
+Deno.test("jobs whose checkpoint was never stored, or was given up, are submitted only once", async () => {
+  const second = batch(2, mail(1, { number: 2 }));
+  for (const last of [[], [{ kind: "checkpoint", value: "null", final: true }]]) {
+    const { completed } = await upgraded(
+      [[...FIRST_PAGE, second, ...last, POSTPONED]],
+      pagesWithKeys,
+    );
+    assert.deepEqual(await completed(), [0, 1, 2]);
+  }
+});
+
+Deno.test("a step that resumes at its checkpoint loses no job to the number of a stored one", async () => {
+  const stored = [batch(1, mail(0, { step: ["all", 1, 1] })), checkpoint(1, { submitted: [1] })];
+  const { completed } = await upgraded(
+    [[...stored, POSTPONED]],
+    (ctx) => ctx.step("all", () => ctx.submit("mail", ctx.lastCheckpoint)),
+  );
+  assert.deepEqual(await completed(), [0, 1]);
+});
+
+Deno.test("a call that may repeat a stored one holds its job, until it is skipped or accepted", async () => {
+  const welcome = (ctx: HandlerContext) =>
+    ctx.step("welcome", () => ctx.submit("mail", 0), { key: 1 });
+  for (const isAnother of [false, true]) {
+    const { held, accept, code, completed } = await upgraded(
+      [[...FIRST_PAGE, POSTPONED]],
+      (ctx) => (ctx.lastCheckpoint, welcome(ctx)),
+    );
+    await held(/ctx\.submit\("mail"\) may repeat a job/, "submitted:mail");
+    if (isAnother) await accept();
+    else code.run = (ctx) => ctx.lastCheckpoint ?? welcome(ctx);
+    assert.deepEqual(await completed(), isAnother ? [0, 0] : [0]);
+  }
+});
+
+Deno.test("a call in a stored one's place with another payload holds its job", async () => {
+  const { held } = await upgraded([[...FIRST_PAGE, POSTPONED]], (ctx) => ctx.submit("mail", "now"));
+  await held(/may repeat a job/, "submitted:mail");
+});
+
+Deno.test("a loop that repeats a step's name finishes after one accepted change", async () => {
+  for (const end of [GO, POSTPONED]) {
+    const sent: string[] = [];
+    const { job, held, accept, completed } = await upgraded(
+      [[step("send", 1, "a"), step("send", 2, "b"), end], "go"],
+      async (ctx) => {
+        const hasKeys = ctx.patched("keys");
+        const results = [];
+        for (const user of "abc") {
+          const send = () => (sent.push(user), user);
+          results.push(await ctx.step("send", send, hasKeys ? { key: user } : {}));
+          if (user === "b") await ctx.waitFor("go");
+        }
+        return results;
+      },
+    );
+    await held(/the step "send" is used a second time/, "repeated:send");
+    await accept();
+    await completed();
+    assert.deepEqual([sent, (await job.get()).result], [["c"], ["a", "b", "c"]]);
+  }
+});
+
+Deno.test("keys that are added without ctx.patched hold the job before any step runs again", async () => {
+  const sent: string[] = [];
+  const { held } = await upgraded(
+    [[step("send", 1, "a"), GO], "go"],
+    (ctx) => ctx.step("send", () => sent.push("a"), { key: "a" }),
+  );
+  await held(/"send" is stored without a key, but now has one/, "step:send");
+  assert.deepEqual(sent, []);
+});
+
+Deno.test("steps without keys after a checkpoint finish once the handler ignores its checkpoint", async () => {
+  const loop = { repeated: ["step:send"], besideWait: false, hasWork: true, base: "null" };
+  const stored = [
+    step("send", 1, 0),
+    batch(1, mail(0, { number: 1 })),
+    checkpoint(1, { position: 1, submitted: [1] }),
+    step("send", 2, 1),
+    batch(2, mail(1, { number: 2 })),
+    checkpoint(2, { position: 3, ...loop, submitted: [1, 2] }),
+  ];
+  for (const last of [[], [{ kind: "checkpoint", value: "null", final: true }]]) {
+    const sent: number[] = [];
+    const from = async (ctx: HandlerContext, first: unknown) => {
+      for (let page = Number(first ?? 0); page < 4; page++) {
+        if (page === 2) await ctx.waitFor("go");
+        await ctx.step("send", () => sent.push(page));
+        await ctx.submit("mail", page);
+        await ctx.checkpoint(page + 1);
+        if (page === 2) await ctx.sleep("1m");
+      }
+    };
+    const { held, accept, code, completed } = await upgraded(
+      [[...stored, ...last, GO], "go"],
+      (ctx) => from(ctx, ctx.lastCheckpoint),
+    );
+    await held(/comes after the handler has read its checkpoint.*without reading its checkpoint/);
+    await assert.rejects(accept(), { status: 409 });
+    code.run = (ctx) => from(ctx, 0);
+    await held(/is used a second time/, "repeated:send");
+    await accept();
+    assert.deepEqual([await completed(), sent], [[0, 1, 2, 3], [2, 3]]);
+  }
+});
+
+Deno.test("a catch with instanceof holds its job, which finishes when it tests the name", async () => {
+  class Declined extends Error {}
+  const error = { name: "Declined", message: "no", details: { classes: "Declined" } };
+  const order = (isDeclined: (error: Error) => boolean): Run => async (ctx) => {
+    await ctx.step("pay", () => assert.fail("it runs again")).catch((error) =>
+      ctx.step(isDeclined(error) ? "remind" : "cancel", () => assert.fail("it is new"))
+    );
+    await ctx.waitFor("go");
+  };
+  const { held, code, completed } = await upgraded(
+    [
+      [step("pay", 1, null, { error, retryable: true, position: 0 }), step("remind", 1, 1), GO],
+      "go",
+    ],
+    order((error) => error instanceof Declined),
+  );
+  await held(/let catch decide by its name/, "step:remind");
+  code.run = order(({ name }) => name === "Declined");
+  await completed();
+});
+
+Deno.test("a signal that was passed on from the loser of a race holds its job, and can be sent again", async () => {
+  const { job, held, accept, completed } = await upgraded([
+    [waiting(0, [signal("vote"), { kind: "sleep", name: "sleep", turn: 1, delayMs: 1 }])],
+    [waiting(1, [signal("open")], ["signal:1:vote"])],
+    "vote",
+    "open",
+    [step("count", 1, "vote", { position: 3 }), waiting(3, [signal("go")])],
+    "go",
+  ], async (ctx) => {
+    await Promise.race([(async () => await ctx.waitFor("vote"))(), ctx.sleep(1)]);
+    await ctx.waitFor("open");
+    await ctx.waitFor("vote");
+    const count = await ctx.step("count", () => "again");
+    await ctx.waitFor("go");
+    return count;
+  });
+  await held(/without having come to the step "count"/, "step:count");
+  await accept();
+  await job.signal("vote", "vote");
+  await completed();
+  assert.equal((await job.get()).result, "vote");
+});
