@@ -208,12 +208,12 @@ def test_the_settings_that_keep_celerys_behaviour(orrery_node: TestNode) -> None
             call_command("check")
 
 
-@pytest.mark.parametrize("wrong", [{"STRICT": False}, {"DEFAULTS": "0.9"}, {"ON_COMMIT": "all"}])
-def test_a_removed_setting_is_refused_with_the_upgrade_page(wrong: dict[str, Any]) -> None:
+def test_a_removed_setting_is_refused_with_the_upgrade_page() -> None:
     with override_settings(ORRERY={"STRICT": True, "DEFAULTS": "0.10"}):
         call_command("check")
-    with override_settings(ORRERY=wrong), pytest.raises(CommandError, match=r"docs/upgrades\.md"):
-        call_command("check")
+    for wrong in ({"STRICT": False}, {"DEFAULTS": "0.9"}, {"ON_COMMIT": "all"}):
+        with override_settings(ORRERY=wrong), pytest.raises(CommandError, match="docs/upgrades"):
+            call_command("check")
 
 
 def test_defaults_that_are_a_number_are_explained() -> None:

@@ -128,14 +128,14 @@ def test_a_job_that_is_deleted_before_it_is_compared_leaves_the_outcome_unknown(
     assert (error.status, error.doubtful) == (504, True)
 
 
-def test_an_older_node_gets_jobs_without_their_trace(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_job_that_is_too_large_goes_without_its_trace(monkeypatch: pytest.MonkeyPatch) -> None:
     trace = {"traceContext": {"traceparent": "t"}}
     monkeypatch.setattr("orrery._protocol.options.with_trace", lambda request: request | trace)
-    problem = {"status": 400, "index": 0, "errors": [{"path": "traceContext"}]}
+    problem = {"status": 413, "index": 0}
     accepted = answer(202, {"id": "a", "jobs": [{"index": 0}], "errors": []})
     cases: list[tuple[Call[Any], Response]] = [
-        (Calls(1).submit({"name": "a", **trace}), answer(400, problem)),
-        (Calls(1).submit_flow({"jobs": [{"job": {"name": "a"}}]}), answer(400, problem)),
+        (Calls(1).submit({"name": "a", **trace}), answer(413, problem)),
+        (Calls(1).submit_flow({"jobs": [{"job": {"name": "a"}}]}), answer(413, problem)),
         (Calls(1).submit_many([{"name": "a"}]), answer(200, {"jobs": [], "errors": [problem]})),
     ]
     for call, refusal in cases:
@@ -179,9 +179,9 @@ def test_a_keyed_job_is_repeated_before_the_rest_of_its_list_is_sent() -> None:
     assert [one["job"]["unique"]["key"] for one in rest] == ["2", "3"]
 
 
-def test_an_older_node_gets_keyed_jobs_one_by_one() -> None:
+def test_keyed_jobs_go_one_by_one_while_a_proxy_blocks_batches() -> None:
     calls, accepted = Calls(1), answer(202, {"id": "j"})
-    refusal = answer(400, {"status": 400, "errors": [{"path": "serial"}]})
+    refusal = answer(404, {"status": 404})
     _, first, _ = play(calls.submit_many(keyed(2)), refusal, accepted, accepted)
     _, second, _ = play(calls.submit_many(keyed(2)), accepted, accepted)
     assert [one.path for one in first + second] == ["/jobs/batch"] + ["/job"] * 4

@@ -97,7 +97,7 @@ def test_an_error_names_the_default_timeout_behind_it(of_job: Any) -> None:
 )
 def test_a_timeout_that_the_rules_leave_out_is_explained(retry: Any, is_explained: bool) -> None:
     with TestNode(raise_failures=False) as node:
-        job = node.client.submit(hangs, None, timeout="10ms", retry=retry)
+        job = node.client.submit(hangs, None, timeout="10ms", retry={"attempts": 3} | retry)
         assert job.wait().state == "failed"
         assert ["add TimeoutError" in line for line in job.logs()] == [True] * is_explained
 
@@ -114,6 +114,6 @@ def test_the_rules_of_the_manual_and_the_examples_decide_about_their_timeouts() 
     for rule in rules:
         retry = eval(rule, {"orrery": orrery, **vars(orrery)})
         with TestNode(raise_failures=False) as node:
-            job = node.client.submit(hangs, None, timeout="10ms", retry=retry)
+            job = node.client.submit(hangs, None, timeout="10ms", retry={"attempts": 3} | retry)
             assert job.wait().state == "failed"
             assert job.logs() == [], rule

@@ -107,14 +107,26 @@ def test_a_repeated_name_finishes_after_one_acceptance(stored: Stored, is_inner:
     assert sent == ["c", "d"]
 
 
-def test_an_accepted_name_allows_no_other_name_or_key_twice(stored: Stored) -> None:
+def test_an_accepted_name_allows_no_other_name_twice(stored: Stored) -> None:
     stored._history.accepted.append("repeated:send")
     error = stored.run(lambda ctx: [ctx.step(name, list) for name in ("send", "log") * 2])
     assert error is not None
     assert error["details"] == {"change": "repeated:log"}
-    assert "is used a second time" in stored.refusal(
-        lambda ctx: [ctx.step("log", list), *(ctx.step("send", list, key=1) for _ in "ab")]
-    )
+
+
+def test_an_accepted_name_is_not_used_twice_at_once(stored: Stored) -> None:
+    stored._history.accepted.append("repeated:send")
+    message = stored.refusal(lambda ctx: ctx.step("send", lambda: ctx.step("send", list)))
+    assert "run at once" in message
+
+
+def test_an_accepted_name_must_still_reach_its_stored_uses(stored: Stored) -> None:
+    stored._history.accepted.append("repeated:send")
+    stored.step("send", 1)
+    stored.step("send", 2)
+    error = stored.run(lambda ctx: ctx.step("send", list))
+    assert error is not None
+    assert error["details"] == {"change": "step:send"}
 
 
 @pytest.mark.parametrize("is_final", [False, True])

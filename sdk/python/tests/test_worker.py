@@ -124,7 +124,7 @@ def eventually(holds: Callable[[], object]) -> bool:
 def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
     @orrery.handler
     def export(ctx: orrery.Context, payload: None) -> str:
-        return "x" * (4 << 20)
+        return "x" * (8 << 20)
 
     node.add("export", 1)
     with orrery.Worker([export], url=node.url, lease=LEASE, stop_timeout="0s"):
@@ -132,33 +132,6 @@ def test_a_result_larger_than_a_request_fails_its_job(node: Node) -> None:
     [end] = node.reports
     assert (end["kind"], end["retryable"]) == ("failed", False)
     assert "too large" in end["error"]["message"]
-
-
-class OlderNode(Node):
-    def answer(self, request: dict[str, Any]) -> dict[str, Any]:
-        errors = [
-            {"path": f"worker.handlers[0].{name}", "message": "unknown field"}
-            for name in ("delivery", "priority", "maxPostponements")
-            if name in request["worker"]["handlers"][0]
-        ]
-        return {"status": 400, "errors": errors} if errors else super().answer(request)
-
-
-def test_an_older_node_is_spared_delivery_but_no_other_option() -> None:
-    def run(ctx: orrery.Context, payload: None) -> None: ...
-
-    with contextlib.contextmanager(serve)(OlderNode()) as node:
-        node.add("run", 1)
-        with orrery.Worker(
-            [orrery.handler(delivery="at-most-once")(run)], url=node.url, lease=LEASE
-        ):
-            assert eventually(lambda: node.reports)
-        urgent = orrery.handler(delivery="at-most-once", priority=9)(run)
-        with pytest.raises(orrery.RefusedError, match=r"too old .* priority: it needs 0\.6\.0"):
-            orrery.Worker([urgent], url=node.url).start()
-        limited = orrery.handler(priority=9, max_postponements=1)(run)
-        with pytest.raises(orrery.RefusedError, match=r"Postponements, priority: it needs 0\.8\.0"):
-            orrery.Worker([limited], url=node.url).start()
 
 
 @pytest.mark.parametrize("slots", [0, 1])

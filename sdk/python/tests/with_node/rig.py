@@ -81,10 +81,6 @@ class Rig:
             "record": lambda _, payload: self.effects.do(["recorded", payload]),
         }
         self.handlers = [orrery.handler(name, grace="1m")(one) for name, one in handlers.items()]
-        self.handlers += [
-            orrery.handler(f"strict-{kind}", strict=True)(handlers[kind])
-            for kind in ("def", "async", "plain")
-        ]
         self.events = Events()
         self.worker = orrery.Worker(self.handlers, concurrency=1, middleware=[self.events])
 
@@ -93,16 +89,13 @@ class Rig:
     ) -> orrery.JobHandle[Any]:
         return self._submit(self.kind, function, payload, **options)
 
-    def start_strict(
-        self, function: Callable[..., Any], kind: str | None = None, **options: Any
+    def start_async(self, function: Function, **options: Any) -> orrery.JobHandle[Any]:
+        return self._submit("async", function, None, **options)
+
+    def start_def(
+        self, function: Callable[[orrery.Context, Any], Any], **options: Any
     ) -> orrery.JobHandle[Any]:
-        return self._submit(f"strict-{kind or self.kind}", function, None, **options)
-
-    def start_async(self, function: Function) -> orrery.JobHandle[Any]:
-        return self._submit("async", function, None)
-
-    def start_def(self, function: Callable[[orrery.Context, Any], Any]) -> orrery.JobHandle[Any]:
-        return self._submit("plain", function, None)
+        return self._submit("plain", function, None, **options)
 
     def restart_worker(self) -> None:
         self.worker.stop()

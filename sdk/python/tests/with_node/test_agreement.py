@@ -253,5 +253,5 @@ def test_an_overrun_is_told_from_other_time_outs(shared_rig: Rig) -> None:
         raise TimeoutError("of a socket")
 
     retry = {**QUICKLY, "not_on": [orrery.AttemptTimeoutError]}
-    assert failure_of(shared_rig.start_strict(hang, "plain", retry=retry, timeout="20ms"))[0] == 1
-    assert failure_of(shared_rig.start_strict(read, "plain", retry=retry))[0] == 3
+    assert failure_of(shared_rig.start_def(hang, retry=retry, timeout="20ms"))[0] == 1
+    assert failure_of(shared_rig.start_def(read, retry=retry))[0] == 3

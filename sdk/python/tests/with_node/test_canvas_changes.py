@@ -159,11 +159,11 @@ def test_a_job_that_waits_for_others_is_revoked_alone() -> None:
 
 
 @pytest.mark.parametrize("status", [404, 409])
-def test_a_revocation_that_older_nodes_refuse_raises(status: int) -> None:
-    refusal = Refusal(status, "a node is too old")
+def test_a_revocation_that_the_node_refuses_raises(status: int) -> None:
+    refusal = Refusal(status, "not now")
     with TestNode(), mock.patch("orrery.testing._flows.Flow.revoke", side_effect=refusal):
         result = (echo.s() | echo.s()).delay()
-        with pytest.raises(orrery.OrreryError, match="until all nodes have version"):
+        with pytest.raises(orrery.RefusedError, match="not now"):
             result.revoke()
 
 
@@ -208,16 +208,6 @@ def test_terminating_a_member_stops_its_jobs_and_calls_no_error_callback() -> No
     path, client = f"/flow/{first.id.split('/')[0]}", orrery.default_client()
     states = [*["cancelled"] * 4, "active", *["waiting"] * 3]
     until(lambda: [one["state"] for one in client.request("GET", path)["jobs"]] == states)
-
-
-@by_default
-def test_with_older_nodes_terminating_cancels_the_flow_and_blames_a_real_job() -> None:
-    refusal = Refusal(404, "no such route")
-    with TestNode(), mock.patch("orrery.testing._flows.Flow.revoke", side_effect=refusal):
-        whole = group(echo.s(n) | echo.s() for n in range(2)).delay()
-        whole.revoke(terminate=True)
-        assert [one.state for one in whole] == ["REVOKED"] * 2
-        assert whole.results[0].info.job.id == whole.results[0].parent.id
 
 
 @by_default

@@ -1,4 +1,4 @@
-"""Keys, strict handlers and replays that stray. A job's second attempt stands for new code."""
+"""Keys, rules, and replays that stray. A job's second attempt stands for new code."""
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
@@ -69,10 +69,7 @@ def test_another_way_after_an_error_must_be_accepted(
     assert effects[-1] == "cancel"
 
 
-@pytest.mark.parametrize("is_strict", [False, True])
-def test_a_loop_with_keys_resumes_at_its_checkpoint(
-    rig: Rig, effects: Effects, is_strict: bool
-) -> None:
+def test_a_loop_with_keys_resumes_at_its_checkpoint(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         start = ctx.last_checkpoint
         for at in range(start or 0, 3):
@@ -83,7 +80,7 @@ def test_a_loop_with_keys_resumes_at_its_checkpoint(
             await ctx.call("echo", key=at)
         return [start, ctx.last_checkpoint]
 
-    assert result_of(rig.start_strict(run) if is_strict else rig.start(run)) == [3, 3]
+    assert result_of(rig.start(run)) == [3, 3]
     assert effects == [0, 1, 1, 2]
 
 
@@ -106,20 +103,18 @@ def test_new_work_waits_for_a_parallel_branch(
             ctx.step("b", effects.do, effects.do("before b")[-1])
         effects.do("end", fails=1)
 
-    result_of(
-        rig.start_strict(in_threads, "plain") if rig.kind == "def" else rig.start_strict(in_tasks)
-    )
+    result_of(rig.start_def(in_threads) if rig.kind == "def" else rig.start(in_tasks))
     assert effects == ["a", "before b", "b", "end", "before b", "n", "end"]
 
 
-def test_a_strict_replay_reads_no_items_before_a_stored_step(rig: Rig, effects: Effects) -> None:
+def test_a_replay_reads_no_items_before_a_stored_step(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         if ctx.attempt == 1:
             await ctx.step("old", int)
             raise ConnectionError
         await ctx.call_each("echo", map(effects.do, "ab"))
 
-    assert (mismatch_of(rig.start_strict(run))[0], effects) == ("step:old", [])
+    assert (mismatch_of(rig.start(run))[0], effects) == ("step:old", [])
 
 
 def test_a_step_that_hides_a_broken_rule_is_not_stored(shared_rig: Rig) -> None:
@@ -140,7 +135,7 @@ def test_a_step_that_hides_a_broken_rule_is_not_stored(shared_rig: Rig) -> None:
     assert [one["name"] for one in job.timeline()["entries"] if one["kind"] == "step"] == ["beside"]
 
 
-def test_a_strict_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Effects) -> None:
+def test_a_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         try:
             await ctx.step("card", effects.do, "card", 1)
@@ -154,7 +149,7 @@ def test_a_strict_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Eff
             raise
         await ctx.call("echo")
 
-    job = rig.start_strict(run)
+    job = rig.start(run)
     assert failure_of(job)[0] == 2
     assert "Give the step the option retry" in log_of(job)
     job.retry()
@@ -179,7 +174,7 @@ def test_an_error_stays_while_its_fallback_runs(shared_rig: Rig, effects: Effect
                 raise KeyError from None
             await fallback
 
-    result_of(shared_rig.start_strict(run, "async"))
+    result_of(shared_rig.start_async(run))
     assert effects == ["card"]
 
 
@@ -193,21 +188,22 @@ def test_patched_keeps_its_answers_over_waits(rig: Rig, effects: Effects) -> Non
         effects.extend([ctx.patched("late"), ctx.patched("early")])
         await ctx.call("echo")
 
-    result_of(rig.start_strict(run))
+    result_of(rig.start(run))
     assert effects == [False, True, False] * 2
 
 
 @pytest.mark.test_node(runs=False)
 @pytest.mark.parametrize("processes", [None, 1])
-def test_a_workers_strict_is_the_default_of_its_handlers(processes: int | None) -> None:
+def test_a_repeated_name_is_held_until_it_is_accepted(processes: int | None) -> None:
+    @orrery.handler(f"twice-{processes}")
     def twice(ctx: orrery.Context, _: None) -> list[str]:
         return [ctx.step("send", str, x) for x in "ab"]
 
-    plain = orrery.handler(f"twice-{processes}")(twice)
-    lax = orrery.handler(f"lax-{processes}", strict=False)(twice)
-    with orrery.Worker([plain, lax], strict=True, processes=processes), orrery.Client() as client:
-        assert "a second time without a key" in mismatch_of(client.submit(plain, None))[1]
-        assert result_of(client.submit(lax, None)) == ["a", "b"]
+    with orrery.Worker([twice], processes=processes), orrery.Client() as client:
+        change, message = mismatch_of(job := client.submit(twice, None), cancels=False)
+        assert (change, "a second time without a key" in message) == ("repeated:send", True)
+        job.retry(accept_change=True)
+        assert result_of(job) == ["a", "b"]
 
 
 @pytest.mark.test_node(runs=False)
@@ -216,6 +212,6 @@ def test_a_held_job_is_not_logged_as_failed(rig: Rig, caplog: pytest.LogCaptureF
         await ctx.step("pay", lambda: 1, key=1)
         await ctx.step("pay", lambda: 1, key=1)
 
-    job = rig.start_strict(run)
+    job = rig.start(run)
     until(lambda: "stopped in attempt 1, and the job is held" in caplog.text)
     mismatch_of(job)

@@ -74,7 +74,7 @@ def test_tasks_finish_their_steps_when_one_fails(
         await ctx.step("charge", effects.do, "charge", undo="record")
         await join([serve(user) for user in USERS])
 
-    job = shared_rig.start_strict(run, "async")
+    job = shared_rig.start_async(run)
     result_of(job)
     names = ["charge", *(f"{name} {user}" for name in ("render", "send") for user in USERS)]
     assert sorted(effects) == sorted([*names, failing])
@@ -100,7 +100,7 @@ def test_threads_finish_their_steps_when_one_fails(
             list(pool.map(serve, USERS))
 
     with ThreadPoolExecutor(2) as shared:
-        job = shared_rig.start_strict(run, "plain")
+        job = shared_rig.start_def(run)
         result_of(job)
     names = ["charge", *(f"{name} {user}" for name in ("render", "send") for user in USERS)]
     assert sorted(effects) == sorted([*names, failing])
@@ -116,7 +116,7 @@ def test_a_step_that_undoes_an_earlier_item_keeps_the_error_final(rig: Rig) -> N
             await ctx.step("release", lambda: 1, key="a")
             raise
 
-    assert failure_of(rig.start_strict(run))[0] == 1
+    assert failure_of(rig.start(run))[0] == 1
 
 
 @pytest.mark.parametrize("postpones", [False, True])
@@ -177,7 +177,7 @@ def test_a_timeout_during_the_last_steps_keeps_the_handlers_error(shared_rig: Ri
         attempts.append(ctx._attempt)
         await asyncio.gather(ctx.step("hang", asyncio.Event().wait), ctx.step("pay", [].pop))
 
-    job = shared_rig.start_strict(run, "async", retry={"attempts": 1}, timeout="1h")
+    job = shared_rig.start_async(run, retry={"attempts": 1}, timeout="1h")
     until(lambda: attempts and attempts[0]._ending)
     attempts[0].stop({"kind": "timeout"})
     assert failure_of(job) == (1, "IndexError: pop from empty list")
@@ -215,7 +215,7 @@ def test_a_branch_behind_a_busy_limiter_is_not_held(
     with ThreadPoolExecutor() as pool:
         occupied = pool.submit(TestNode(True, [other]).client.submit, other, None)
         has_permit.wait(HANGS_AFTER_SECONDS)
-        job = shared_rig.start_strict(run, "async")
+        job = shared_rig.start_async(run)
         until(lambda: job.get().finished or job.get().raw.get("heldSince"))
     assert (occupied.result().get().state, job.get().state) == ("completed", "completed")
 
@@ -245,7 +245,7 @@ def test_changed_code_is_held_on_a_busy_worker_too(
             assert is_busy.wait(HANGS_AFTER_SECONDS)
             for seconds in (0.1, 600):  # The second job gets no such excuse.
                 monkeypatch.setattr("orrery._handler.replay.patience.OTHERS_SECONDS_MAX", seconds)
-                assert mismatch_of(shared_rig.start_strict(run, "async"))[0] == "step:old"
+                assert mismatch_of(shared_rig.start_async(run))[0] == "step:old"
         finally:
             may_end.set()
 
@@ -262,7 +262,7 @@ def test_calls_in_another_order_get_their_own_results(shared_rig: Rig, name: str
         order = next(orders)
         return await asyncio.gather(*map(is_echoed, order))
 
-    job = shared_rig.start_strict(run, "async")
+    job = shared_rig.start_async(run)
     assert (result_of(job), log_of(job)) == ([True] * 3, "")
 
 

@@ -25,7 +25,6 @@ async def refused_once(ctx: orrery.AsyncContext, effects: Effects) -> None:
 def test_a_neighbour_may_take_longer_than_the_grace(
     shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any, options: Any
 ) -> None:
-    monkeypatch.setenv("ORRERY_COMPAT", "0.6")  # It doesn't include 0.7.
     for handler in shared_rig.handlers:
         monkeypatch.setattr(handler, "grace_seconds", 0.01)
 
@@ -36,7 +35,7 @@ def test_a_neighbour_may_take_longer_than_the_grace(
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await join([ctx.step("ann", send, **options), ctx.step("bob", refused_once, ctx, effects)])
 
-    result_of(shared_rig.start_strict(run, "async"))
+    result_of(shared_rig.start_async(run))
     assert effects == ["ann", "bob", "bob"]
 
 
@@ -98,19 +97,7 @@ def test_the_wait_for_a_neighbour_is_logged(
     job = start_beside_a_hanging_step(shared_rig, effects, join)
     try:
         until(lambda: 'still waits for the step "ann"' in log_of(job))
-        assert "ORRERY_COMPAT=0.7" in log_of(job)
     finally:
         job.cancel()
     job.wait(HANGS_AFTER_SECONDS)
     assert log_of(job).count("still waits") == 1
-
-
-@pytest.mark.parametrize("join", JOINS)
-def test_with_the_setting_a_neighbour_gets_only_the_grace(
-    shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any
-) -> None:
-    monkeypatch.setenv("ORRERY_COMPAT", "0.7")
-    for handler in shared_rig.handlers:
-        monkeypatch.setattr(handler, "grace_seconds", 0.01)
-    result_of(start_beside_a_hanging_step(shared_rig, effects, join))
-    assert sorted(effects) == ["ann", "ann", "bob", "bob"]

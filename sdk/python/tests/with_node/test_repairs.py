@@ -14,7 +14,7 @@ def test_a_retry_from_a_step_keeps_the_earlier_ones(rig: Rig, effects: Effects) 
         for name in ("charge", "tax"):
             await ctx.step(name, effects.do, name)
 
-    result_of(job := rig.start_strict(run))
+    result_of(job := rig.start(run))
     job.retry(from_step="tax", from_turn=1, rerun_id="new rate")
     result_of(job)
     assert effects == ["charge", "tax", "tax"]
@@ -28,7 +28,7 @@ def test_a_rerun_can_keep_other_items_and_submit_what_has_changed(
             await ctx.step("tax", effects.do, key, key=key)
         return await ctx.submit("echo", len(effects))
 
-    submitted = result_of(job := rig.start_strict(run))
+    submitted = result_of(job := rig.start(run))
     job.retry(from_step="tax [key a]", only_items=True, submit_changed=True)
     assert result_of(job) != submitted
     assert effects == ["a", "b", "a"]
@@ -38,7 +38,7 @@ def test_only_failed_needs_a_fan_out(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await ctx.step("tax", effects.do, "tax")
 
-    result_of(job := rig.start_strict(run))
+    result_of(job := rig.start(run))
     with pytest.raises(orrery.RefusedError, match="is not a fan-out"):
         job.retry(from_step="tax", only_failed=True)
 

@@ -58,7 +58,7 @@ def test_a_step_that_has_only_failed_is_shown_and_its_successor_is_explained(rig
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await (ctx.step("charge", [].pop) if ctx.attempt == 1 else ctx.step("pay", int))
 
-    result_of(job := rig.start_strict(run))
+    result_of(job := rig.start(run))
     assert [one["name"] for one in job.timeline()["entries"]] == ["pay", "charge"]
     assert 'the step "charge" had begun in an earlier attempt' in log_of(job)
 

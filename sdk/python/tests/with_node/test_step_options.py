@@ -211,11 +211,11 @@ def test_step_with_leaves_all_keywords_to_the_function(rig: Rig, effects: Effect
         return keywords
 
     async def run(ctx: orrery.AsyncContext, _: None) -> dict[str, str]:
-        for key in (1, 2):  # A strict handler would be held without them.
+        for key in (1, 2):
             step = orrery.StepWith("get", key=key, timeout="1h", retry=QUICKLY)
             got = await ctx.step(step, get, key="a", timeout="b", undo="c")
         return got
 
-    job = rig.start_strict(run)
+    job = rig.start(run)
     assert result_of(job) == {"key": "a", "timeout": "b", "undo": "c"}
     assert (job.get().attempt, len(effects)) == (1, 3)

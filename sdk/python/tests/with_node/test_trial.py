@@ -6,7 +6,6 @@ import sys
 import uuid
 from collections.abc import Iterator
 from types import ModuleType
-from typing import Any
 
 import pytest
 from rig import Effects, Function, Rig, TestNodeRig, until_waiting
@@ -50,7 +49,6 @@ def program(words: list[str], effects: Effects) -> Function:
     return run
 
 
-@pytest.mark.parametrize("is_strict", [False, True])
 @pytest.mark.parametrize(
     ("old", "new", "found"),
     [
@@ -59,7 +57,7 @@ def program(words: list[str], effects: Effects) -> Function:
         ("a b ?ok", "a ?ok", 'not reached the step "b"'),
         ("a b ?ok", "a b c ?ok", 'not reached the signal "ok"'),
         ("a b ?ok", "a b ?other", 'not reached the signal "ok"'),
-        ("a b ?ok", "a b:1 ?ok", 'not reached the step "b"'),
+        ("a b ?ok", "a b:1 ?ok", '"b" is stored without a key, but now has one'),
         ("a b ?ok", "", 'not reached the step "a"'),
         ("a b ?ok", "each", 'not reached the step "a"'),
         ("a b ?ok", "limited", 'not reached the step "a"'),
@@ -73,20 +71,20 @@ def program(words: list[str], effects: Effects) -> Function:
         ("a:1 ?ok:1", "a:2 ?ok:2", "its keys come in another order"),
         ("a:1 ?ok:1", "each:2", "its keys come in another order"),
         ("a:1 ?ok:1", "?ok:1", 'not reached the step "a [key 1]"'),
-        ("a:1 ?ok", "a:2 ?ok", ("its keys come in another order", "Would stray: 1.")),
-        ("checkpoint ?ok", "?ok", ("its handler isn't strict", FITS)),
+        ("a:1 ?ok", "a:2 ?ok", "Would stray: 1."),
+        ("checkpoint ?ok", "?ok", FITS),
     ],
 )
 def test_a_trial_judges_an_edit_and_does_no_work(
-    rig: TestNodeRig, effects: Effects, is_strict: bool, old: str, new: str, found: Any
+    rig: TestNodeRig, effects: Effects, old: str, new: str, found: str
 ) -> None:
     run = program(words := old.split(), effects)
-    job = rig.start_strict(run) if is_strict else rig.start(run)
+    job = rig.start(run)
     rig.node.run()
     before = [job.get().raw, job.timeline(), list(job.logs()), list(effects), {}]
     words[:] = new.split()
     report = rig.node.replay(rig.handlers, timeout="1m")
-    assert (found if isinstance(found, str) else found[is_strict]) in str(report)
+    assert found in str(report)
     assert [job.get().raw, job.timeline(), list(job.logs()), effects, rig.events.by_job] == before
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import http.client
-import io
 import ssl
 from collections.abc import Awaitable, Mapping
 from urllib.parse import urlsplit
+
+lazy import h11  # Most processes follow no stream with asyncio.
 
 _PIECE_BYTES_MAX = 64 * 1024
 
@@ -22,9 +23,7 @@ class AsyncConnection:
         self._tls = tls
         self._seconds = silent_seconds_max
         self._writer: asyncio.StreamWriter | None = None
-        self._is_chunked = False
-        self._left: int | None = None
-        """The unread bytes of the chunk, or else of the body. `None`: all until it is closed."""
+        self._http = h11.Connection(h11.CLIENT)
 
     async def connect(self, seconds: float) -> None:
         address = urlsplit(f"//{self._host}")
@@ -39,17 +38,18 @@ class AsyncConnection:
         assert self._writer is not None
         host = self._host if self._host.isascii() else self._host.encode("idna").decode()
         own = {"host": host, "connection": "close", "accept-encoding": "identity"}
-        lines = "".join(f"{name}: {value}\r\n" for name, value in {**own, **headers}.items())
-        self._writer.write(f"GET {path} HTTP/1.1\r\n{lines}\r\n".encode())
-        status, reason, got = await self._head()
-        while status < 200:
-            status, reason, got = await self._head()
-        length = got.get("content-length", "")
-        if status != 204 and got.get("transfer-encoding", "").lower() == "chunked":
-            self._is_chunked, self._left = True, 0
-        elif status == 204 or length.isdecimal():
-            self._left = 0 if status == 204 else int(length)
-        return status, reason, got
+        fields = [(name, value.strip()) for name, value in {**own, **headers}.items()]
+        try:
+            request = h11.Request(method="GET", target=path.encode(), headers=fields)
+        except h11.LocalProtocolError:  # Its message could show the key.
+            raise http.client.HTTPException("the url or a header isn't valid in HTTP") from None
+        self._writer.write(self._http.send(request))
+        while not isinstance(response := await self._next_event(), h11.Response):
+            pass  # An interim response.
+        got = http.client.HTTPMessage()
+        for name, value in response.headers:
+            got.set_raw(name.decode(), value.decode("latin-1"))
+        return response.status_code, response.reason.decode("latin-1"), got
 
     async def read(self, enough: int) -> bytes:
         """The body, or its first pieces if they are `enough` bytes."""
@@ -66,38 +66,22 @@ class AsyncConnection:
         return self
 
     async def __anext__(self) -> bytes:
-        if self._is_chunked and self._left == 0:
-            self._left = await self._chunk_size()
-            self._is_chunked = self._left > 0
-        size = _PIECE_BYTES_MAX if self._left is None else min(self._left, _PIECE_BYTES_MAX)
-        if size == 0 or not (piece := await _within(self._seconds, self._reader.read(size))):
-            raise StopAsyncIteration
-        if self._left is not None:
-            self._left -= len(piece)
-        return piece
+        if self._http.their_state is h11.SEND_BODY:
+            event = await self._next_event()
+            if isinstance(event, h11.Data):
+                return bytes(event.data)
+        raise StopAsyncIteration
 
-    async def _head(self) -> tuple[int, str, http.client.HTTPMessage]:
-        first, _, rest = (await self._until(b"\r\n\r\n")).partition(b"\r\n")
-        version, status, reason, *_ = [*first.decode("latin-1").split(" ", 2), "", ""]
-        if not (version.startswith("HTTP/1.") and status.isdecimal()):
-            raise http.client.HTTPException("the response isn't HTTP")
-        return int(status), reason, http.client.parse_headers(io.BytesIO(rest))
-
-    async def _chunk_size(self) -> int:
-        # The empty line is the end of the chunk before.
-        line = (await self._until(b"\n")).strip() or await self._until(b"\n")
+    async def _next_event(self) -> object:
         try:
-            return abs(int(line.partition(b";")[0], 16))
-        except ValueError:
-            raise http.client.HTTPException("the response has an invalid chunk") from None
-
-    async def _until(self, end: bytes) -> bytes:
-        try:
-            return await _within(self._seconds, self._reader.readuntil(end))
-        except asyncio.IncompleteReadError:
-            raise ConnectionResetError("the connection was closed") from None
-        except asyncio.LimitOverrunError:
-            raise http.client.HTTPException("the response has too long a line") from None
+            while (event := self._http.next_event()) is h11.NEED_DATA:
+                piece = await _within(self._seconds, self._reader.read(_PIECE_BYTES_MAX))
+                self._http.receive_data(piece)
+        except h11.RemoteProtocolError as error:
+            if self._reader.at_eof():
+                raise ConnectionResetError("the connection was closed") from error
+            raise http.client.HTTPException("the response isn't valid HTTP") from error
+        return event
 
 
 async def _within[T](seconds: float, awaitable: Awaitable[T]) -> T:

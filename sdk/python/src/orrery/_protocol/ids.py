@@ -10,15 +10,15 @@ _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 ID_PATTERN = f"[{_DIGITS}]{{26}}|[0-9a-f]{{8}}-[0-9a-f]{{4}}-7[0-9a-f-]{{21}}"
 
 _last_order = 0
-"""The start of the latest id: milliseconds since 1970, and a counter in the low 15 bits."""
+"""The start of the latest short id: milliseconds since 1970, and a counter in the low 15 bits."""
 
 
 def new_id() -> str:
     """An id that sorts after all earlier ones, as jobs of equal due time start."""
     global _last_order
-    order = _last_order = max(_last_order + 1, time.time_ns() // 1_000_000 << 15)
     if task_settings.ids == "uuid":
-        return _uuid7(order)
+        return str(uuid.uuid7())
+    order = _last_order = max(_last_order + 1, time.time_ns() // 1_000_000 << 15)
     return short_id(order << 70 | secrets.randbits(70))
 
 
@@ -29,10 +29,3 @@ def short_id(number: int) -> str:
 
 def is_short_id(text: str) -> bool:
     return len(text) == 26 and not text.strip(_DIGITS)
-
-
-def _uuid7(order: int) -> str:
-    """RFC 9562: the time, the version, 12 bits of the counter, the variant, and its other 3."""
-    high = (order >> 15) << 16 | 0x7000 | (order >> 3 & 0xFFF)
-    low = 1 << 63 | (order & 7) << 59 | secrets.randbits(59)
-    return str(uuid.UUID(int=high << 64 | low))

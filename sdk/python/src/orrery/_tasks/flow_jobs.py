@@ -106,9 +106,16 @@ class FlowJob:
 
     def _revoke_alone(self, key: str) -> str:
         """Returns the job's state in its flow."""
-        with _if_possible():
+        try:
             self._client.request("POST", f"/flow/{self._flow_id}/revoke?key={key}")
-            return "cancelled"
+        except RefusedError as error:
+            # It may have been created or have ended meanwhile.
+            if error.status not in (404, 409) or (state := self._state_of(key)) == "waiting":
+                raise
+            return state
+        return "cancelled"
+
+    def _state_of(self, key: str) -> str:
         return str(self._nodes()[key]["state"])
 
     def _nodes(self) -> dict[str, Any]:
