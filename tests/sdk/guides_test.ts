@@ -4,7 +4,7 @@ import { eventually } from "../support/eventually.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
 import { ROOT } from "../support/node_process.ts";
-import { flagsOf, warningsOn, WITH_AND_WITHOUT } from "../support/warnings.ts";
+import { warningsOn } from "../support/warnings.ts";
 import { Workspace } from "../support/workspace.ts";
 import { LANGUAGES, PYTHON, run } from "./conformance/languages.ts";
 
@@ -27,94 +27,91 @@ http = SimpleNamespace(post=post)
 def requests(ctx, _): return sorted(posted)
 `;
 
-for (const defaults of WITH_AND_WITHOUT) {
-  Deno.test(`the Python guides work, with the defaults ${defaults}`, needs("python"), async () => {
-    await using workspace = await Workspace.create();
-    const node = await workspace.start({ args: flagsOf(defaults) });
-    const basics = new ManualExamples("python/client-and-worker.md");
-    const index = new ManualExamples("python/README.md");
-    const submitting = new ManualExamples("python/submitting.md");
-    const tasks = new ManualExamples("python/tasks.md");
-    const workflows = new ManualExamples("python/workflows.md");
-    await Deno.mkdir(workspace.path("shop"));
-    await Deno.writeTextFile(workspace.path("billing.py"), basics.block("def send_invoice"));
-    await Deno.writeTextFile(workspace.path("shop/tasks.py"), tasks.block("def send_receipt"));
-    await Deno.writeTextFile(workspace.path("sums.py"), index.block("def add"));
-    await Deno.writeTextFile(workspace.path("orders.py"), workflows.block("def fulfil"));
-    const recipe = new ManualExamples("python/retries.md").block("def newsletter");
-    await Deno.writeTextFile(workspace.path("mails.py"), MAIL_PROVIDER + recipe);
+Deno.test("the Python guides work", needs("python"), async () => {
+  await using workspace = await Workspace.create();
+  const node = await workspace.start();
+  const basics = new ManualExamples("python/client-and-worker.md");
+  const index = new ManualExamples("python/README.md");
+  const submitting = new ManualExamples("python/submitting.md");
+  const tasks = new ManualExamples("python/tasks.md");
+  const workflows = new ManualExamples("python/workflows.md");
+  await Deno.mkdir(workspace.path("shop"));
+  await Deno.writeTextFile(workspace.path("billing.py"), basics.block("def send_invoice"));
+  await Deno.writeTextFile(workspace.path("shop/tasks.py"), tasks.block("def send_receipt"));
+  await Deno.writeTextFile(workspace.path("sums.py"), index.block("def add"));
+  await Deno.writeTextFile(workspace.path("orders.py"), workflows.block("def fulfil"));
+  const recipe = new ManualExamples("python/retries.md").block("def newsletter");
+  await Deno.writeTextFile(workspace.path("mails.py"), MAIL_PROVIDER + recipe);
 
-    const options = {
-      cwd: workspace.dir,
-      env: { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` },
-    };
-    const modules = ["sums", "billing", "shop.tasks", "orders", "mails"];
-    const args = ["-m", "orrery", ...modules, ...flagsOf(defaults)];
-    await using worker = new Deno.Command("python3", { ...options, args, stderr: "piped" }).spawn();
-    const workerLog = new Response(worker.stderr).text();
-    const python = (code: string) => run(["python3", "-c", code], options);
-    assert.equal(await python(basics.block("from billing")), "billed c-17\n");
-    assert.equal(await python(tasks.block("from shop")), "sent the receipt for order 17\n");
-    assert.equal(await python(workflows.block("from orders")), "approved by ann\n");
-    assert.equal(await python(index.block("from sums")), "5\n");
-    const submissions = [
-      "run_at=",
-      "def send_report",
-      '"PUT"',
-      "debounce=",
-      "priority=",
-      "cancel()",
-    ]
-      .map((part) => submitting.block(part)).join("");
-    assert.equal(await python(`from shop.tasks import *\n${submissions}`), "scheduled\n");
-    const posted = await python(`from mails import *
+  const options = {
+    cwd: workspace.dir,
+    env: { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` },
+  };
+  const modules = ["sums", "billing", "shop.tasks", "orders", "mails"];
+  const args = ["-m", "orrery", ...modules];
+  await using worker = new Deno.Command("python3", { ...options, args, stderr: "piped" }).spawn();
+  const workerLog = new Response(worker.stderr).text();
+  const python = (code: string) => run(["python3", "-c", code], options);
+  assert.equal(await python(basics.block("from billing")), "billed c-17\n");
+  assert.equal(await python(tasks.block("from shop")), "sent the receipt for order 17\n");
+  assert.equal(await python(workflows.block("from orders")), "approved by ann\n");
+  assert.equal(await python(index.block("from sums")), "5\n");
+  const submissions = [
+    "run_at=",
+    "def send_report",
+    '"PUT"',
+    "debounce=",
+    "priority=",
+    "cancel()",
+  ]
+    .map((part) => submitting.block(part)).join("");
+  assert.equal(await python(`from shop.tasks import *\n${submissions}`), "scheduled\n");
+  const posted = await python(`from mails import *
 orrery.Client().submit(newsletter, ["ann", "bob"]).result()
 print(*orrery.Client().submit(requests, None).result())`);
-    assert.equal(posted, "ann ann bob\n");
-    await assert.rejects(
-      python(new ManualExamples("python/values.md").block("def remind")),
-      /user_id must be int, not str/,
-    );
-    worker.kill();
-    assert.doesNotMatch(await workerLog, /WARNING|ERROR|Warning/);
-    assert.deepEqual(await warningsOn(node), []);
-  });
-
-  Deno.test(
-    `examples/python gives no warning, with the defaults ${defaults}`,
-    needs("python"),
-    async () => {
-      await using workspace = await Workspace.create();
-      const { node, client } = await workspace.serve({ args: flagsOf(defaults) });
-      const cwd = `${ROOT}examples/python`;
-      const env = { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` };
-      const program = await Deno.readTextFile(`${cwd}/worker.py`);
-      const args = ["-c", defaults ? program : program.replace(', defaults="0.10"', "")];
-      await using worker = new Deno.Command("python3", {
-        cwd,
-        env,
-        args,
-        stdout: "null",
-        stderr: "piped",
-      }).spawn();
-      const workerLog = new Response(worker.stderr).text();
-      await eventually(
-        async () =>
-          JSON.stringify((await client.get("/workers")).body).includes("billing") || undefined,
-        { what: "the worker" },
-      );
-      assert.match(await run(["python3", "submit.py"], { cwd, env }), /^charge: ch_\w+\n$/);
-      await client.complete(await client.list());
-      worker.kill();
-      // Its first attempt fails on purpose.
-      assert.match(
-        await workerLog,
-        /^Job .* failed in attempt 1, .*\nTraceback.*\n( .*\n)+Connection.*\n$/,
-      );
-      assert.deepEqual(await warningsOn(node, /^\S+ sent the receipt/), []);
-    },
+  assert.equal(posted, "ann ann bob\n");
+  await assert.rejects(
+    python(new ManualExamples("python/values.md").block("def remind")),
+    /user_id must be int, not str/,
   );
-}
+  worker.kill();
+  assert.doesNotMatch(await workerLog, /WARNING|ERROR|Warning/);
+  assert.deepEqual(await warningsOn(node), []);
+});
+
+Deno.test(
+  "examples/python gives no warning",
+  needs("python"),
+  async () => {
+    await using workspace = await Workspace.create();
+    const { node, client } = await workspace.serve();
+    const cwd = `${ROOT}examples/python`;
+    const env = { ORRERY_URL: node.url, PYTHONPATH: `${PYTHON}/src` };
+    const args = ["worker.py"];
+    await using worker = new Deno.Command("python3", {
+      cwd,
+      env,
+      args,
+      stdout: "null",
+      stderr: "piped",
+    }).spawn();
+    const workerLog = new Response(worker.stderr).text();
+    await eventually(
+      async () =>
+        JSON.stringify((await client.get("/workers")).body).includes("billing") || undefined,
+      { what: "the worker" },
+    );
+    assert.match(await run(["python3", "submit.py"], { cwd, env }), /^charge: ch_\w+\n$/);
+    await client.complete(await client.list());
+    worker.kill();
+    // Its first attempt fails on purpose.
+    assert.match(
+      await workerLog,
+      /^Job .* failed in attempt 1, .*\nTraceback.*\n( .*\n)+Connection.*\n$/,
+    );
+    assert.deepEqual(await warningsOn(node, /^\S+ sent the receipt/), []);
+  },
+);
 
 /** Runs the recipe for a 429 on the test node, against a provider that accepts four mails a minute. */
 const RATE_LIMITED = `
@@ -135,7 +132,7 @@ http = SimpleNamespace(post=post)
 RECIPE
 users = [str(at) for at in range(250)]
 for payloads in ([[one] for one in users], [users[:150]]):
-    with TestNode(defaults="0.10", progress_resets_postponements=True, raise_failures=False) as node:
+    with TestNode(progress_resets_postponements=True, raise_failures=False) as node:
         sent.clear()
         periods.clear()
         jobs = [node.client.submit(newsletter, payload) for payload in payloads]
@@ -183,7 +180,7 @@ def upload(page):
     uploads.append(page)
     if uploads == [0, 1]:
         raise ConnectionError
-with TestNode(defaults="0.10") as node:
+with TestNode() as node:
     node.client.submit(export, 3).result()
     node.client.submit(close_order, "c-17").result()
     node.advance("59m")

@@ -53,7 +53,7 @@ def charge(cents: int) -> int:
     charges.append(cents)
     return cents
 
-@orrery.handler("order", strict=True)
+@orrery.handler("order")
 def order(ctx: orrery.Context, payload: dict[str, int]):
     runs.append(1)
     paid = ctx.step("charge", charge, payload["cents"])
@@ -61,7 +61,7 @@ def order(ctx: orrery.Context, payload: dict[str, int]):
     has_slept.set()
     return [paid, ctx.wait_for("approval")]
 
-@orrery.handler("async-order", strict=True)
+@orrery.handler("async-order")
 async def async_order(ctx: orrery.AsyncContext, payload: dict[str, int]):
     runs.append(1)
     paid = await ctx.step("charge", charge, payload["cents"])

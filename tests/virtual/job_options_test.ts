@@ -198,10 +198,6 @@ Deno.test("the other places have every option, or a reason", async () => {
     "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/postponements.sql`, `${sql}/collect.sql`) },
     "Go": { has: namesIn("sdk/go/options.go") },
     "Go's versions of nodes": { has: namesIn("sdk/go/field_versions.go"), lacks: knownToAll },
-    "Python's versions of nodes": {
-      has: namesIn("sdk/python/src/orrery/_worker/field_versions.py"),
-      lacks: knownToAll,
-    },
     "the command line": {
       has: Object.values(JOB_FIELD_OPTIONS).map(({ field }) => field.split(".")[0]!),
       lacks: { "it holds a program's values; `apply` takes it from a file": ["metadata"] },
