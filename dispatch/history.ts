@@ -140,7 +140,9 @@ export function restoresStatus({ staleStatus }: AttemptOrder, { steps }: History
 }
 
 export function outcomeOf(wait: EndedWait): WaitOutcome {
-  const strict = wait.strict && { signalKey: keyOf(wait.name) ?? "" };
+  const strict = wait.tookKeyless
+    ? { signalKey: "" }
+    : wait.strict && { signalKey: keyOf(wait.name) ?? "" };
   const byKey = wait.byKey && { byKey: wait.byKey };
   return { ...refOf(wait), ...strict, ...byKey, result: wait.result, error: wait.error };
 }

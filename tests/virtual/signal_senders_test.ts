@@ -153,7 +153,10 @@ Deno.test("a job that waits with a key isn't advised to get a key's signal with 
   const { add, pass, log } = signalShop({ cart });
   const { id } = await add(1);
   await pass("1s");
-  assert.match(`${await log(id)}`, /the handler must wait for it without one/);
+  assert.match(
+    `${await log(id)}`,
+    /no key of its own, so the wait needs the option keylessSignals/,
+  );
 });
 
 for (const isSignalled of [true, false]) {

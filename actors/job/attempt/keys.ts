@@ -28,3 +28,11 @@ export function keyOf(stored: string): string | undefined {
 export function withoutKey(stored: string): string {
   return KEYED.exec(stored)?.[1] ?? stored;
 }
+
+/**
+ * What a report's `awaited` has beside the id of a wait that also takes signals without a key. It is no field of its own,
+ * because a node of 0.10.0 refuses those, but passes over an id that it doesn't know.
+ */
+export function keylessMarkOf(waitId: string): string {
+  return `keyless:${waitId}`;
+}

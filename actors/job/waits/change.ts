@@ -20,6 +20,7 @@ import { DONE, type JobStep, transitionTo, unchanged } from "../step.ts";
 import {
   endedSignalsWith,
   isForAnyKey,
+  mayBeWanted,
   whyDoubtful,
   whyPassedOver,
   whyStale,
@@ -37,7 +38,7 @@ import {
 export class WaitsChange {
   waits: JobWaits;
   readonly inserts: Omit<Draft, "shard">[] = [];
-  /** A wait that the handler awaits has ended. */
+  /** A wait that the handler awaits has ended, or may end in a replay. */
   hasNews = false;
   #lines: { readonly stream: string; readonly texts: string[] } | undefined;
 
@@ -80,7 +81,8 @@ export class WaitsChange {
   /** (waits.W1) */
   end(
     wait: OpenWait,
-    outcome: Pick<EndedWait, "result" | "error" | "options" | "strict" | "byKey"> = {},
+    outcome: Pick<EndedWait, "result" | "error" | "options" | "strict" | "tookKeyless" | "byKey"> =
+      {},
   ): void {
     const { round: _round, fanOut: _fanOut, failure: _failure, dormant, ...kept } = wait;
     const number = this.waits.ended + 1;
@@ -111,8 +113,9 @@ export class WaitsChange {
       if (match !== undefined && match.signal.atMs <= (due?.untilMs ?? Infinity)) { // (waits.W3)
         if (!isUpToDate || this.hasNews) return; // (waits.W2)
         this.set({ mailbox: this.waits.mailbox.filter((signal) => signal !== match.signal) });
-        const { name, body: result, strict, byKey } = match.signal;
-        this.end(match.wait, { result, strict, byKey });
+        const { name, body: result, key, strict, byKey } = match.signal;
+        const isKeyless = key === undefined && match.wait.takesKeyless;
+        this.end(match.wait, { result, ...isKeyless ? { tookKeyless: true } : { strict }, byKey });
         if (byKey) this.set({ readByKey: (this.waits.readByKey ?? 0) + 1, handlingByKey: name });
         const twin = this.waits.mailbox.find((one) => addressOf(one) === addressOf(match.signal));
         this.warnOnce(() =>
@@ -121,6 +124,19 @@ export class WaitsChange {
       } else if (due !== undefined) this.end(due);
       else return this.warnOnce(() => whyPassedOver(this.waits));
     }
+  }
+
+  /** Adds these to the mailbox, and lets a suspended job take them. */
+  receive(signals: readonly Signal[]): void {
+    this.set({ mailbox: [...this.waits.mailbox, ...signals] });
+    if (!this.isSuspended) return;
+    this.settle(true);
+    this.replayFor(signals);
+  }
+
+  /** Makes the job due if its handler's present code may want one of these unread signals (waits.SK2). */
+  replayFor(signals: readonly Signal[]): void {
+    this.hasNews ||= signals.some((signal) => mayBeWanted(signal, this.waits));
   }
 
   /** Logs the run's first warning about a signal. */
@@ -143,8 +159,11 @@ export class WaitsChange {
   /** The step with this change. A suspended job that has news becomes due; nothing else is an event for listeners. */
   step(reply: JobReply = DONE): JobStep {
     const { job, waits, nowMs, carries } = this;
-    if (waits === (job.waits ?? NO_WAITS) && carries === undefined) return unchanged(job, reply);
-    const step = this.hasNews && this.isSuspended
+    const wakes = this.hasNews && this.isSuspended;
+    if (!wakes && waits === (job.waits ?? NO_WAITS) && carries === undefined) {
+      return unchanged(job, reply);
+    }
+    const step = wakes
       ? transitionTo(job, {
         state: "pending",
         runAtMs: Math.min(job.runAtMs, nowMs),
@@ -182,7 +201,9 @@ function firstMatchOf(
   const takers = new Map<string, OpenWait>();
   for (const wait of waits) {
     if (wait.signal === undefined) continue;
-    for (const address of [wait.signal, exactAddress(wait.signal, keyOf(wait.name))]) {
+    const addresses = [wait.signal, exactAddress(wait.signal, keyOf(wait.name))];
+    if (wait.takesKeyless) addresses.push(exactAddress(wait.signal)); // (waits.SK2)
+    for (const address of addresses) {
       if (wait.round > (takers.get(address)?.round ?? -1)) takers.set(address, wait);
     }
   }

@@ -68,8 +68,7 @@ export function receiveKeySignals(
     mailbox.push(signal);
     taken++;
   }
-  change.set({ mailbox });
-  if (change.isSuspended) change.settle(true);
+  change.receive(mailbox.slice(mailbox.length - taken));
   if (fillOf(change.waits.mailbox) > 1) {
     const why = whyFull(mailbox.slice(0, -taken));
     return unchanged(job, { kind: "refused", state: job.state, why, reason: "mailbox-full" });

@@ -1,8 +1,10 @@
 /**
  * SignalKeys: which waits a signal is for, and the warnings when its key doesn't fit them.
  *
- * Invariant: waits.SK1. A strict signal goes only to a wait with the same key, or both have none. That also holds when
- * it returns to the mailbox, in a rerun or when its job continues as new.
+ * Invariants: waits.SK1. A strict signal goes only to a wait with the same key, or both have none. That also holds when
+ * it returns to the mailbox, in a rerun or when its job continues as new. waits.SK2. A wait with `keylessSignals` also
+ * takes signals without a key. Only the handler's present code knows whether it has that option, so a suspended job is
+ * replayed when such a signal comes and its wait with a key doesn't take it.
  * @module
  */
 import { keyOf, withoutKey } from "../attempt/keys.ts";
@@ -23,8 +25,18 @@ export function isForAnyKey({ key, strict }: Signal): boolean {
   return key === undefined && !strict;
 }
 
-export function isFor(signal: Signal, wait: Pick<OpenWait, "name" | "signal">): boolean {
-  return signal.name === wait.signal && (isForAnyKey(signal) || signal.key === keyOf(wait.name));
+export function isFor(
+  signal: Signal,
+  wait: Pick<OpenWait, "name" | "signal" | "takesKeyless">,
+): boolean {
+  if (signal.name !== wait.signal) return false;
+  if (signal.key === keyOf(wait.name) || isForAnyKey(signal)) return true;
+  return signal.key === undefined && wait.takesKeyless === true; // (waits.SK2)
+}
+
+/** Tells whether an awaited wait would take the signal if the handler's present code has `keylessSignals` for it. */
+export function mayBeWanted({ name, key }: Signal, waits: JobWaits): boolean {
+  return key === undefined && awaitedOf(waits).some((wait) => wait.signal === name);
 }
 
 /**
@@ -43,9 +55,17 @@ export function whyNotTaken(signal: Signal, waits: JobWaits): string | undefined
   const key = signal.key === undefined ? "without a key" : `with the key "${signal.key}"`;
   return `no wait takes the signal "${signal.name}" ${key} now, because the job waits for ${names}, ` +
     "and the keys must be equal. The signal stays in the mailbox. " +
-    (signal.byKey
-      ? "A signal for a unique key has no key of its own, so the handler must wait for it without one"
-      : "If it is meant for a present wait, send it again with that wait's key");
+    adviceFor(signal);
+}
+
+function adviceFor({ key, byKey }: Signal): string {
+  const resend = "If it is meant for a present wait, send it again with that wait's key";
+  if (key !== undefined) return resend;
+  const option =
+    "the option keylessSignals: true (Python: keyless_signals=True, Go: KeylessSignals)";
+  return byKey
+    ? `A signal for a unique key has no key of its own, so the wait needs ${option}, or no key`
+    : `${resend}. If its senders use no keys, give the wait ${option}`;
 }
 
 /** As {@link whyNotTaken}, for the mailbox. Signals with a key are left out, because they often come early. */
@@ -110,9 +130,9 @@ export function staleWarning(name: string, key: string): string {
     `with the same Idempotency-Key. ${DROP_ADVICE}`;
 }
 
-/** The warning for a wait with a key that takes a signal without one; otherwise undefined. */
+/** The warning for a wait with a key that takes a signal without one, unasked; otherwise undefined. */
 export function whyDoubtful(signal: Signal, wait: OpenWait): string | undefined {
-  if (signal.key !== undefined || keyOf(wait.name) === undefined) return undefined;
+  if (signal.key !== undefined || keyOf(wait.name) === undefined || wait.takesKeyless) return;
   return `the wait "${wait.name}" has taken a signal without a key, which may have been meant for ` +
     "another wait. Send each signal with the key of its wait";
 }

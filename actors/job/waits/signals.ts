@@ -61,11 +61,8 @@ export function receiveSignal(
     : stale ?? whyNotTaken(signal, change.waits);
   const isUnsure = notTaken === undefined && mayBeForgotten(signal, change.waits);
   change.warnOnce(() => stale);
-  change.set({
-    mailbox: [...mailbox, signal],
-    keys: entry === undefined ? keys : [...keys, entry],
-  });
-  if (change.isSuspended) change.settle(true);
+  if (entry !== undefined) change.set({ keys: [...keys, entry] });
+  change.receive([signal]);
   const fill = fillOf(change.waits.mailbox);
   if (fill <= 1) {
     // A mailbox that hovers around the half would cross it with every signal.

@@ -48,6 +48,8 @@ export interface OpenWait extends WaitKey {
   readonly isDate?: true | undefined;
   readonly renewal?: Renewal | undefined;
   readonly signal?: string | undefined;
+  /** By the handler's latest report, it also takes signals without a key (waits.SK2). */
+  readonly takesKeyless?: true | undefined;
   /** It had lost its race before a rerun, and for now takes no signal that came up to this time (renewal.ts). */
   readonly lateUpToMs?: number | undefined;
   /** The child of a call; for a fan-out, what its children are named after. */
@@ -184,7 +186,9 @@ export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant"
   readonly options?: RepairOptions | undefined;
   /** The signal that it has taken was {@link Signal.strict}. */
   readonly strict?: true | undefined;
-  /** The same for {@link Signal.byKey}. */
+  /** That signal had no key, unlike the wait. `strict` is absent then, or 0.10.0 would give the signal the wait's key. */
+  readonly tookKeyless?: true | undefined;
+  /** The signal that it has taken had {@link Signal.byKey}. */
   readonly byKey?: true | undefined;
   /** JSON text. */
   readonly result?: string | undefined;

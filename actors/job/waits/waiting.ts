@@ -24,6 +24,7 @@ import {
   type WaitKey,
   type WaitReport,
 } from "../attempt/waits.ts";
+import { keylessMarkOf } from "../attempt/keys.ts";
 import { afterNewWaits } from "./failed_calls.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
@@ -209,16 +210,16 @@ export function resume(job: JobState, nowMs: number, start: (job: JobState) => J
   return carries === undefined ? step : { ...step, carries };
 }
 
-/** `run-now` for a suspended job: its next sleep ends now. */
+/** `run-now` for a suspended job: its next sleep ends now. Without one, it is replayed for unread signals (waits.SK2). */
 export function endSleep(job: JobState, { nowMs }: Moment): JobStep {
   const change = new WaitsChange(job, nowMs);
   const [sleep] = awaitedOf(change.waits).filter(({ kind }) => kind === "sleep")
     .sort((one, other) => one.untilMs! - other.untilMs!);
-  if (sleep === undefined) {
-    return refused(job, "the job waits for a signal or a child job, so it can't be run now");
-  }
-  change.end(sleep);
-  return change.step();
+  if (sleep === undefined) change.replayFor(change.waits.mailbox);
+  else change.end(sleep);
+  return change.hasNews
+    ? change.step()
+    : refused(job, "the job waits for a signal or a child job, so it can't be run now");
 }
 
 /** False: the report is outdated (waits.W4). */
@@ -229,7 +230,9 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   const awaited = new Set(report.awaited);
   const marked = [...open, ...added].map((wait): OpenWait => {
     const dormant = !awaited.has(waitId(wait)) || undefined;
-    return dormant === wait.dormant ? wait : withRenewalBegun({ ...wait, dormant }, moment.nowMs);
+    const takesKeyless = awaited.has(keylessMarkOf(waitId(wait))) || undefined; // (waits.SK2)
+    const told = dormant || takesKeyless === wait.takesKeyless ? wait : { ...wait, takesKeyless };
+    return dormant === wait.dormant ? told : withRenewalBegun({ ...told, dormant }, moment.nowMs);
   });
   if (marked.some((wait, at) => wait !== open[at])) change.set({ open: marked });
   if (added.length > 0) {

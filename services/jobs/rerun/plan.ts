@@ -2,7 +2,7 @@
  * Plan: the history and the waits with which a job goes on after a rerun from a step.
  *
  * Invariants: rerun.P1. A signal that a discarded wait has taken is in the mailbox again, in its order, for the wait
- * with that key. rerun.P2. No step stays that was undone, by itself or with its outer step.
+ * with that key, unless that has taken it by `keylessSignals`. rerun.P2. No step stays that was undone, by itself or with its outer step.
  * Not here: which steps and waits stay (cut.ts).
  * @module
  */
@@ -255,9 +255,10 @@ function copyOf(
 /** (rerun.P1) A signal has come before its wait's time-out, however late the job looked at it. */
 function takenSignalsOf({ lines, cut }: CutHistory): Signal[] {
   return outcomesOf(lines).flatMap((wait) => {
-    const { signal: name, result: body, strict, endedAtMs, untilMs = Infinity } = wait;
+    const { signal: name, result: body, tookKeyless, endedAtMs, untilMs = Infinity } = wait;
     if (name === undefined || body === undefined || cut.kept.has(waitId(wait))) return [];
-    const key = keyOf(wait.name);
+    const key = tookKeyless ? undefined : keyOf(wait.name);
+    const strict = wait.strict ?? tookKeyless;
     return {
       name,
       body,
