@@ -96,7 +96,7 @@ Deno.test("loadConfig() refuses fields named like a prototype, wherever they are
     '{"__proto__": 1, "queues": {"__proto__": {}}, "node": {"constructor": 1, "seeds": []}}';
   assert.deepEqual(problemsOf({ file }).sort(), [
     "__proto__: unknown field",
-    "node.constructor: unknown field",
+    "node.constructor: unknown field; if an earlier version had it, see docs/upgrades.md",
     "queues.__proto__: unknown field",
   ]);
 });

@@ -81,11 +81,12 @@ Deno.test("jobSpec() takes every field in its own terms", () => {
   );
 });
 
-Deno.test("jobSpec() takes a handler's retry rules for jobs that bring none of their own", () => {
+Deno.test("jobSpec() takes a handler's retry rules where a job has none of its own", () => {
   const { retry } = spec({ name: "stubborn" });
   assert.deepEqual([retry.attempts, retry.baseMs, retry.jitter], [9, 5_000, 0]);
+  assert.equal(spec({ name: "stubborn", retry: { base: 1 } }).retry.attempts, 9);
   assert.equal(
-    spec({ name: "stubborn", retry: { base: 1 } }).retry.attempts,
+    spec({ name: "stubborn", retry: { base: 1, inherit: false } }).retry.attempts,
     RETRY_DEFAULT.attempts,
   );
   assert.deepEqual(spec({}).retry, RETRY_DEFAULT);

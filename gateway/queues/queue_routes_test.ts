@@ -8,7 +8,7 @@ const OPEN = {
   paused: false,
   concurrency: null,
   rate: null,
-  perKey: { concurrency: null, rate: null },
+  perKey: { concurrency: null, rate: null, inherit: true },
   inUse: { running: 0, starts: null },
 };
 
@@ -32,7 +32,7 @@ Deno.test("PUT /queue/{name} sets rates, and limits of each key", async () => {
     queueResponseSchema.parse((await ask("PUT /queue/mail", { body })).json);
   const rate = { limit: 100, per: "minute" as const };
   const all = await put({ rate, perKey: { concurrency: 2, rate: { limit: 1, per: "1s" } } });
-  const perKey = { concurrency: 2, rate: { limit: 1, per: "second" as const } };
+  const perKey = { concurrency: 2, rate: { limit: 1, per: "second" as const }, inherit: true };
   assert.deepEqual(all, { ...OPEN, rate, perKey, inUse: { running: 0, starts: 0 } });
   assert.deepEqual((await put({ perKey: { concurrency: null } })).perKey, {
     ...perKey,
@@ -42,7 +42,10 @@ Deno.test("PUT /queue/{name} sets rates, and limits of each key", async () => {
     limit: 3,
     per: 90_000,
   });
-  assert.deepEqual(await put({ rate: null, perKey: null }), OPEN);
+  assert.deepEqual(await put({ rate: null, perKey: null }), {
+    ...OPEN,
+    perKey: { concurrency: null, rate: null },
+  });
 });
 
 Deno.test("PUT /queue/{name} keeps a burst until its rate is replaced", async () => {

@@ -48,7 +48,12 @@ Deno.test("scheduleSpec() takes every field in its own terms", () => {
     misfire: { policy: "catch-up", window: "1h", max: 5 },
     dst: { gap: "skip", overlap: "both" },
     exclude: { dates: ["2027-12-25"], calendars: ["de-holidays"] },
-    job: { name: "mail", payload: { to: "x" }, queue: "bulk", retry: { attempts: 5 } },
+    job: {
+      name: "mail",
+      payload: { to: "x" },
+      queue: "bulk",
+      retry: { attempts: 5, inherit: false },
+    },
   });
   assert.deepEqual(made, {
     reading: READING,

@@ -199,7 +199,7 @@ Deno.test("older jobs join when order is switched on, and keep their places when
   const limited = await client.queues.put("q", { perKey: { concurrency: 5 } });
   assert.equal(limited.perKey.ordered, true, "a setting that is left out stays");
   const off = await client.queues.put("q", { perKey: { ordered: false } });
-  assert.deepEqual(off.perKey, { concurrency: 5, rate: null });
+  assert.deepEqual(off.perKey, { concurrency: 5, rate: null, inherit: true });
   await client.submit("note", "new", A);
   await node.pass("1m");
   assert.deepEqual(ran, [0, "new", 0, 1, 2, 3, 4]);
