@@ -18,7 +18,7 @@ function readText(path: string): string {
     return path === "-" ? textOfInput() : readTextFileSync(path);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
-    throw new TextError(`${path} ${error.message}`, error.replaced);
+    throw new TextError(`${path} ${error.message}`);
   }
 }
 

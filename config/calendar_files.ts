@@ -4,7 +4,7 @@
  */
 import { readCalendar } from "../actors/calendar/file.ts";
 import type { EventFilter } from "../actors/calendar/ics_filter.ts";
-import { plainly, TextError } from "../runtime/files/text.ts";
+import { TextError } from "../runtime/files/text.ts";
 import type { Problem } from "./problem.ts";
 
 /** The calendars in the files, and the problems of unreadable files. */
@@ -41,7 +41,7 @@ function readOne(
 ): readonly string[] | string {
   let text: string | undefined;
   try {
-    text = plainly(() => readFile(path));
+    text = readFile(path);
   } catch (error) {
     if (error instanceof TextError) return error.message;
     return `can't be read: ${error instanceof Error ? error.message : error}`;

@@ -20,9 +20,12 @@ Deno.test("readCalendarFiles() returns each file's dates, and all problems at on
   const { calendars, problems } = readCalendarFiles(paths, readFile);
   assert.deepEqual([...calendars], [
     ["de", ["2027-12-25", "2027-12-26"]],
-    ["fr", ["2027-05-01"]],
   ]);
   assert.deepEqual(problems, [
+    {
+      path: "calendars.fr",
+      message: "latin1.txt: is not UTF-8 text: save it as plain text with the encoding UTF-8",
+    },
     { path: "calendars.a", message: "broken.ics: line 1: must begin with BEGIN:VCALENDAR" },
     { path: "calendars.b", message: "none.txt: there is no such file" },
     { path: "calendars.c", message: "locked.txt: can't be read: permission denied" },

@@ -72,7 +72,7 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
     kind: "config",
     config,
     isNamed,
-    warnings: [...file.warnings, ...warningsOf(config, merged)],
+    warnings: warningsOf(config, merged),
     notes: notesOf(config),
   };
 }
@@ -110,40 +110,25 @@ function readConfigFile(sources: ConfigSources, settings: readonly Setting[]): {
   /** No file is named, and the default one doesn't exist. */
   readonly isMissing?: true;
   readonly problems: readonly Problem[];
-  readonly warnings: readonly string[];
 } {
   const named = settings.findLast((one) => one.flag.name === "config");
   const path = named === undefined ? CONFIG_FILE_DEFAULT : String(named.value);
-  const wrong = (message: string) => ({ content: {}, problems: [{ path, message }], warnings: [] });
+  const wrong = (message: string) => ({ content: {}, problems: [{ path, message }] });
   try {
-    const { text, warnings } = textAt(path, sources);
+    const text = sources.readFile(path);
     if (text === undefined) {
       return named === undefined
-        ? { content: {}, isMissing: true, problems: [], warnings }
+        ? { content: {}, isMissing: true, problems: [] }
         : wrong("there is no such file");
     }
     const content: unknown = JSON.parse(text);
     if (!isSection(content)) return wrong("must contain one JSON object");
-    return { content, problems: prototypeKeys(content, ""), warnings };
+    return { content, problems: prototypeKeys(content, "") };
   } catch (error) {
     if (error instanceof TextError) return wrong(error.message);
     return wrong(
       error instanceof SyntaxError ? `is not JSON: ${error.message}` : `can't be read: ${error}`,
     );
-  }
-}
-
-/** A text of another encoding is accepted without its special characters, because a node may have run with it for long. */
-function textAt(path: string, { readFile }: ConfigSources): {
-  readonly text: string | undefined;
-  readonly warnings: readonly string[];
-} {
-  try {
-    return { text: readFile(path), warnings: [] };
-  } catch (error) {
-    if (!(error instanceof TextError) || error.replaced === undefined) throw error;
-    const until = "until then, unreadable characters become �, also in folder names";
-    return { text: error.replaced, warnings: [`${path} ${error.message}; ${until}`] };
   }
 }
 

@@ -120,16 +120,17 @@ Deno.test("loadConfig() reports problems of the file itself", () => {
     },
   });
   assert.match(JSON.stringify(unreadable), /can't be read: Error: permission denied/);
-  const readFile = () => textOf(Uint8Array.of(0x1f, 0x8b, 8));
+  const readFile = () =>
+    textOf(Uint8Array.from('{"cluster": {"name": "Jürgen"}}', (char) => char.charCodeAt(0)));
   assert.match(
     JSON.stringify(loadConfig({ args: [], env: {}, readFile })),
-    /"cluster\.json","message":"is compressed with gzip/,
+    /"cluster\.json","message":"is not UTF-8 text: save it/,
   );
 });
 
 Deno.test("loadConfig() warns of values that may be meant differently, and accepts them unchanged", () => {
-  const warned = (file: string | Uint8Array) => {
-    const readFile = () => typeof file === "string" ? file : textOf(file);
+  const warned = (file: string) => {
+    const readFile = () => file;
     const outcome = loadConfig({ args: [], env: {}, readFile });
     return outcome.kind === "config" ? outcome : assert.fail(JSON.stringify(outcome));
   };
@@ -154,10 +155,6 @@ Deno.test("loadConfig() warns of values that may be meant differently, and accep
     warned(JSON.stringify({ alerts: { channels, rules: silent } })).notes.join(),
     /^alerts\.rules\[0\]\.match\.name: events of failure-rate have no name/,
   );
-  const latin1 = '{"store": {"url": "sqlite:J\u00fcrgen/db"}}';
-  const folder = warned(Uint8Array.from(latin1, (char) => char.charCodeAt(0)));
-  assert.equal(folder.config.store.url, "sqlite:J\uFFFDrgen/db");
-  assert.match(folder.warnings.join(), /^cluster\.json is not UTF-8 \(line 1\): save it again/);
 });
 
 Deno.test("loadConfig() accepts keys whose expiry lies beyond the years of jobs", () => {

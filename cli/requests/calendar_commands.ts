@@ -5,7 +5,6 @@
 import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import { EVENT_FIELDS, type EventFilter } from "../../actors/calendar/ics_filter.ts";
 import { CALENDAR_DATES_MAX, isDate } from "../../actors/calendar/state.ts";
-import { plainly } from "../../runtime/files/text.ts";
 import {
   type Answer,
   type Commands,
@@ -23,7 +22,7 @@ const FILTER = {
 } as const;
 
 const showEvents: RunProgram = ({ operands: [path = ""], values, json }, { print, readText }) => {
-  const events = listEvents(path, plainly(() => readText(path)), filterOf(values));
+  const events = listEvents(path, readText(path), filterOf(values));
   if (events === undefined) throw new Error(`${path}: only an .ics file has events`);
   const rows = events.map(({ start, chosen, summary, categories, location, description }) => [
     start,
@@ -102,7 +101,7 @@ function datesOf(given: readonly string[], values: Values, readText: ReadText): 
     if (values.include === undefined && values.exclude === undefined) return given;
     throw new Error("--include and --exclude only apply to an .ics file, not to a list of dates");
   }
-  const read = readCalendar(path, plainly(() => readText(path)), filterOf(values));
+  const read = readCalendar(path, readText(path), filterOf(values));
   if (!read.ok) throw new Error(`${path}: ${read.problem}`);
   return read.dates;
 }

@@ -2,15 +2,16 @@
  * Text: decodes the body of an answer, whatever its compression and encoding.
  *
  * Intuition: servers compress without being asked, and use old encodings. The encoding is the declared one, with a byte
- * order mark above all else; undeclared text that is no UTF-8 is taken as Windows-1252.
+ * order mark above all else, and otherwise UTF-8.
  *
  * Invariants: builtin.HT1. At most `bytesMax` are decompressed. builtin.HT2. A body that can't be decompressed is used
  * as it is.
- * Source: RFC 9110 §8.4.1 (content codings); WHATWG Encoding §4.2, §6.1 (labels, marks); XML 1.0 §4.3.3.
+ * Source: RFC 9110 §8.4.1 (content codings); WHATWG Encoding §4.2, §6.1 (labels, marks).
  * @module
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
 import { type Answer, joined } from "../../runtime/http/http_request.ts";
+import { legacyHookDecode, normalizeEncoding } from "./deps.ts";
 
 /** An answer with its body as text. */
 export interface TextAnswer extends Omit<Answer, "body"> {
@@ -18,7 +19,6 @@ export interface TextAnswer extends Omit<Answer, "body"> {
 }
 
 const PACKED = /^(gzip|x-gzip|deflate|br)$/;
-const PROLOG_BYTES = 200;
 
 /** Decodes the body of `answer`. Never rejects. */
 export async function readText(
@@ -33,7 +33,8 @@ export async function readText(
     const { bytes, truncated } = await unpack(whole.bytes, coding, bytesMax);
     whole = { bytes, truncated: truncated || whole.truncated };
   }
-  const text = decode(whole.bytes, headers["content-type"] ?? "");
+  const [, charset = ""] = /charset\s*=\s*"?([^\s";]+)/i.exec(headers["content-type"] ?? "") ?? [];
+  const text = legacyHookDecode(whole.bytes, normalizeEncoding(charset) ?? "utf-8");
   return { status, headers, text, truncated: whole.truncated };
 }
 
@@ -66,35 +67,4 @@ async function unpack(
     return { bytes: joined(chunks), truncated: true };
   }
   return { bytes: joined(chunks), truncated: room < 0 };
-}
-
-function decode(bytes: Uint8Array, type: string): string {
-  const said = markedAs(bytes) ?? /charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1] ?? prolog(bytes);
-  if (said !== undefined && isKnown(said)) return new TextDecoder(said).decode(bytes);
-  try {
-    // A character that was cut at the end is no error.
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes, { stream: true });
-  } catch {
-    return new TextDecoder(/^text\//i.test(type) ? "windows-1252" : "utf-8").decode(bytes);
-  }
-}
-
-function markedAs([first, second, third]: Uint8Array): string | undefined {
-  if (first === 0xef && second === 0xbb && third === 0xbf) return "utf-8";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  return first === 0xff && second === 0xfe ? "utf-16le" : undefined;
-}
-
-/** The encoding that an XML declaration names. */
-function prolog(bytes: Uint8Array): string | undefined {
-  const begin = new TextDecoder("latin1").decode(bytes.subarray(0, PROLOG_BYTES));
-  return /^<\?xml[^>]*\sencoding\s*=\s*["']([\w.-]+)["']/.exec(begin)?.[1];
-}
-
-function isKnown(label: string): boolean {
-  try {
-    return new TextDecoder(label) !== null;
-  } catch {
-    return false;
-  }
 }

@@ -25,7 +25,6 @@ Deno.test("readText() uses the declared encoding", async () => {
       return [unit & 255, unit >> 8];
     }),
   ]);
-  const xml = new TextEncoder().encode('<?xml version="1.0" encoding="ISO-8859-1"?>');
   const cases: [Uint8Array, string, string?][] = [
     [utf8, ""],
     [utf8, "application/json"],
@@ -33,10 +32,10 @@ Deno.test("readText() uses the declared encoding", async () => {
     [utf8, "text/html; charset=no-such-thing"],
     [western, "text/html; charset=ISO-8859-1"],
     [western, 'text/plain;charset="windows-1252"'],
-    [western, "text/plain"],
+    [western, "text/plain", "Gr\uFFFD\uFFFDe f\uFFFDr 5 \uFFFD"],
+    [Uint8Array.of(0x93, 0xfa, 0x96, 0x7b), "text/plain; charset=Shift_JIS", "日本"],
     [utf16, "text/csv"],
     [new Uint8Array([0xef, 0xbb, 0xbf, ...utf8]), "text/csv; charset=latin1"],
-    [new Uint8Array([...xml, ...western]), "application/xml", new TextDecoder().decode(xml) + TEXT],
   ];
   for (const [body, type, text = TEXT] of cases) {
     assert.equal(await read(body, { type }), text, type);

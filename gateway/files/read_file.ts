@@ -5,7 +5,7 @@
 import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
-import { isWorkbook, LINE_END, plainly, TextError, textOf } from "../../runtime/files/text.ts";
+import { isWorkbook, LINE_END, TextError, textOf } from "../../runtime/files/text.ts";
 import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, orFileError, SheetChoiceError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
@@ -39,7 +39,7 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
     const bytes = orFileError("is not base64", () => Uint8Array.fromBase64(request.content));
     if (request.kind === "jobs") return { json: await readJobs(bytes, request) };
     const { fileName, preview } = request;
-    const text = plainly(() => textOf(bytes));
+    const text = textOf(bytes);
     const read = readCalendar(fileName, text, request);
     const { ok: _, ...found } = read;
     if (!preview) return read.ok ? { json: JSON.stringify(found) } : { problem: read.problem };

@@ -132,6 +132,18 @@ Deno.test("a mail reaches an address that is in quotes or has a name behind it",
   assert.deepEqual(smtp.mails.flatMap(({ to }) => to), ["ops@example.com", "boss@example.com"]);
 });
 
+Deno.test("an invalid address is named, isn't tried again, and costs no other recipient the mail", async () => {
+  await using smtp = SmtpServer.start();
+  const invalid = "boss@exam ple.com";
+  const { attempt, lines } = telling(mailbox(smtp.port, { to: ["ops@example.com", invalid] }));
+  assert.equal((await attempt()).means, "told");
+  assert.deepEqual(smtp.mails.flatMap(({ to }) => to), ["ops@example.com"]);
+  assert.match(lines.join(), /Invalid recipient "boss@exam ple\.com"/);
+  for (const fields of [{ to: [invalid] }, { from: invalid }]) {
+    assert.equal((await telling(mailbox(smtp.port, fields)).attempt()).means, "never");
+  }
+});
+
 Deno.test("a mail server may take ten minutes to accept a mail (RFC 5321 §4.5.3.2.6)", () => {
   assert.ok(SILENCE_MS_MAX >= 600_000 && DELIVERY_TIMEOUT_MS > SILENCE_MS_MAX);
 });

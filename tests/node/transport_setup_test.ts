@@ -166,9 +166,7 @@ Deno.test("readKeys() reads a file, and explains how to create a missing one", a
     (char) => char.charCodeAt(0),
   );
   await Deno.writeFile(path, latin1);
-  assert.equal((await readKeys(path, [])).publicKey, pair.publicKey);
-  await Deno.writeFile(path, Uint8Array.of(0x1f, 0x8b, 8));
-  await assert.rejects(readKeys(path, []), faultThat(/is compressed with gzip/));
+  await assert.rejects(readKeys(path, []), faultThat(/is not UTF-8 text/));
   await Deno.remove(path);
   await assert.rejects(readKeys(path, []), faultThat(/keygen/));
 });

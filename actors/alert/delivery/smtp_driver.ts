@@ -55,7 +55,7 @@ export interface SentMail {
  * got it, nor may get it later.
  */
 export async function sendMail(
-  { from, to, subject, text, messageId, headers }: MailMessage,
+  { from: sender, to, subject, text, messageId, headers }: MailMessage,
   rules: SmtpRules,
 ): Promise<SentMail> {
   const { signal } = rules;
@@ -63,8 +63,17 @@ export async function sendMail(
   const stop = () => transport.close();
   signal.addEventListener("abort", stop, { once: true });
   try {
-    const envelope = { from, to: [...rules.to] };
-    const mail = { from, to: [...to], subject, text, messageId, headers: { ...headers }, envelope };
+    const from = standardMailbox(sender);
+    const envelope = { from, to: rules.to.map(standardMailbox) };
+    const mail = {
+      from,
+      to: to.map(standardMailbox),
+      subject,
+      text,
+      messageId,
+      headers: { ...headers },
+      envelope,
+    };
     const { accepted, rejectedErrors } = await transport.sendMail(mail);
     return { accepted: accepted.map(String), refused: (rejectedErrors ?? []).map(refusedBy) };
   } catch (error) {
@@ -78,9 +87,16 @@ export async function sendMail(
   }
 }
 
+/** Stored channels may have `"ops@example.com"` or `<ops@example.com> Ops`, which the mailer refuses. */
+function standardMailbox(text: string): string {
+  return text.trim().replace(/^"([^"]+@[^"]+)"$/, "$1").replace(/^(<[^<>]+>)\s*(.+)$/, "$2 $1");
+}
+
 /** What the mailer tells of a failure. */
 interface SmtpError extends Error {
   readonly code?: string | undefined;
+  /** `API` if the mailer itself has refused. */
+  readonly command?: string | undefined;
   /** The server answered with 5yz. */
   readonly permanent?: boolean | undefined;
   readonly response?: string | undefined;
@@ -130,9 +146,9 @@ function failureOf(error: SmtpError): DeliveryError {
   });
 }
 
-/** 5yz: the same would be refused again, and a login that fails too often locks the account. */
-function isFinal({ permanent }: SmtpError): boolean {
-  return permanent === true;
+/** 5yz: the same would be refused again, and a login that fails too often locks the account. So would an invalid address. */
+function isFinal({ permanent, code, command }: SmtpError): boolean {
+  return permanent === true || code === "EENVELOPE" && command === "API";
 }
 
 /** The address of `host`, every one of which must be allowed. */

@@ -13,7 +13,7 @@ Deno.test("keyReader() says why a key set can't be had, and keeps paths and host
   assert.match(String(missing.cause), /keys\.json/);
   assert.match((await whyNot(folder)).message, /^it (is a folder|cannot be read)$/);
   await Deno.writeFile(`${folder}/latin1.json`, Uint8Array.of(0x7b, 0xfc, 0x7d));
-  assert.match((await whyNot(`${folder}/latin1.json`)).message, /^it is not UTF-8 \(line 1\)/);
+  assert.match((await whyNot(`${folder}/latin1.json`)).message, /^it is not UTF-8 text/);
   await Deno.writeTextFile(`${folder}/marked.json`, '\uFEFF{"keys":[]}');
   assert.equal(await keyReader(`${folder}/marked.json`)(), '{"keys":[]}');
   await Deno.remove(folder, { recursive: true });

@@ -14,7 +14,7 @@
  * @module
  */
 import { Fault } from "../../fault.ts";
-import { LINE_END, plainly, TextError, textOf, trimmed } from "../../files/text.ts";
+import { LINE_END, TextError, textOf, trimmed } from "../../files/text.ts";
 import { decodeZ85, encodeZ85 } from "./z85.ts";
 
 export const KEY_CHARS = 40;
@@ -105,8 +105,7 @@ export function parseKeyFile(text: string, path: string): KeyFile {
 /** The text of the file at `path`; throws like {@link parseKeyFile} when it can't be read. */
 export async function readKeyFile(path: string): Promise<string> {
   try {
-    const bytes = await Deno.readFile(path);
-    return plainly(() => textOf(bytes));
+    return textOf(await Deno.readFile(path));
   } catch (cause) {
     if (cause instanceof TextError) throw wrongKeys(`${path} ${cause.message}`, cause);
     throw wrongKeys(`${path} can't be read: make one with \`orrery keygen\``, cause);
