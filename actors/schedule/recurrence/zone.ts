@@ -1,40 +1,30 @@
 /**
  * TimeZone: the wall clock of one IANA zone, as spans of constant offset from UTC.
  *
- * Intuition: the platform only gives a zone's offset at an instant. Sampling it every few days, with a binary search
- * where it changes, gives the spans, and everything else follows by addition. A local time is what a wall clock shows,
- * as ms since the epoch, taken as UTC.
+ * Intuition: Temporal finds the clock changes around an instant, which gives its span, and everything else follows by
+ * addition. A local time is what a wall clock shows, as ms since the epoch, taken as UTC.
  *
  * Invariants:
- *   recurrence.Z1. Every instant lies in one span; neighbours may have the same offset, because a zone is cached in
- *     pieces of about a year.
+ *   recurrence.Z1. Every instant lies in one span; neighbours may have the same offset.
  *   recurrence.Z2. A local time has one instant, none when the clock is put forward over it, two when it is put
  *       back over it.
- *   recurrence.Z3. Two changes of one zone that cancel each other are more than three days apart, or they are
- *       not seen. Since 1970 the closest ones were seven days apart (America/Recife, 2000).
  *
  * Not here: the treatment of gaps and overlaps (zoned.ts).
  * @module
  */
-import { invariant } from "../../../runtime/fault.ts";
 import { InvalidRuleError } from "./occurrence.ts";
+import { systemVStretch } from "./system_v.ts";
 
 /** A day of a wall clock, ms. */
 export const DAY_MS = 86_400_000;
-/** From sample to sample (recurrence.Z3). */
-const STEP_MS = 3 * DAY_MS;
-/** Computed and cached in one piece: about 0.4 ms of work. */
-const PIECE_MS = 128 * STEP_MS;
-/** Cached pieces per zone: some 67 years; a schedule needs one or two. The oldest is dropped first. */
-const PIECES_MAX = 64;
-/** Cached zones, at some 100 µs and tens of KB each. The oldest is dropped first. */
+/** Cached spans per zone: some 60 years; a schedule needs two or three. The oldest is dropped first. */
+const STRETCHES_MAX = 128;
+/** Cached zones, at some 100 µs each. The oldest is dropped first. */
 const ZONES_MAX = 128;
 /** No clock is farther from UTC, ms: the largest offset ever was 15:56 h. */
 export const OFFSET_MS_MAX = DAY_MS;
-/** What an offset looks like at the end of a formatted date; `GMT` alone is none. */
-const OFFSET = /GMT(?:([+-])(\d{2}):(\d{2})(?::(\d{2}))?)?$/;
 
-/** A span of time within which a zone's clock was not changed: `fromMs` to `toMs`, exclusive. */
+/** A span of time within which a zone's clock was not changed: `fromMs` to `toMs`, exclusive. Either may be infinite. */
 export interface Stretch {
   readonly fromMs: number;
   readonly toMs: number;
@@ -49,7 +39,7 @@ export function timeZone(name: string): TimeZone {
   let zone = zones.get(name);
   if (zone !== undefined) return zone;
   zone = new TimeZone(name);
-  dropOldest(zones, ZONES_MAX);
+  if (zones.size >= ZONES_MAX) zones.delete(zones.keys().next().value!);
   zones.set(name, zone);
   return zone;
 }
@@ -95,15 +85,14 @@ export function firstInstantOf(localMs: number, zone: TimeZone): number {
 
 /** One zone. Instants and local times may lie in the years 1 to 9999. */
 export class TimeZone {
-  readonly #format: Intl.DateTimeFormat;
-  readonly #pieces = new Map<number, readonly Stretch[]>();
+  readonly #id: string;
+  readonly #stretches: Stretch[] = [];
 
   constructor(name: string) {
     try {
-      this.#format = new Intl.DateTimeFormat("en-US", {
-        timeZone: name,
-        timeZoneName: "longOffset",
-      });
+      // Stored schedules may have names that only `Intl` knows, such as BST.
+      const { timeZone } = new Intl.DateTimeFormat("en-US", { timeZone: name }).resolvedOptions();
+      this.#id = timeZone === "Factory" ? "UTC" : timeZone;
     } catch {
       throw new InvalidRuleError(
         "timezone",
@@ -132,60 +121,24 @@ export class TimeZone {
 
   /** The span of constant offset that contains `atMs` (recurrence.Z1). */
   stretchAt(atMs: number): Stretch {
-    const piece = Math.floor(atMs / PIECE_MS);
-    const stretches = this.#pieces.get(piece) ?? this.#survey(piece);
-    const stretch = stretches.find(({ toMs }) => atMs < toMs);
-    invariant(stretch !== undefined, "a piece has a stretch for each of its instants");
+    const cached = this.#stretches.findLast(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs);
+    if (cached !== undefined) return cached;
+    const stretch = systemVStretch(this.#id, atMs) ?? this.#find(atMs);
+    if (this.#stretches.push(stretch) > STRETCHES_MAX) this.#stretches.shift();
     return stretch;
   }
 
-  #survey(piece: number): readonly Stretch[] {
-    const stretches: Stretch[] = [];
-    const endMs = (piece + 1) * PIECE_MS;
-    let fromMs = piece * PIECE_MS;
-    let offsetMs = this.#offsetAt(fromMs);
-    for (let knownMs = fromMs; knownMs < endMs - 1;) {
-      const probeMs = Math.min(knownMs + STEP_MS, endMs - 1);
-      if (this.#offsetAt(probeMs) === offsetMs) {
-        knownMs = probeMs;
-      } else {
-        const changeMs = this.#changeBetween(knownMs, probeMs);
-        stretches.push({ fromMs, toMs: changeMs, offsetMs });
-        offsetMs = this.#offsetAt(changeMs);
-        knownMs = fromMs = changeMs;
-      }
-    }
-    stretches.push({ fromMs, toMs: endMs, offsetMs });
-    dropOldest(this.#pieces, PIECES_MAX);
-    this.#pieces.set(piece, stretches);
-    return stretches;
-  }
-
-  /** The first instant after `beforeMs` with another offset; `afterMs` has one. */
-  #changeBetween(beforeMs: number, afterMs: number): number {
-    const offsetMs = this.#offsetAt(beforeMs);
-    while (afterMs - beforeMs > 1) {
-      const middleMs = Math.floor((beforeMs + afterMs) / 2);
-      if (this.#offsetAt(middleMs) === offsetMs) beforeMs = middleMs;
-      else afterMs = middleMs;
-    }
-    return afterMs;
-  }
-
-  #offsetAt(atMs: number): number {
-    const parts = OFFSET.exec(this.#format.format(atMs));
-    invariant(parts !== null, "a date is formatted with its offset");
-    const [, sign, hours = 0, minutes = 0, seconds = 0] = parts;
-    const ms = (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * 1_000;
-    return sign === "-" ? -ms : ms;
-  }
-}
-
-function dropOldest<K>(kept: Map<K, unknown>, max: number): void {
-  if (kept.size < max) return;
-  for (const oldest of kept.keys()) {
-    kept.delete(oldest);
-    return;
+  #find(atMs: number): Stretch {
+    const at = Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs)).toZonedDateTimeISO(
+      this.#id,
+    );
+    // A change at this very instant is no previous one.
+    const from = at.add({ milliseconds: 1 }).getTimeZoneTransition("previous");
+    return {
+      fromMs: from?.epochMilliseconds ?? -Infinity,
+      toMs: at.getTimeZoneTransition("next")?.epochMilliseconds ?? Infinity,
+      offsetMs: at.offsetNanoseconds / 1e6,
+    };
   }
 }
 

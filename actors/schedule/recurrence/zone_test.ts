@@ -1,26 +1,35 @@
 import assert from "node:assert/strict";
 import { fc } from "../../../runtime/testing/fast_check.ts";
 import { InvalidRuleError } from "./occurrence.ts";
-import { type ClockChange, clockChanges, ZONES } from "./testing/clock_changes.ts";
-import { namedZone, type TimeZone, timeZone, zoneCaution } from "./zone.ts";
+import { clockChanges, ZONES } from "./testing/clock_changes.ts";
+import { namedZone, timeZone, zoneCaution } from "./zone.ts";
 
 const LONG = Deno.env.get("ORRERY_TESTS") === "long";
 const HOUR_MS = 3_600_000;
 const ALL_ZONES = Intl.supportedValuesOf("timeZone");
 
-/** The clock changes of `zone`, for comparison with Temporal's. */
-function changesOf(zone: TimeZone, range: { fromMs: number; toMs: number }): ClockChange[] {
-  const changes: ClockChange[] = [];
-  let stretch = zone.stretchAt(range.fromMs);
-  while (stretch.toMs <= range.toMs) {
-    const next = zone.stretchAt(stretch.toMs);
-    assert.equal(next.fromMs, stretch.toMs);
-    if (next.offsetMs !== stretch.offsetMs) {
-      changes.push({ atMs: next.fromMs, beforeMs: stretch.offsetMs, afterMs: next.offsetMs });
+/** The offset by `Intl`, which is independent of Temporal. */
+function offsetsOf(timeZone: string): (atMs: number) => number {
+  const format = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
+  return (atMs) => {
+    const [, sign = "+", hours = 0, minutes = 0, seconds = 0] =
+      /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?$/.exec(format.format(atMs))!;
+    return Number(`${sign}1000`) * (+hours * 3_600 + +minutes * 60 + +seconds);
+  };
+}
+
+/** The spans follow each other, and each has the offset that `Intl` gives at its ends and in its middle. */
+function assertSpans(name: string, fromYear: number, toYear: number): void {
+  const [zone, offsetAt, endMs] = [timeZone(name), offsetsOf(name), Date.UTC(toYear, 0, 1)];
+  for (let atMs = Date.UTC(fromYear, 0, 1); atMs < endMs;) {
+    const { toMs, offsetMs } = zone.stretchAt(atMs);
+    const lastMs = Math.min(toMs, endMs) - 1;
+    for (const ms of [atMs, (atMs + lastMs) / 2, lastMs]) {
+      assert.equal(offsetMs, offsetAt(ms), `${name} at ${new Date(ms).toISOString()}`);
     }
-    stretch = next;
+    if (toMs < endMs) assert.equal(zone.stretchAt(toMs).fromMs, toMs, name);
+    atMs = toMs;
   }
-  return changes;
 }
 
 /** The instants of a local time, both in a readable form. */
@@ -108,13 +117,12 @@ Deno.test("localOf() and instantsOf() undo each other in every zone", async () =
   ));
 });
 
-Deno.test("stretchAt() changes where Temporal says that clocks are changed, and no gap lies across midnight", () => {
+Deno.test("stretchAt() has the offsets of Intl, and no gap lies across midnight", () => {
   const range = { fromMs: Date.UTC(1970, 0, 1), toMs: Date.UTC(2040, 0, 1) };
   const dateOf = (ms: number) => new Date(ms).toISOString().slice(0, 10);
   for (const name of LONG ? ALL_ZONES : ZONES) {
-    const changes = changesOf(timeZone(name), range);
-    assert.deepEqual(changes, clockChanges(name, range), name);
-    for (const { atMs, beforeMs, afterMs } of changes) {
+    assertSpans(name, 1970, 2040);
+    for (const { atMs, beforeMs, afterMs } of clockChanges(name, range)) {
       if (afterMs > beforeMs) {
         assert.equal(dateOf(atMs + beforeMs), dateOf(atMs + afterMs - 1), name);
       }
@@ -123,9 +131,14 @@ Deno.test("stretchAt() changes where Temporal says that clocks are changed, and 
 });
 
 Deno.test("stretchAt() has the changes of these years in every zone", () => {
-  const range = { fromMs: Date.UTC(2026, 0, 1), toMs: Date.UTC(2028, 0, 1) };
-  for (const name of ALL_ZONES) {
-    assert.deepEqual(changesOf(timeZone(name), range), clockChanges(name, range), name);
+  for (const name of ALL_ZONES) assertSpans(name, 2026, 2028);
+});
+
+Deno.test("timeZone() reads the names of stored schedules that Temporal refuses", () => {
+  for (
+    const name of ["BST", "pst", "SystemV/EST5EDT", "systemv/yst9ydt", "SystemV/HST10", "Factory"]
+  ) {
+    assertSpans(name, 1976, 2060);
   }
 });
 

@@ -52,7 +52,7 @@ class ZonedRecurrence implements Recurrence {
       const regular = this.#within(stretch, fromMs);
       if (regular?.atMs === fromMs) return regular;
       const found = (fromMs === stretch.fromMs ? this.#inGap(stretch) : null) ?? regular;
-      if (found !== null) return found;
+      if (found !== null || stretch.toMs === Infinity) return found;
       // Local times before the span's end may occur again, hence the slack.
       const localMs = this.#times.after(stretch.toMs + stretch.offsetMs - SLACK_MS);
       if (localMs === null) return null;

@@ -1,6 +1,5 @@
 /**
- * ClockChanges: the clock changes of zones by Temporal, which the program itself does not use: the reference for its
- * own calculation.
+ * ClockChanges: the clock changes of zones, as cases for tests.
  * @module
  */
 
