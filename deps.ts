@@ -16,6 +16,7 @@
  * `@std/async` is only on JSR, so `runtime/async.ts` stands in for it.
  * @module
  */
+export { parseArgs } from "node:util";
 export { Hono } from "hono";
 export type { Context } from "hono";
 export { TrieRouter } from "hono/router/trie-router";

@@ -6,6 +6,7 @@
  * variables of their own (`ORRERY_SERVICE_HOST`).
  * @module
  */
+import { parseArgs } from "../deps.ts";
 import type { Problem } from "./problem.ts";
 
 export interface Flag {
@@ -109,6 +110,12 @@ export interface Setting {
   readonly value: unknown;
 }
 
+const OPTIONS = Object.fromEntries(
+  FLAGS.map((
+    { name, form },
+  ) => [name, { type: form === "switch" ? "boolean" : "string" } as const]),
+);
+
 /** Reads the command line: `--flag value`, `--flag=value`, switches. Each at most once. */
 export function parseArguments(args: readonly string[]): {
   readonly settings: readonly Setting[];
@@ -116,25 +123,28 @@ export function parseArguments(args: readonly string[]): {
 } {
   const settings: Setting[] = [];
   const problems: Problem[] = [];
-  const rest = [...args];
-  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
-    const equals = arg.indexOf("=");
-    const source = equals === -1 ? arg : arg.slice(0, equals);
-    const found = FLAGS.find((one) => `--${one.name}` === source);
-    if (found === undefined) {
-      problems.push({ path: source, message: "unknown flag; see --help" });
+  // The strict mode would stop at the first problem.
+  const { tokens } = parseArgs({ args: [...args], options: OPTIONS, strict: false, tokens: true });
+  for (const token of tokens) {
+    const path = token.kind === "option" ? token.rawName : args[token.index]!;
+    const found = FLAGS.find(({ name }) => `--${name}` === path);
+    if (token.kind !== "option" || found === undefined) {
       // The value of an unknown flag is not reported separately.
-      if (source.startsWith("--") && equals === -1 && isValue(rest[0])) rest.shift();
-      continue;
-    }
-    const inline = equals === -1 ? undefined : arg.slice(equals + 1);
-    const text = inline ?? (found.form !== "switch" && isValue(rest[0]) ? rest.shift() : undefined);
-    if (settings.some((one) => one.flag === found)) {
-      problems.push({ path: source, message: "is given twice" });
-    } else if (text === undefined && found.form !== "switch") {
-      problems.push({ path: source, message: `needs a value: ${found.value}` });
+      const before = args[token.index - 1];
+      const isValue = token.kind === "positional" && before?.startsWith("--") &&
+        problems.at(-1)?.path === before;
+      if (!isValue) problems.push({ path, message: "unknown flag; see --help" });
+    } else if (settings.some((one) => one.flag === found)) {
+      problems.push({ path, message: "is given twice" });
+    } else if (
+      found.form === "switch" || token.inlineValue || token.value?.startsWith("--") === false
+    ) {
+      settings.push(settingOf(found, path, token.value ?? "true"));
     } else {
-      settings.push(settingOf(found, source, text ?? "true"));
+      // The parser has taken the next flag as the value.
+      const rest = parseArguments(args.slice(token.index + 1));
+      problems.push({ path, message: `needs a value: ${found.value}` }, ...rest.problems);
+      return { settings: [...settings, ...rest.settings], problems };
     }
   }
   return { settings, problems };
@@ -176,10 +186,6 @@ function flag(
   rest: { form?: Flag["form"]; field?: Flag["field"]; about: string },
 ): Flag {
   return { name, value, form: rest.form ?? "text", field: rest.field ?? null, about: rest.about };
-}
-
-function isValue(text: string | undefined): text is string {
-  return text !== undefined && !text.startsWith("--");
 }
 
 /** Text that can't be converted stays text: the schema then reports it. */
