@@ -22,7 +22,7 @@ class Stored:
 
     def __init__(self) -> None:
         self._function: Function = lambda _: None
-        work = orrery.handler("work")(lambda ctx, _: self._function(ctx))
+        work: Any = orrery.handler("work")(lambda ctx, _: self._function(ctx))
         echo = orrery.handler("echo")(lambda _, payload: payload)
         self.node = TestNode(handlers=[work, echo], raise_failures=False)
         self.job = self.node.client.submit("work")

@@ -30,22 +30,6 @@ def after(verdicts: list[Future[Verdict]], then: Callable[[list[Verdict]], objec
     then([verdict.result() for verdict in verdicts])
 
 
-def if_accepted(
-    verdicts: list[Future[Verdict]], send: Callable[[], Future[Verdict]]
-) -> Future[Verdict]:
-    """The verdict of what is sent once all these are `ok`, or else the first that isn't."""
-    last = pending_verdict()
-
-    def go_on(known: list[Verdict]) -> None:
-        if others := [verdict for verdict in known if verdict["verdict"] != "ok"]:
-            last.set_result(others[0])
-        else:
-            send().add_done_callback(lambda sent: last.set_result(sent.result()))
-
-    after(verdicts, go_on)
-    return last
-
-
 class Report:
     __slots__ = ("encoded", "fields", "is_end", "token", "verdict")
 

@@ -7,7 +7,6 @@ from urllib.parse import urlencode
 from .._client.sync_client import Client
 from .._errors import RefusedError, UnreachableError
 from .._protocol.outbox import Report, Verdict
-from .._protocol.revision import node_too_old
 
 
 class Source:
@@ -20,8 +19,6 @@ class Source:
     def replays_of(self, name: str) -> Iterator[dict[str, Any]]:
         """The data of attempts, and the skipped jobs, which have a `reason`."""
         for page in self._pages("/replays", {"name": name}):
-            if too_old := node_too_old(page["attempts"]):
-                raise too_old
             jobs = page["skipped"] + page["attempts"]
             yield from (job for job in jobs if self._takes(job["jobId"], job["queue"]))
 

@@ -27,13 +27,12 @@ REMEDIES: dict[Progress, str] = {
 
 
 def passed_limit_line(limit: float) -> str:
-    """For the log of a job that has just passed its limit, and goes on because of a guess."""
+    """For the log of a job that has just passed its limit, and goes on because of checkpoints."""
     return (
         f"the job has been postponed {limit + 1} times, which is more than maxPostponements"
         f" ({limit}) allows. It goes on because progress_resets_postponements takes its"
-        " checkpoints, its steps or the success of other refused jobs for progress. If the limit is"
-        " to hold, set that option to False. If progress is to reset the count, set it to True"
-        " yourself, and do the work in steps, because a checkpoint may only count refusals"
+        " checkpoints for progress. If the limit is to hold, turn that option off. If progress is"
+        " to reset the count, do the work in steps, because a checkpoint may only count refusals"
     )
 
 
