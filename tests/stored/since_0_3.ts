@@ -8,6 +8,7 @@ import { Application } from "../databases/application.ts";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import { type Client, untilAvailable } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
+import { finishHeld, isHeld, untilEndedOrHeld } from "../upgrades/left/held.ts";
 import type { Addition, Opened } from "./world.ts";
 
 const LONG = "3650d";
@@ -174,7 +175,9 @@ async function assertWorkflowsGoOn(client: Client): Promise<void> {
     notes: [{ at: 1 }, { at: 2 }, { at: 3 }],
   });
   await signal(client, "approval/signal/answer", "yes");
-  assert.equal(await result("approval"), "yes");
+  // It repeats the name of a step.
+  assert.ok(isHeld(await untilEndedOrHeld(client, "approval")));
+  assert.equal((await finishHeld(client, "approval")).result, "yes");
   await ask(client, "PUT /queue/held", { paused: false });
   assert.deepEqual(await result("caller"), ["quick", "held"]);
   await ask(client, "POST /job/reader/run");

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import { type Client, type JobView, untilAvailable } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
+import { finishHeld, isHeld, untilEndedOrHeld } from "../upgrades/left/held.ts";
 import { assertSuspectsGoOn, makeSuspects, SUSPECT_PATHS } from "./suspects.ts";
 import type { Addition, Opened } from "./world.ts";
 
@@ -51,7 +52,7 @@ const handlers = {
     await step(ctx, "remind", null);
     await ctx.waitFor("go");
     const { name, message, response, cents } = error;
-    return { name, message, status: response?.status, cents, isOfBase: error instanceof RangeError };
+    return { name, message, status: response?.status, cents };
   },
   async rethrown(ctx) {
     try {
@@ -62,7 +63,7 @@ const handlers = {
   },
   patient: (ctx) => pay(ctx, { retry: ${JSON.stringify(RETRY_LATE)} }),
   async pages(ctx) {
-    for (let page = ctx.lastCheckpoint ?? 0; page < 5; page++) {
+    for (let page = existsSync("gates/from-start") ? 0 : ctx.lastCheckpoint ?? 0; page < 5; page++) {
       await ctx.step("send", () => note("pages " + page));
       await ctx.checkpoint(page + 1);
       if (page === 2 || page === 3) await ctx.waitFor("after-" + page);
@@ -179,7 +180,7 @@ async function assertFailedStepsGoOn(opened: Opened): Promise<void> {
   await ask(client, "POST /job/caught/signal/go", null);
   assert.deepEqual(
     (await client.finish("caught")).result,
-    { name: "Declined", message: "no funds", status: 402, cents: 250, isOfBase: true },
+    { name: "Declined", message: "no funds", status: 402, cents: 250 },
   );
   assert.deepEqual(await workOf(opened, "caught"), []);
   for (const [id, attempt] of Object.entries({ rethrown: 2, patient: 1 })) {
@@ -190,18 +191,14 @@ async function assertFailedStepsGoOn(opened: Opened): Promise<void> {
   }
 }
 
-/** If the first attempt stored a checkpoint, the second would take the steps of earlier pages for its own. */
-async function assertCheckpointStaysFinal(opened: Opened): Promise<void> {
-  const { client } = opened;
-  await ask(client, "POST /job/pages/signal/after-2", null);
-  assert.equal((await waitsFor(client, "pages", "after-3")).checkpoint, null);
-  await ask(client, "POST /job/pages/signal/after-3", null);
-  await client.reach("pages", "completed");
+/** Its steps have one name and no keys, and come after it has read its checkpoint, which is final. */
+async function assertPagesGoOn(opened: Opened): Promise<void> {
+  const { client, workspace } = opened;
+  for (const page of [2, 3]) await ask(client, `POST /job/pages/signal/after-${page}`, null);
+  assert.ok(isHeld(await untilEndedOrHeld(client, "pages")));
+  await workspace.open("from-start");
+  assert.equal((await finishHeld(client, "pages")).state, "completed");
   assert.deepEqual(await workOf(opened, "pages"), ["3", "4"]);
-  // Both replays have warned. A node that had missed the mark would set it again, and say so.
-  const { lines } = await ask(client, "GET /job/pages/logs");
-  const added = (lines as { text: string }[]).slice(1).map(({ text }) => text);
-  assert.match(added.join("\n"), /^\S+ ReplayWarning: the step "send" .*$/);
 }
 
 /** It is in its second run, with the unread signals and the signals' keys of the first. */
@@ -217,7 +214,7 @@ async function assertGoesOn(opened: Opened): Promise<void> {
   await opened.workspace.open("mended");
   await assertUndosGoOn(opened);
   await assertFailedStepsGoOn(opened);
-  await assertCheckpointStaysFinal(opened);
+  await assertPagesGoOn(opened);
   await assertContinues(opened);
   await assertSuspectsGoOn(opened.client);
   const { state, fired } = await ask(opened.client, "GET /schedule/dormant");

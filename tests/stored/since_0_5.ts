@@ -7,11 +7,12 @@ import assert from "node:assert/strict";
 import { ask } from "../scenarios/mixed_traffic.ts";
 import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
+import { finishHeld, isHeld, untilEndedOrHeld } from "../upgrades/left/held.ts";
 import { RETRY_LATE, waitsFor, workOf } from "./since_0_4.ts";
 import type { Addition, Opened } from "./world.ts";
 
 /** A job of `deploy` switches the others to their new code. A node on a restored store has the old code again. */
-const HANDLERS = `
+const HANDLERS = `import { existsSync } from "node:fs";
 const note = (id, text) => Deno.writeTextFileSync("ledger", id + " " + text + "\\n", { append: true });
 const step = (ctx, name) => ctx.step(name, () => note(ctx.jobId, name));
 let isDeployed = false;
@@ -54,7 +55,7 @@ export default [
     name: "announcing",
     isolation: "inline",
     async run(ctx) {
-      if (ctx.lastCheckpoint === null) {
+      if (existsSync("gates/announce-again") || ctx.lastCheckpoint === null) {
         await ctx.submit("noting", { of: ctx.jobId, text: "announced" });
         await ctx.checkpoint("submitted");
       }
@@ -130,6 +131,11 @@ async function assertGoesOn(opened: Opened): Promise<void> {
   await assertEnds("accepted", null, ["ship"]);
   await assertEnds("patched", true, []);
   await assertEnds("unpatched", false, []);
+
+  // Its wait has no key, and comes after it has read its checkpoint.
+  assert.ok(isHeld(await untilEndedOrHeld(client, "announcing")));
+  await opened.workspace.open("announce-again");
+  assert.equal((await finishHeld(client, "announcing")).state, "completed");
 
   await ask(client, "POST /job/exporting/run");
   await assertEnds("exporting", { row: 40, hasSameKey: true }, []);

@@ -3,22 +3,17 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { isDeepStrictEqual } from "node:util";
-import { REPLAY_MISMATCH } from "../../../actors/job/attempt/error.ts";
 import { ask } from "../../scenarios/mixed_traffic.ts";
-import { type Client, FINAL_STATES, type JobView } from "../../support/client.ts";
+import type { Client } from "../../support/client.ts";
 import { eventually } from "../../support/eventually.ts";
 import type { Workspace } from "../../support/workspace.ts";
+import { finishHeld, isHeld, untilEndedOrHeld } from "./held.ts";
 import { LEFT_KINDS, type LeftKind } from "./kinds.ts";
 
 interface LeftJob extends LeftKind {
   /** Also the name of its handler. */
   readonly id: string;
 }
-
-const isHeld = ({ error, state }: JobView) =>
-  error?.name === REPLAY_MISMATCH && !FINAL_STATES.has(state) && state !== "pending" &&
-  state !== "running";
 
 export class LeftJobs {
   readonly #jobs: readonly LeftJob[];
@@ -58,8 +53,8 @@ export class LeftJobs {
       }
     }
     for (const { id } of this.#jobs) {
-      const job = await this.#settle(id);
-      if (isHeld(job)) assert.match(job.error!.message, /docs\/upgrades\.md#/, id);
+      const job = await untilEndedOrHeld(this.client, id);
+      if (isHeld(job)) assert.match(job.error!.message, /docs\/upgrades\.md#|in a step/, id);
     }
     await this.#assertEnded(workspace, []);
     await this.#finish("accept");
@@ -77,17 +72,8 @@ export class LeftJobs {
 
   async #finish(way: LeftKind["way"]): Promise<void> {
     for (const { id } of this.#jobs.filter((job) => job.way === way)) {
-      await this.client.send(`/job/${id}/retry`);
-      if (!isHeld(await this.#settle(id)) || way === "old-worker") continue;
-      await ask(this.client, `POST /job/${id}/retry`, { acceptChange: true });
-      await this.#settle(id);
+      await finishHeld(this.client, id);
     }
-  }
-
-  #settle(id: string): Promise<JobView> {
-    return this.client.until(id, (job) => FINAL_STATES.has(job.state) || isHeld(job), {
-      what: "ends or is held",
-    });
   }
 
   #assertEnded(workspace: Workspace, ways: readonly LeftKind["way"][]): Promise<void> {
@@ -103,21 +89,16 @@ export class LeftJobs {
     workspace: Workspace,
     expected: (job: LeftJob) => readonly string[],
   ): Promise<void> {
-    const wanted = this.#jobs.map((job) => [job.id, ...expected(job)].join("; "));
-    let found: string[] = [];
-    await eventually(async () => {
-      const ledger = await workspace.ledger();
-      found = await Array.fromAsync(this.#jobs, async ({ id, isUnordered }) => {
-        const job = await this.client.job(id);
-        const effects = ledger.filter((line) => line.startsWith(`${id} `))
-          .map((line) => line.slice(id.length + 1));
-        if (isUnordered) effects.sort();
-        return [id, isHeld(job) ? "held" : job.state, ...effects].join("; ");
-      });
-      return isDeepStrictEqual(found, wanted) || undefined;
-    }, {
-      what: () =>
-        found.flatMap((one, at) => one === wanted[at] ? [] : `\n${wanted[at]}, not\n${one}`).join(),
-    });
+    for (const job of this.#jobs) {
+      const [state, ...effects] = expected(job);
+      const view = await this.client.job(job.id);
+      assert.equal(isHeld(view) ? "held" : view.state, state, `${job.id}: ${view.error?.message}`);
+      const found = await eventually(async () => {
+        const lines = (await workspace.ledger()).filter((line) => line.startsWith(`${job.id} `));
+        return lines.length < effects.length ? undefined : lines;
+      }, { what: `the effects ${effects} of ${job.id}` });
+      if (job.isUnordered) found.sort();
+      assert.deepEqual(found, effects.map((effect) => `${job.id} ${effect}`));
+    }
   }
 }

@@ -100,7 +100,7 @@ def call(ctx, do):
 def fan_out(ctx, do):
     do.step("list")
     batch = ctx.call_each(act, map(do.effect, "ab"), queue="later", concurrency=1)
-    do.step("sum", "sum " + ",".join(child.result for child in batch))
+    do.step("sum", "sum " + ",".join(child.result() for child in batch))
 
 
 @workflow
