@@ -5,7 +5,8 @@ import { VERSION } from "../runtime/version.ts";
 import { readPages } from "./manual_links.ts";
 
 /** The pages about releases, and those for the people who measure and make them. */
-const MAY_TELL = /^(CHANGELOG|BENCHMARKS|bench\/README|CONTRIBUTING|docs\/upgrades)\.md$/;
+const MAY_TELL =
+  /^(CHANGELOG|BENCHMARKS|bench\/README|ARCHITECTURE|CONTRIBUTING|docs\/upgrades)\.md$/;
 const MINORS = Array.from({ length: Number(VERSION.split(".")[1]) }, (_, at) => at + 1).join("|");
 const DIARY = new RegExp(
   [

@@ -137,7 +137,7 @@ const DRILLS: Record<string, (node: ReturnType<typeof setup>) => Promise<void>> 
     ]);
   },
   async "stop a flood of children"({ submit, drill, ask, pass, count }) {
-    await ask("PUT /queue/mail", { rate: { limit: 1, per: "second" } });
+    await ask("PUT /queue/mail", { rate: { limit: 1, per: "second" }, perKey: { inherit: false } });
     await submit(1, { name: "newsletter", queue: "mail", concurrencyKey: "acme" });
     await ask("POST /tenants/pause", { name: "acme" });
     await drill("--inherit");

@@ -470,7 +470,7 @@ Deno.test("a report of waits can be repeated, and an outdated one begins nothing
 
   const begin = [{ kind: "signal", name: "go", turn: 1, signal: "go" }];
   const report = { kind: "wait", known: 0, begin, awaited: ["signal:1:go"] };
-  const ended = [{ id: "signal:1:go", result: "1" }];
+  const ended = [{ id: "signal:1:go", result: "1", signalKey: "" }];
   for (const begun of [true, false]) {
     const { askInMs: _, ...verdict } = only(await worker.report(first, report));
     assert.deepEqual(verdict, { ...OK, begun, ended, signals: 1 });
