@@ -9,7 +9,11 @@ import (
 // all that is stored after that, and mustn't be held for each of those. The callers of its functions hold a.mu.
 
 func (a *assignment) isAccepted(u use) bool {
-	return a.Waits != nil && len(a.Waits.Accepted) > 0 && slices.Contains(a.Waits.Accepted, u.change())
+	return a.Waits != nil && len(a.Waits.Accepted) > 0 && a.accepts(u.change())
+}
+
+func (a *assignment) accepts(change string) bool {
+	return a.Waits != nil && slices.Contains(a.Waits.Accepted, change)
 }
 
 // noteGiven is called when the handler gets the result of a use.

@@ -22,7 +22,6 @@ type attempt struct {
 	stop      context.CancelCauseFunc // ends the handler's context
 	forgotten chan struct{}           // closed when the worker no longer holds the attempt
 	grace     time.Duration
-	isStrict  bool
 	isTrial   bool // see [TrialReplay]
 
 	hasDefaultTimeout bool             // its timeout is that of the worker
@@ -32,7 +31,7 @@ type attempt struct {
 	outbox
 	hasSlot bool
 
-	mu               sync.Mutex   // guards what follows, and the assignment's Checkpoint and CheckpointFinal
+	mu               sync.Mutex   // guards what follows, and the assignment's Checkpoint
 	steps            *stepHistory // nil until it is needed, like the next four
 	waits            *waits
 	guard            *replayGuard
@@ -55,7 +54,6 @@ type attempt struct {
 	hasReadCheckpoint bool // outside of steps
 	hasNewWork        bool // the attempt has run a step or reported waits
 	hasRunStep        bool
-	hasReturnedError  bool // its handler has failed
 
 	running         []*runningStep // including those in a backoff
 	hasStepsBeside  bool           // a step was used in another goroutine than the handler's
@@ -68,7 +66,7 @@ type attempt struct {
 	postponements []*postponement // that its steps or its handler have returned
 	finishingIn   []*runningStep  // the steps in which one has used [FinishSteps]; nil stands for the handler
 
-	checkpointOrder sync.Mutex // one checkpoint is stored at a time; take it before order
+	checkpointOrder sync.Mutex // one checkpoint is stored at a time; take it before mu
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
@@ -95,7 +93,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		defer time.AfterFunc(time.Duration(a.CancelInMs)*time.Millisecond, func() { a.stop(errPastDeadline) }).Stop()
 	}
 	a.ctx, a.grace, a.checkpoint = ctx, handler.grace, newCheckpoints(a.assignment)
-	a.isStrict, a.received = a.worker.isStrict(handler), receivedAtStart(a.assignment)
+	a.received = receivedAtStart(a.assignment)
 	a.noteStatus(a.InitialStatus, nil, true)
 	a.warnOfUncalledListener()
 	returned := make(chan struct{})
@@ -130,7 +128,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		}
 		a.settle(err, postponed, continues)
 		end := a.end(result, err)
-		if a.hasHoldRevision() && (end.Kind == "completed" || end.Kind == "failed") {
+		if end.Kind == "completed" || end.Kind == "failed" {
 			end.RunMs = new(ran.Milliseconds())
 		}
 		unwatch()
@@ -167,9 +165,6 @@ func (a *attempt) settle(err error, postponed *postponement, continues bool) {
 	}
 	isHalting := a.halting != nil
 	isComplete := a.doomed == nil && (err == nil || continues)
-	if !isHalting && a.stopCause() == nil && (isComplete || a.hasNewWork) {
-		a.warnOfUnreached(isComplete)
-	}
 	if isComplete && !isHalting && a.stopCause() == nil {
 		a.logReplacedSteps()
 	}
@@ -188,15 +183,12 @@ func (a *attempt) settle(err error, postponed *postponement, continues bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.running) > 0 {
-		defer a.noteLongWait(isUnsuccessful && !a.behavesAs("0.5"))()
+		defer a.noteLongWait(isUnsuccessful)()
 	}
 	if isUnsuccessful {
 		a.finishSteps()
 	} else {
 		a.awaitUndoableSteps()
-	}
-	if isUnsuccessful || a.stopCause() != nil {
-		a.warnOfSubmission()
 	}
 }
 

@@ -58,7 +58,7 @@ func (a *attempt) deadline() (time.Time, bool) {
 
 // timeoutAdvice names the option behind the default timeout, which the handler's code doesn't mention.
 func (a *attempt) timeoutAdvice() string {
-	advice := fmt.Sprintf("%v is the default Timeout here (docs/new-project.md): give the JobType a longer one, or NoTimeout", a.timeout())
+	advice := fmt.Sprintf("%v is the default Timeout here (docs/context.md#timeouts): give the JobType a longer one, or NoTimeout", a.timeout())
 	if a.restarting == nil {
 		return advice + ". With StepsRestartTimeout, each stored step would restart it"
 	}

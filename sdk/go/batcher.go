@@ -22,7 +22,7 @@ const (
 	// While fewer calls are under way, the next request follows sooner, and doesn't wait for a distant node.
 	fewCalls    = 16
 	followAfter = 10 * time.Millisecond
-	// How long a route that the node doesn't have is left alone: the node may be upgraded.
+	// How long a route is left alone after it was refused as such, as a proxy may do.
 	unsupportedFor = time.Minute
 )
 

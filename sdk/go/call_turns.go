@@ -36,9 +36,6 @@ func (ws *waits) noteStored(stored *waitOutcome) {
 
 func (w *newWait) isMatchedByPayload() bool { return w.Kind == "call" && w.key == "" }
 
-// comparesPayloads is false where guess_loops.go decides which round a result belongs to.
-func (a *attempt) comparesPayloads() bool { return a.isStrict || !a.hasResumed() }
-
 // olderSpelling undoes what Go 1.27 has changed in the text of JSON. Earlier versions escaped the replacement
 // for a byte that is not UTF-8, and didn't escape U+2028 and U+2029 in a json.RawMessage or from MarshalJSON.
 var olderSpelling = strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029", "\ufffd", `\ufffd`)
@@ -72,7 +69,7 @@ func (a *attempt) nextTurn(terms *newWait) int {
 		return ws.turns[terms.Kind+":"+terms.Name] + 1
 	}
 	turns := ws.turnsOf(terms.Name)
-	if turns.lowestFree <= turns.lastStored && a.comparesPayloads() {
+	if turns.lowestFree <= turns.lastStored {
 		own := checkOf(terms.Payload)
 		for turn := turns.lowestFree; turn <= turns.lastStored; turn++ {
 			id := use{kind: "call", name: terms.Name, turn: turn}.id()
@@ -103,7 +100,7 @@ func (a *attempt) takeTurn(terms *newWait) {
 		turns.lowestFree++
 	}
 	u := use{kind: "call", name: terms.Name, turn: terms.Turn}
-	if terms.Turn <= turns.lastStored && a.comparesPayloads() && ws.checks[u.id()] == terms.Check {
+	if terms.Turn <= turns.lastStored && ws.checks[u.id()] == terms.Check {
 		turns.hasMixedUp = turns.hasMixedUp || ws.hasOtherPayload(u.id(), checkOf(terms.Payload))
 	}
 	if turns.hasMixedUp && max(turns.stored, len(turns.taken)) > 1 {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"reflect"
 	"runtime"
-	"strings"
 )
 
 // caller says where a step or a wait is called.
@@ -31,13 +30,6 @@ func callerIn(ctx context.Context) caller {
 		from.onHandler, from.inStep = from.onHandler || frame.Function == handler, from.inStep || frame.Function == step
 	}
 	return from
-}
-
-// goroutineName returns the start of a stack trace, such as "goroutine 7". Only warnings depend on it.
-func goroutineName() string {
-	trace := make([]byte, 32)
-	words := strings.Fields(string(trace[:runtime.Stack(trace, false)]))
-	return strings.Join(words[:min(2, len(words))], " ")
 }
 
 func nameOfFunction(function any) string {

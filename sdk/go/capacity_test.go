@@ -3,7 +3,6 @@ package orrery
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"testing"
 	"time"
 )
@@ -44,11 +43,4 @@ func TestJobFromAnotherQueueIsWarnedOf(t *testing.T) {
 	handler := JobType[any, any]{Name: "test", Queue: "mail"}.Handle(func(context.Context, any) (any, error) { return nil, nil })
 	node.start(WorkerOptions{Handlers: []Handler{handler}, Logger: slog.New(slog.NewTextHandler(logged, nil))})
 	contains(t, receive(t, logged), "declares the queue mail, but got job stray from the queue search")
-}
-
-func TestOlderNodeThatRefusesDefaultsIsNamedAsTheCause(t *testing.T) {
-	for path, isExplained := range map[string]bool{"worker.handlers[0].schedule.expires": true, "worker.handlers[0].delay": false} {
-		err := withUpgradeAdvice(&RefusedError{Status: 400, Fields: []FieldError{{Path: path, Message: "unknown field"}}})
-		equal(t, strings.Contains(err.Error(), "0.6.0"), isExplained)
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -64,6 +65,10 @@ type Client struct {
 
 // NewClient checks the options. It opens no connection.
 func NewClient(options ClientOptions) (*Client, error) {
+	if os.Getenv("ORRERY_COMPAT") != "" {
+		return nil, errors.New("orrery: ORRERY_COMPAT is set, but Orrery no longer has the earlier behaviours that it selected. " +
+			"Adapt your programs as " + upgradesPage + " describes, and then remove the variable")
+	}
 	urls, err := parseURLs(options.URL)
 	if err != nil {
 		return nil, err

@@ -25,8 +25,7 @@ type RefusedError struct {
 	// UniqueKey is set with a 404 that says that no job has this key.
 	UniqueKey string `json:"uniqueKey"`
 
-	// Codes has the code of each of the Fields, such as [CodeUnknownField]. A node that is older
-	// than 0.10.0 sends none.
+	// Codes has the code of each of the Fields, such as [CodeUnknownField].
 	Codes map[FieldError]string `json:"-"`
 }
 

@@ -156,7 +156,7 @@ func (c *connection) sendInTurn(ctx context.Context, work workRequest, timeout t
 	delete(c.open, own)
 	if err == nil && !own.isLarge.Load() {
 		c.limits.noteSmallAnswer(time.Since(sentAt))
-		if answer.Instance != "" && c.slowRequests.note(answer) && !c.hasSeveral() {
+		if c.slowRequests.note(answer) && !c.hasSeveral() {
 			c.clients[0].http.CloseIdleConnections()
 		}
 	}
@@ -215,7 +215,7 @@ func (c *connection) sendTo(ctx context.Context, turn int64, work workRequest, t
 	declared := c.declaration.Load()
 	digest, _ := declared.digest.Load().(string)
 	res, err := postWork(ctx, client, c.withWorker(work, declared, digest), timeout, onFirstLine)
-	// The node doesn't know the digest, or is too old to read one. It has applied nothing.
+	// The node doesn't know the digest. It has applied nothing.
 	if digest != "" && statusOf(err) == http.StatusBadRequest {
 		declared.digest.Store("")
 		res, err = postWork(ctx, client, c.withWorker(work, declared, ""), timeout, onFirstLine)

@@ -25,9 +25,7 @@ func ContinueAsNew(payload any) error {
 func (a *attempt) successfulEnd(result string, next *continuation, calls []any) reportBody {
 	calls = append(a.restoredCalls(), calls...)
 	unread := a.unreadSignals()
-	if next != nil && !a.isRevised() {
-		return a.postponeForUpgrade("ContinueAsNew", revisedRelease)
-	} else if next != nil {
+	if next != nil {
 		return reportBody{Kind: "continued", Payload: next.payload, Submitted: calls, Unread: unread}
 	}
 	var returned []takenSignal

@@ -92,9 +92,6 @@ func (h *StepHandle) whyNoCursor() error {
 		return cursorRefused(step, errors.New("the step has ended; use its cursor only while its function runs"))
 	case step.isAbandoned:
 		return ErrSuspended
-	case !a.hasHoldRevision():
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the cursor of the step %q", step.name), holdRelease))
-		return a.abandon(step)
 	}
 	return nil
 }
@@ -106,7 +103,7 @@ func (a *attempt) checkResumable(step *runningStep, what string) error {
 		return nil
 	}
 	_ = a.beginFailure(brokenRule("%v has submitted a job and then saves a %s, so a retry would lose that job. "+
-		"Submit it in an inner step with a Key", step.use(), what))
+		"Submit it in an inner step with a Key%s", step.use(), what, a.wayPast(what)))
 	return a.abandon(step)
 }
 

@@ -48,7 +48,7 @@ func TestCancelAfterWithoutAUnitIsRefused(t *testing.T) {
 	options := SubmitOptions{SLA: &SLA{CancelAfter: 600}}
 	_, err := json.Marshal(JobRequest{Name: "test", Options: options})
 	contains(t, err.Error(), advice)
-	_, err = (*attempt)(nil).requestText(JobRequest{Name: "test", Options: options})
+	_, err = requestText(JobRequest{Name: "test", Options: options})
 	contains(t, err.Error(), advice)
 	handler := JobType[any, any]{Name: "test", Defaults: &options}.Handle(func(context.Context, any) (any, error) { return nil, nil })
 	_, err = NewWorker(must(NewClient(ClientOptions{URL: "http://127.0.0.1:25000"})), WorkerOptions{Handlers: []Handler{handler}})

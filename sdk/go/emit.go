@@ -73,9 +73,6 @@ func (a *attempt) emit(ctx context.Context, try *tryOutput, text string, invalid
 	case invalid != nil:
 		try.failure = chunkRefused(step, invalid)
 		return try.failure
-	case !a.hasStreamRevision():
-		a.beginHalt(a.awaitUpgrade("Emit needs version " + streamRelease + " on all nodes, so the job waits for their upgrade"))
-		return a.abandon(step)
 	}
 	stream := a.openStream()
 	if stream.broken != nil {

@@ -14,15 +14,13 @@ import (
 
 // These tests read the reports of Emit. Those in internal/workflows read what a node makes of them.
 
-var emitting = assignment{Revision: streamRevision}
-
 func answer(ctx context.Context, options *StepOptions[any], run func(context.Context) error) error {
 	_, err := StepWith(ctx, "answer", func(ctx context.Context) (any, error) { return nil, run(ctx) }, options)
 	return err
 }
 
 func (n *fakeNode) runAnswer(options *StepOptions[any], run func(context.Context) error) {
-	n.run(emitting, func(ctx context.Context) (any, error) { return nil, answer(ctx, options, run) })
+	n.run(assignment{}, func(ctx context.Context) (any, error) { return nil, answer(ctx, options, run) })
 }
 
 // streamUntil returns the values and discards before the next report of this kind, and that report. It checks
@@ -136,7 +134,7 @@ func TestAGoroutineThatOutlivesItsTryCannotEmit(t *testing.T) {
 		}
 		return v
 	}
-	node.run(emitting, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		var tries []context.Context
 		err := answer(ctx, &StepOptions[any]{Retry: &Retry{Base: time.Millisecond}}, func(ctx context.Context) error {
 			if tries = append(tries, ctx); len(tries) == 1 {
@@ -169,7 +167,7 @@ func TestChunksAreDiscardedHoweverAStepFails(t *testing.T) {
 				}
 				return verdict{Verdict: verdictOK}
 			}
-			node.run(emitting, func(ctx context.Context) (any, error) {
+			node.run(assignment{}, func(ctx context.Context) (any, error) {
 				func() {
 					defer func() { _ = recover() }()
 					_, _ = Step(ctx, "first", func(ctx context.Context) (any, error) { _ = Emit(ctx, 1); return end(ctx) })
@@ -208,13 +206,13 @@ func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 	node := newFakeNode(t)
 	node.dropsLateResults = true
-	node.run(emitting, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		group, cancel := context.WithCancelCause(ctx)
 		equal(t, answer(group, nil, func(ctx context.Context) error {
 			defer cancel(io.EOF) // as an errgroup does when another goroutine fails
 			return Emit(ctx, 1)
 		}), io.EOF)
-		return nil, answer(ctx, nil, func(ctx context.Context) error { return Emit(ctx, 2) })
+		return nil, answer(ctx, &StepOptions[any]{Key: 2}, func(ctx context.Context) error { return Emit(ctx, 2) })
 	})
 	entries, _ := node.streamUntil("completed", 1)
 	equal(t, strings.Join(entries, ", "), "1, discard answer, 2")
@@ -223,7 +221,7 @@ func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 func TestEachTryWithADroppedResultHasItsUndo(t *testing.T) {
 	node, tries := newFakeNode(t), 0
 	node.dropsLateResults = true
-	node.run(emitting, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		return StepWith(ctx, "book", func(ctx context.Context) (int, error) {
 			tries++
 			_ = Emit(ctx, tries)
@@ -261,7 +259,7 @@ func TestAnInvalidChunkFailsItsStepForGood(t *testing.T) {
 func TestEmitNeedsTheContextOfAStep(t *testing.T) {
 	contains(t, Emit(t.Context(), 1).Error(), "needs the context of a handler")
 	node := newFakeNode(t)
-	node.run(emitting, func(outer context.Context) (any, error) {
+	node.run(assignment{}, func(outer context.Context) (any, error) {
 		contains(t, Emit(outer, 1).Error(), `orrery.Step(ctx, "answer"`)
 		return nil, answer(outer, nil, func(context.Context) error { return Emit(outer, 1) })
 	})
@@ -282,7 +280,7 @@ func TestARefusedStreamFailsTheAttemptWhateverItCatches(t *testing.T) {
 				}
 				return verdict{Verdict: verdictOK}
 			}
-			node.run(emitting, func(ctx context.Context) (any, error) {
+			node.run(assignment{}, func(ctx context.Context) (any, error) {
 				for range 2 {
 					err := answer(ctx, nil, func(ctx context.Context) error { _ = Emit(ctx, 1); return nil })
 					equal(t, ErrorName(err), "StepRefusedError")
@@ -308,19 +306,4 @@ func TestAStaleAttemptStopsEmitting(t *testing.T) {
 		return err
 	})
 	equal(t, receive(t, ended), ErrAttemptEnded)
-}
-
-func TestEmitPostponesTheJobWhileANodeIsOld(t *testing.T) {
-	node := newFakeNode(t)
-	node.run(assignment{Revision: orderRevision}, func(ctx context.Context) (any, error) {
-		return nil, answer(ctx, nil, func(ctx context.Context) error {
-			equal(t, Emit(ctx, 1), ErrSuspended)
-			equal(t, Emit(ctx, 2), ErrSuspended)
-			return nil
-		})
-	})
-	entries, log := node.streamUntil("log", 1)
-	equal(t, fmt.Sprint(entries, log.Lines), "[] [Emit needs version 0.9.0 on all nodes, so the job waits for their upgrade]")
-	entries, _ = node.streamUntil("postponed", 1)
-	equal(t, len(entries), 0)
 }

@@ -68,8 +68,8 @@ func (v verdict) isStored() bool {
 	return v.Verdict == verdictOK || v.State != ""
 }
 
-// stateAfter returns what a failure has made of the job, or "" if it isn't known to be stored. A node
-// of 0.3.0 doesn't say: then it counts as final in doubt.
+// stateAfter returns what a failure has made of the job, or "" if it isn't known to be stored. If the
+// verdict doesn't say, it counts as final in doubt.
 func (a *attempt) stateAfter(end *reportBody, v verdict) State {
 	switch {
 	case v.State != "" || !v.isStored():

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"strings"
 	"testing"
 )
 
@@ -25,9 +24,9 @@ func TestAFailureIsLoggedWhateverItsVerdict(t *testing.T) {
 		verdict verdict
 		level   string
 	}{
-		"an older node":     {assignment{Attempt: 1}, pathErr, verdict{Verdict: verdictOK}, "ERROR"},
-		"stale":             {assignment{Attempt: 2, MaxAttempts: 2, Revision: 2}, pathErr, verdict{Verdict: verdictStale}, `WARN msg="orrery: an attempt failed, and the node didn't confirm`},
-		"stale, but stored": {assignment{Attempt: 1, MaxAttempts: 2, Revision: 2}, pathErr, verdict{Verdict: verdictStale, State: StateFailed}, "ERROR"},
+		"without a state":   {assignment{Attempt: 1, MaxAttempts: 1}, pathErr, verdict{Verdict: verdictOK}, "ERROR"},
+		"stale":             {assignment{Attempt: 2, MaxAttempts: 2}, pathErr, verdict{Verdict: verdictStale}, `WARN msg="orrery: an attempt failed, and the node didn't confirm`},
+		"stale, but stored": {assignment{Attempt: 1, MaxAttempts: 2}, pathErr, verdict{Verdict: verdictStale, State: StateFailed}, "ERROR"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			node, lines := newFakeNode(t), make(logLines, 10)
@@ -37,12 +36,11 @@ func TestAFailureIsLoggedWhateverItsVerdict(t *testing.T) {
 			node.start(WorkerOptions{
 				Logger: slog.New(slog.NewTextHandler(lines, nil)),
 				Handlers: []Handler{testJob.Handle(func(ctx context.Context, _ any) (any, error) {
-					equal(t, AttemptOf(ctx).MaxAttempts, max(1, c.MaxAttempts))
+					equal(t, AttemptOf(ctx).MaxAttempts, c.MaxAttempts)
 					return nil, c.err
 				})},
 			})
-			// An older node refuses the field.
-			equal(t, strings.Contains(jsonOf(node.expect("failed")), `"bases"`), c.Revision == 2)
+			contains(t, jsonOf(node.expect("failed")), `"bases"`)
 			contains(t, receive(t, lines), "level="+c.level)
 		})
 	}

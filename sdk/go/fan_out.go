@@ -53,7 +53,7 @@ func (t JobType[P, R]) StartCallEach(ctx context.Context, items iter.Seq2[P, err
 	o := cmp.Or(options, &CallEachOptions{})
 	var none P
 	a, _ := attemptIn(ctx, "CallEach") // startWait says if there is none
-	request, invalid := a.requestText(t.Request(none, &o.Job))
+	request, invalid := requestText(t.Request(none, &o.Job))
 	if o.Concurrency < 0 || o.Concurrency > fanOutConcurrencyMax {
 		invalid = fmt.Errorf("the concurrency must be from 1 to %d", fanOutConcurrencyMax)
 	}
@@ -101,10 +101,6 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 		if err == nil {
 			err = a.stopIfTrial()
 		}
-		if err == nil && terms.MaxFailures > 0 && !a.hasMaxFailuresRevision() {
-			a.beginHalt(a.postponeForUpgrade("MaxFailures", maxFailuresRelease))
-			err = errHalting
-		}
 	}
 	a.mu.Unlock()
 	if terms == nil || err != nil {
@@ -117,14 +113,22 @@ func prepareFanOut[P any](a *attempt, w *wait, items iter.Seq2[P, error]) error 
 		// Going on without the fan-out would take a way that no replay repeats.
 		return a.doom(err)
 	}
-	if terms.Payload = orNull(terms.Payload); *terms.Total == 0 && !a.isRevised() {
-		w.unsent, w.outcome = nil, noItems()
-	}
+	terms.Payload = orNull(terms.Payload)
 	a.waits.open(w)
 	return nil
 }
 
-// noItems is the outcome of a fan-out without items that the node doesn't store.
+// wasEmpty tells whether a fan-out that isn't stored ran before: 0.3.0 stored none without items. The caller holds a.mu.
+func (a *attempt) wasEmpty(u use) bool {
+	wasEmpty := a.Waits != nil && a.isBefore(a.Waits.EmptyBelow)
+	if wasEmpty {
+		a.warn(the(u) + " counts as having no items, because the job passed this place under a version that stored " +
+			"no empty fan-outs. If it is new in the code, put it behind orrery.Patched")
+	}
+	return wasEmpty
+}
+
+// noItems is the outcome of such a fan-out.
 func noItems() *waitOutcome { return &waitOutcome{Position: -1} }
 
 func sendItems[P any](a *attempt, terms *newWait, items iter.Seq2[P, error]) error {

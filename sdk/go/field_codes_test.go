@@ -2,14 +2,13 @@ package orrery
 
 import (
 	"encoding/json"
-	"strings"
 	"testing"
 )
 
 func TestFieldErrorsHaveCodesAndKeepTheirShape(t *testing.T) {
 	body := []byte(`{"index":3,"status":400,"errors":[
 		{"path":"worker.handlers[0].collect","message":"other words","code":"unknown-field"},
-		{"path":"id","message":"of an older node"}]}`)
+		{"path":"id","message":"without a code"}]}`)
 	var item refusedItem
 	if err := json.Unmarshal(body, &item); err != nil || item.Index != 3 {
 		t.Fatal(item, err)
@@ -18,12 +17,9 @@ func TestFieldErrorsHaveCodesAndKeepTheirShape(t *testing.T) {
 		if refusal.Codes[refusal.Fields[0]] != CodeUnknownField || refusal.Codes[refusal.Fields[1]] != "" {
 			t.Errorf("wrong codes for %v", refusal.Fields)
 		}
-		if advice := withUpgradeAdvice(&refusal).Error(); !strings.Contains(advice, "0.9.0") {
-			t.Errorf("no advice in %q", advice)
-		}
 	}
 	// Programs may write a field error without keys, and compare it.
-	own := RefusedError{Fields: []FieldError{{"id", "of an older node"}}}
+	own := RefusedError{Fields: []FieldError{{"id", "without a code"}}}
 	if own.Fields[0] != item.Fields[1] || own.Codes[own.Fields[0]] != "" {
 		t.Errorf("%v differs from %v", own.Fields[0], item.Fields[1])
 	}

@@ -2,6 +2,7 @@ package orrery
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -22,9 +23,7 @@ type replayGuard struct {
 	givenAtCall map[use]int     // that number when it came to each use; nil unless a change is accepted
 	goneAhead   map[string]bool // see [attempt.mayGoAhead]
 
-	unreadable       *unreadable // the latest
-	hasWarnedOfOrder bool
-	ownPosition      int // of the latest result that the handler has got on its own goroutine; positionOfOpen: a new step's
+	unreadable *unreadable // the latest
 }
 
 // sequel is what followed a stored error that the handler has got again.
@@ -83,32 +82,34 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 		return nil
 	}
 	g, maySkip := a.openGuard(), a.hasResumed()
-	if !a.isStrict && !a.isReplaying() && !a.hasReturnedError {
-		g.sequels = slices.DeleteFunc(g.sequels, func(s sequel) bool { return g.isNextItem(s, work) })
-	}
 	for _, s := range g.sequels {
 		isSameItem := work.key != "" && work.key == s.failed.key
 		isOnlyForItem := maySkip || s.failed.key != "" && s.next.key == ""
 		if s.next.isMissing() && (isSameItem || !isOnlyForItem && s.next.blocks(work)) && !a.mayGoAhead(work, s.next) {
-			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy+a.compatHint("0.4"))
+			return strayedFrom(s.next.use, "the error of %v was followed by %v, but now the handler %s instead. %s", s.failed, s.next, doing(work), remedy)
 		}
 	}
-	if a.isStrict || a.isTrial {
-		// On trial: a loop that isn't strict may have entries without keys between its items.
-		isItem := !a.isStrict && work.key != "" &&
-			slices.ContainsFunc(g.entries, func(e *entry) bool { return e.key != "" && e.change() == work.change() })
-		for _, e := range g.entries {
-			mayPass := e.key != "" && (maySkip || a.stepErrors.hasItemFailed && e.key != work.key) || isItem && e.key != work.key
-			if e.isMissing() && e.blocks(work) && !mayPass {
-				if a.mayGoAhead(work, e) {
-					return nil
-				}
-				return strayedFrom(e.use, "the handler %s without having reached %v, which is stored. "+
-					"Restore the job's code or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), e)
+	for _, e := range g.entries {
+		mayPass := e.key != "" && (maySkip || a.stepErrors.hasItemFailed && e.key != work.key)
+		if e.isMissing() && e.blocks(work) && !mayPass {
+			if a.mayGoAhead(work, e) {
+				return nil
 			}
+			return passedOver(e.use, work)
 		}
 	}
 	return nil
+}
+
+// passedOver returns the mismatch of a handler that comes to work before the stored use.
+func passedOver(stored, work use) *mismatch {
+	if stored.key == "" && work.key != "" && stored.change() == work.change() {
+		return &mismatch{change: stored.change(), message: fmt.Sprintf("%s%v is stored without a key, but now has one, so its work would be "+
+			"done again. Put the Key behind orrery.Patched. Accept the change only if that work may be repeated. See %s",
+			doesNotFit, stored, storedWorkflowsPage)}
+	}
+	return strayedFrom(stored, "the handler %s without having reached %v, which is stored. "+
+		"Restore the job's code or put the change under orrery.Patched, and make decisions that can vary in steps", doing(work), stored)
 }
 
 // blocks is false for the entries of other items, whose order may change.
@@ -183,7 +184,6 @@ func (a *attempt) guardReturn(err error) {
 	if a.doomed != nil || a.stopCause() != nil {
 		return
 	}
-	a.hasReturnedError = err != nil && asError[*postponement](err) == nil && asError[*continuation](err) == nil
 	_ = a.passGuard(func() *mismatch {
 		m := cmp.Or(a.changedType(err), a.obstacleTo(use{}))
 		if m != nil {

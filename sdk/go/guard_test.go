@@ -53,8 +53,6 @@ func history(uses string) (stored []storedStep) {
 }
 
 type replayCase struct {
-	revision   int
-	strict     bool
 	steps      []storedStep
 	waits      *storedWaits
 	checkpoint string
@@ -70,13 +68,13 @@ func checkReplays(t *testing.T, cases map[string]replayCase) {
 	var handlers []Handler
 	for name, c := range cases {
 		node.attempts <- &assignment{
-			Token: name, Name: name, Payload: "null", Revision: cmp.Or(c.revision, holdRevision),
+			Token: name, Name: name, Payload: "null",
 			Steps: c.steps, Waits: c.waits, Checkpoint: c.checkpoint, CheckpointNote: c.note, Begun: c.begun,
 		}
-		job := JobType[any, any]{Name: name, NotStrict: !c.strict}
+		job := JobType[any, any]{Name: name}
 		handlers = append(handlers, job.Handle(func(ctx context.Context, _ any) (any, error) { c.run(ctx); return nil, nil }))
 	}
-	node.start(WorkerOptions{Handlers: handlers, Concurrency: len(cases), Strict: true})
+	node.start(WorkerOptions{Handlers: handlers, Concurrency: len(cases)})
 	got := map[string]string{}
 	for left := len(cases); left > 0; {
 		r := receive(t, node.reports)
@@ -114,34 +112,32 @@ func TestGuardHoldsOnlyReplaysThatStray(t *testing.T) {
 		"same way":             {steps: history("pay! ask"), run: steps("pay ask mail"), want: "mail, completed"},
 		"other way":            {steps: history("pay! ask"), run: steps("pay cancel"), want: "held step:ask"},
 		"accepted way":         {steps: history("pay! ask"), waits: &storedWaits{Accepted: []string{"step:ask"}}, run: steps("pay cancel"), want: "cancel, completed"},
-		"other item first":     {steps: history("load! pay/a"), run: steps("load pay/b"), want: "pay [key b], warning, completed"},
+		"other item first":     {steps: history("load! pay/a"), run: steps("load pay/b pay/a"), want: "pay [key b], completed"},
 		"item without its key": {steps: history("load! pay/a"), run: steps("load pay"), want: "held step:pay"},
 		"other item between":   {steps: history("pay/a! ask/a"), run: steps("pay/a ask/b ask/a"), want: "ask [key b], completed"},
 		"other way of an item": {steps: history("pay/a! pay/b ask/a"), run: steps("pay/a cancel/a"), want: "held step:ask"},
 		"new way of an item":   {steps: history("pay/a!"), waits: afterOneSleep(1), run: steps("pay/a cancel/a"), want: "held sleep:sleep"},
-		"resumed":              {steps: history("load! first"), checkpoint: "1", run: resuming(steps("load second")), want: "warning, second, warning, completed"},
 		"resumed item":         {steps: history("pay/a! round/1"), checkpoint: "1", run: resuming(steps("pay/a ask/a")), want: "ask [key a], completed"},
 		"changed call":         {steps: history("pay!!"), waits: &storedWaits{Open: otherCall}, run: call, want: "held call:test"},
 		"accepted call":        {waits: &storedWaits{Open: otherCall, Accepted: []string{"call:test"}}, run: call, want: "waiting"},
-		"renamed":              {steps: history("pay"), run: steps("charge"), want: "charge, warning, completed"},
 
-		"strict step":   {strict: true, steps: history("pay"), run: steps("charge"), want: "held step:pay"},
-		"strict return": {strict: true, steps: history("pay"), run: steps(""), want: "held step:pay"},
-		"strict wait":   {strict: true, steps: history("pay"), run: sleep, want: "held step:pay"},
-		"strict panic":  {strict: true, steps: history("pay"), run: func(context.Context) { panic("nil") }, want: "held step:pay"},
-		"strict key":    {strict: true, steps: history("pay/a"), run: steps(""), want: "held step:pay"},
-		"strict inner":  {strict: true, steps: []storedStep{{Name: "a", Turn: 1, Nested: true}}, run: steps(""), want: "completed"},
-		"to be retried": {strict: true, steps: history("pay!! ask"), run: steps("pay"), want: "pay, completed"},
-		"was retried":   {strict: true, steps: history("pay! ask pay mail"), run: steps("pay"), want: "held step:mail"},
-		"retried wait":  {strict: true, steps: history("ask"), waits: &storedWaits{Ended: []*waitOutcome{{}}}, run: call, want: "waiting"},
+		"renamed step":  {steps: history("pay"), run: steps("charge"), want: "held step:pay"},
+		"return":        {steps: history("pay"), run: steps(""), want: "held step:pay"},
+		"wait":          {steps: history("pay"), run: sleep, want: "held step:pay"},
+		"panic":         {steps: history("pay"), run: func(context.Context) { panic("nil") }, want: "held step:pay"},
+		"key":           {steps: history("pay/a"), run: steps(""), want: "held step:pay"},
+		"inner":         {steps: []storedStep{{Name: "a", Turn: 1, Nested: true}}, run: steps(""), want: "completed"},
+		"to be retried": {steps: history("pay!! ask"), run: steps("pay"), want: "pay, completed"},
+		"was retried":   {steps: history("pay! ask pay mail"), run: steps("pay"), want: "held step:mail"},
+		"retried wait":  {steps: history("ask"), waits: &storedWaits{Ended: []*waitOutcome{{}}}, run: call, want: "waiting"},
 
-		"strict items": {strict: true, steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
+		"items": {steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
 			testJob.StartCallEach(ctx, Items([]any{1}), nil)
 		}},
-		"strict detached child": {strict: true, steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
+		"detached child": {steps: history("pay"), want: "held step:pay", run: func(ctx context.Context) {
 			testJob.StartCall(ctx, 1, &CallOptions{Detached: true})
 		}},
-		"reached by a goroutine": {strict: true, steps: history("pay"), want: "mail, completed", run: func(ctx context.Context) {
+		"reached by a goroutine": {steps: history("pay"), want: "mail, completed", run: func(ctx context.Context) {
 			go steps("pay")(ctx)
 			steps("mail")(ctx)
 		}},
@@ -155,12 +151,12 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 	submit := func(ctx context.Context) { _, _ = testJob.SubmitOnCompletion(ctx, nil, nil) }
 	checkReplays(t, map[string]replayCase{
 		"key twice":                     {run: steps("pay/a pay/a mail"), want: "pay [key a], held by a rule"},
-		"name twice":                    {strict: true, run: steps("pay pay"), want: "pay, held by a rule"},
+		"name twice":                    {run: steps("pay pay"), want: "pay, held repeated:pay"},
 		"inside a key":                  {run: inStep(1, steps("pay mail/a")), want: "held by a rule"},
-		"step after a checkpoint":       {strict: true, run: resuming(steps("pay/a mail")), want: "pay [key a], held by a rule"},
-		"inner step after a checkpoint": {strict: true, run: inStep(nil, resuming(steps("pay"))), want: "held by a rule"},
-		"submission after a checkpoint": {strict: true, run: resuming(submit), want: "held by a rule"},
-		"wait after a checkpoint": {strict: true, want: "held by a rule", run: resuming(func(ctx context.Context) {
+		"step after a checkpoint":       {run: resuming(steps("pay/a mail")), want: "pay [key a], held by a rule"},
+		"inner step after a checkpoint": {run: inStep(nil, resuming(steps("pay"))), want: "held by a rule"},
+		"submission after a checkpoint": {run: resuming(submit), want: "held by a rule"},
+		"wait after a checkpoint": {want: "held by a rule", run: resuming(func(ctx context.Context) {
 			StartSleep(ctx, "", 0)
 		})},
 		"step after a cursor": {want: "held by a rule", run: inStep(nil, func(ctx context.Context) {
@@ -171,7 +167,7 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 			submit(ctx)
 			_ = must(CurrentStep(ctx)).SaveCursor(1)
 		})},
-		"inner checkpoint after a submission": {strict: true, want: "submit, held by a rule", run: inStep(nil, resuming(func(ctx context.Context) {
+		"inner checkpoint after a submission": {want: "submit, held by a rule", run: inStep(nil, resuming(func(ctx context.Context) {
 			submit(ctx)
 			within(ctx, 1, func(ctx context.Context) { _ = Checkpoint(ctx, 1) })
 		}))},
@@ -179,7 +175,7 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 			_, _ = Step(ctx, "inner", func(ctx context.Context) (int, error) { submit(ctx); return 0, context.Canceled })
 			_ = must(CurrentStep(ctx)).SaveCursor(1)
 		})},
-		"checkpoint after a submission": {strict: true, want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
+		"checkpoint after a submission": {want: "submit, held by a rule", run: inStep(nil, func(ctx context.Context) {
 			submit(ctx)
 			_ = Checkpoint(ctx, 1)
 		})},
@@ -190,30 +186,25 @@ func TestOneAcceptanceCoversOneChange(t *testing.T) {
 	accepting := func(changes ...string) *storedWaits { return &storedWaits{Accepted: changes} }
 	const old = "book pay ship mail"
 	checkReplays(t, map[string]replayCase{
-		"renamed":      {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship mail"), want: "pay2, completed"},
-		"added":        {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book check pay ship mail"), want: "check, completed"},
-		"items":        {strict: true, steps: history("pay/a ship/a pay/b ship/b end"), waits: accepting("step:pay"), run: steps("pay2/a ship/a pay2/b ship/b end"), want: "pay2 [key a], pay2 [key b], completed"},
-		"two in a row": {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "pay2, held step:ship"},
-		"two apart":    {strict: true, steps: history(old), waits: accepting("step:book"), run: steps("book2 pay ship2 mail"), want: "book2, held step:ship"},
-		"in a replay":  {strict: true, steps: history(old + " pay2"), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "held step:ship"},
-		"both":         {strict: true, steps: history(old + " pay2"), waits: accepting("step:pay", "step:ship"), run: steps("book pay2 ship2 mail"), want: "ship2, completed"},
-		"elsewhere":    {strict: true, steps: history(old), waits: accepting("step:book"), run: steps("pay check ship mail"), want: "held step:ship"},
-		"return":       {strict: true, steps: history(old), waits: accepting("step:pay"), run: steps("book"), want: "held step:ship"},
-		"wait": {strict: true, steps: history(old), waits: accepting("step:pay"), want: "waiting", run: func(ctx context.Context) {
+		"renamed":      {steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship mail"), want: "pay2, completed"},
+		"added":        {steps: history(old), waits: accepting("step:pay"), run: steps("book check pay ship mail"), want: "check, completed"},
+		"items":        {steps: history("pay/a ship/a pay/b ship/b end"), waits: accepting("step:pay"), run: steps("pay2/a ship/a pay2/b ship/b end"), want: "pay2 [key a], pay2 [key b], completed"},
+		"two in a row": {steps: history(old), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "pay2, held step:ship"},
+		"two apart":    {steps: history(old), waits: accepting("step:book"), run: steps("book2 pay ship2 mail"), want: "book2, held step:ship"},
+		"in a replay":  {steps: history(old + " pay2"), waits: accepting("step:pay"), run: steps("book pay2 ship2 mail"), want: "held step:ship"},
+		"both":         {steps: history(old + " pay2"), waits: accepting("step:pay", "step:ship"), run: steps("book pay2 ship2 mail"), want: "ship2, completed"},
+		"elsewhere":    {steps: history(old), waits: accepting("step:book"), run: steps("pay check ship mail"), want: "held step:ship"},
+		"return":       {steps: history(old), waits: accepting("step:pay"), run: steps("book"), want: "held step:ship"},
+		"wait": {steps: history(old), waits: accepting("step:pay"), want: "waiting", run: func(ctx context.Context) {
 			steps("book")(ctx)
 			_, _ = testJob.Call(ctx, nil, nil)
 		}},
 	})
 }
 
-func TestCheckpointOfAReplayIsReportedBeforeNewWorkWithAKey(t *testing.T) {
-	after := func(uses string) func(context.Context) {
-		return func(ctx context.Context) { _ = Checkpoint(ctx, 1); steps(uses)(ctx) }
-	}
-	waits := &storedWaits{ResumeAt: new(1)}
+func TestCheckpointOfAReplayIsReported(t *testing.T) {
+	run := func(ctx context.Context) { _ = Checkpoint(ctx, 1); steps("pay/a")(ctx) }
 	checkReplays(t, map[string]replayCase{
-		"stored": {steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "completed"},
-		"new":    {steps: history("pay/a"), waits: waits, run: after("pay/b"), want: "checkpoint, pay [key b], warning, completed"},
-		"strict": {strict: true, steps: history("pay/a"), waits: waits, run: after("pay/a"), want: "checkpoint, completed"},
+		"stored": {steps: history("pay/a"), waits: &storedWaits{ResumeAt: new(1)}, run: run, want: "checkpoint, completed"},
 	})
 }

@@ -20,12 +20,12 @@ type Attempt struct {
 	Queue          string
 	ConcurrencyKey string    // the job's, or ""
 	Number         int       // 1 for the first attempt
-	MaxAttempts    int       // the number of the last attempt that the retry rules allow; Number with nodes of 0.3.0
+	MaxAttempts    int       // the number of the last attempt that the retry rules allow
 	IsLastAttempt  bool      // no retry follows if it fails; an error that isn't retried fails the job earlier
 	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
 	ScheduledFor   time.Time // when the job was due
-	CreatedAt      time.Time // when the job was created; ScheduledFor with nodes before 0.6.0
+	CreatedAt      time.Time // when the job was created
 	Traceparent    string    // the W3C trace context of the attempt's span, if the node traces
 }
 
@@ -50,7 +50,7 @@ func AttemptOf(ctx context.Context) Attempt {
 		Queue:          a.Queue,
 		ConcurrencyKey: a.ConcurrencyKey,
 		Number:         a.Attempt,
-		MaxAttempts:    max(a.MaxAttempts, a.Attempt),
+		MaxAttempts:    a.MaxAttempts,
 		IsLastAttempt:  a.Attempt >= a.MaxAttempts || a.isOutOfTries.Load(),
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
@@ -60,7 +60,7 @@ func AttemptOf(ctx context.Context) Attempt {
 	}
 }
 
-// Tags returns the job's tags: none outside a handler, and with nodes before 0.6.0.
+// Tags returns the job's tags: none outside a handler.
 func Tags(ctx context.Context) []string {
 	if a, err := attemptIn(ctx, "Tags"); err == nil {
 		return slices.Clone(a.Tags)
@@ -118,13 +118,13 @@ func Status(ctx context.Context, value any) {
 // noteStatus sends a status, unless an earlier attempt has set it at this place. After a rerun or a failure, the
 // last of those is kept for restoreStatus. The caller holds a.mu.
 func (a *attempt) noteStatus(text string, within *runningStep, isRepeated bool) {
-	for step := within; step != nil && a.hasOrderRevision(); step = step.outer {
+	for step := within; step != nil; step = step.outer {
 		step.status = text
 	}
 	a.reachedStatus = text
 	if isRepeated && a.RestoresStatus {
 		a.repeatedStatus = text
-	} else if !isRepeated && a.hasStartsRevision() {
+	} else if !isRepeated {
 		a.repeatedStatus = ""
 		a.worker.queueLatest(a, &a.lastStatus, reportBody{Kind: "status", Value: text, BeforeError: a.statusAtError})
 	}
@@ -133,7 +133,7 @@ func (a *attempt) noteStatus(text string, within *runningStep, isRepeated bool) 
 // noteStatusAtError is called with a.mu, when the handler gets the error of a step or child. Any later status may
 // only report that error.
 func (a *attempt) noteStatusAtError() {
-	if status := a.reachedStatus; a.statusAtError == nil && a.hasOrderRevision() {
+	if status := a.reachedStatus; a.statusAtError == nil {
 		a.statusAtError = &status
 	}
 }

@@ -19,7 +19,6 @@ type entry struct {
 	use
 	position   int
 	isOptional bool // a right replay may leave it out
-	isDone     bool // it is a step that has completed
 	isReached  bool
 	givenAs    int // 1 for the first whose result the handler has got, and so on
 }
@@ -58,9 +57,8 @@ func stepEntries(steps []storedStep) (entries []*entry, detours []detour) {
 		}
 		next, hasNext := nextTries[step.key()]
 		if !hasNext {
-			e := &entry{use: storedUse("step", step.Name, step.Turn), position: step.position}
-			e.isDone = step.Error == nil && step.isFinal()
-			entries, next = append(entries, e), positionOfEnd
+			entries = append(entries, &entry{use: storedUse("step", step.Name, step.Turn), position: step.position})
+			next = positionOfEnd
 		}
 		if step.Again || hasNext && step.BackoffMs == nil {
 			detours = append(detours, detour{step.position, next})

@@ -15,10 +15,7 @@ import (
 	"time"
 )
 
-const (
-	streamSilenceMax = 45 * time.Second // a node sends a heartbeat every 15 s
-	noSuchRoute      = "urn:orrery:problem:no-such-route"
-)
+const streamSilenceMax = 45 * time.Second // a node sends a heartbeat every 15 s
 
 var errStreamSilent = errors.New("it was silent")
 
@@ -163,16 +160,9 @@ func (r *streamReader) lost(err error) error {
 
 func (r *streamReader) refused(res *http.Response) error {
 	body, _ := io.ReadAll(res.Body) // without it, the status says enough
-	var problem struct{ Type string }
-	isOld := json.Unmarshal(body, &problem) == nil && problem.Type == noSuchRoute
-	why := ""
-	if isOld {
-		why = ", because the node is older than " + streamRelease + "; upgrade all nodes"
-	}
-	err := fmt.Errorf("can't read the stream of job %s%s: %w", r.jobID, why, refusalOf(res.StatusCode, body))
-	// During an upgrade, a load balancer has new nodes beside the old one.
+	err := fmt.Errorf("can't read the stream of job %s: %w", r.jobID, refusalOf(res.StatusCode, body))
 	if status := res.StatusCode; status == http.StatusRequestTimeout || status == http.StatusTooManyRequests ||
-		status >= http.StatusInternalServerError || isOld && r.hasConnected {
+		status >= http.StatusInternalServerError {
 		return &interruption{err, retryAfter(res.Header)}
 	}
 	return err

@@ -16,7 +16,6 @@ import (
 const (
 	firstChunk = "id: 1\nevent: chunk\ndata: {\"step\":\"a\",\"value\":19706705982919822042}\n\n"
 	streamEnd  = "id: 9\nevent: end\ndata: {\"state\":\"failed\"}\n\n"
-	oldNode    = `404 {"type":"urn:orrery:problem:no-such-route"}`
 )
 
 // readAll returns one line for each event, and one for an error.
@@ -49,7 +48,7 @@ func scriptedEvents(answers ...string) (*Client, *scriptedAPI) {
 func TestStreamResumesAfterItsLastWholeEvent(t *testing.T) {
 	client, api := scriptedEvents(
 		"200 : alive\n\n"+firstChunk+"id: 2\nevent: chunk\ndata: {\"step\":\"a\",\"value\":2}\n",
-		"refused", "503", "408", "500", "429 7", oldNode, "lost",
+		"refused", "503", "408", "500", "429 7", "lost",
 		"200 event: job\r\ndata: {\"id\":\"a/b\",\"state\":\"running\"}\r\n\r\nid: 2\nevent: later\ndata: 1\n\nevent: bye\ndata: {}\n\n"+firstChunk,
 		"200 id: 3\nevent: discard\ndata: {\"step\":null}\n\n"+streamEnd+firstChunk,
 	)
@@ -60,18 +59,17 @@ func TestStreamResumesAfterItsLastWholeEvent(t *testing.T) {
 		equal(t, request.URL.Path, "/api/job/a,b/stream")
 		ids += request.Header.Get("Last-Event-ID")
 	}
-	equal(t, ids, "0111111112")
+	equal(t, ids, "011111112")
 	equal(t, api.waits[5], 7*time.Second)
 }
 
 func TestStreamEndsWithAnErrorThatWillNotPass(t *testing.T) {
 	for want, answers := range map[string][]string{
 		"stream of job a/b: orrery: 404 Not Found": {"200 " + firstChunk, "404"},
-		"older than 0.9.0; upgrade":                {oldNode},
-		"401":                                      {"200 event: bye\ndata: {}\n\n", "401"},
-		"no response from http://node.test":        {"refused", "503", "refused"},
-		"429":                                      {"429 3600"},
-		"can't read the response":                  {"200 event: chunk\ndata: {\n\n"},
+		"401":                               {"200 event: bye\ndata: {}\n\n", "401"},
+		"no response from http://node.test": {"refused", "503", "refused"},
+		"429":                               {"429 3600"},
+		"can't read the response":           {"200 event: chunk\ndata: {\n\n"},
 	} {
 		client, api := scriptedEvents(answers...)
 		_, err := readAll(t.Context(), client, nil)

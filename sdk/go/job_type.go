@@ -30,11 +30,8 @@ type JobType[P, R any] struct {
 	// IdempotencyKey must have the same ones. AtMostOnce isn't sent: it comes from the worker that runs the job.
 	SendDefaults bool
 
-	// Strict holds the job wherever a replay would have to guess: a step's name is used once or has a Key,
-	// and a replay must reach its stored steps and waits before it does new work.
-	Strict bool
-	// NotStrict exempts the handler from [WorkerOptions].Strict.
-	NotStrict bool
+	Strict    bool // has no effect: every handler follows the rules of replays
+	NotStrict bool // is refused by [NewWorker]
 }
 
 // NoResult is the R of a [JobType] whose jobs have no result. See [JobType.HandleNoResult].
@@ -45,7 +42,6 @@ type Handler struct {
 	name        string
 	queue       string
 	grace       time.Duration
-	strict      bool
 	notStrict   bool
 	takesLists  bool
 	declaration object
@@ -88,7 +84,6 @@ func newHandler[P, R, Payload any](
 		name:        t.Name,
 		queue:       queue,
 		grace:       cmp.Or(t.Grace, defaultGrace),
-		strict:      t.Strict,
 		notStrict:   t.NotStrict,
 		declaration: declaration,
 		run: func(ctx context.Context, text string) (string, error) {

@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -94,26 +95,53 @@ func (u use) String() string {
 	return fmt.Sprintf("the %s %q", u.kind, u.name)
 }
 
+const giveKey = "Give it a Key, such as the id of its item"
+
 // checkIdentity returns a mismatch if a replay could take this use for another. The caller holds a.mu.
 func (a *attempt) checkIdentity(u use, outer *runningStep) error {
-	const remedy = "Give it a Key, such as the id of its item"
-	switch {
-	case u.key != "" && u.turn > 1:
+	if u.key != "" && u.turn > 1 {
 		return brokenRule("%v is used twice. Give each use its own Key; to try a step again, give it Retry", u)
-	case u.key != "":
+	}
+	if u.key != "" {
 		return nil
-	case a.isStrict && u.kind == "step" && u.turn > 1:
-		return brokenRule("%v is used twice without a key, in a strict handler. %s, or another name", u, remedy)
-	case a.isStrict && outer == nil && a.hasReadCheckpoint:
-		return brokenRule("%v has no key, but its strict handler has read the checkpoint, and may skip work. %s", u, remedy)
+	}
+	// The rules that nobody can accept come first, so that nobody accepts a repeated name in vain.
+	return cmp.Or(a.checkNeedsNoKey(u, outer), a.checkRepetition(u))
+}
+
+func (a *attempt) checkNeedsNoKey(u use, outer *runningStep) error {
+	if outer == nil && a.hasReadCheckpoint {
+		return brokenRule("%v has no key, but its handler has read the checkpoint, and may skip work. %s%s", u, giveKey, a.wayPast("checkpoint"))
 	}
 	for ; outer != nil; outer = outer.outer {
 		if outer.itemKey != "" {
-			return brokenRule("%v has no key, but is inside %v, which has one. %s", u, outer.use(), remedy)
+			return brokenRule("%v has no key, but is inside %v, which has one. %s", u, outer.use(), giveKey)
 		}
 		if outer.resumesAt != "" {
-			return brokenRule("%v has no key, but is inside %v, which has read its %s, and may skip work. %s", u, outer.use(), outer.resumesAt, remedy)
+			return brokenRule("%v has no key, but is inside %v, which has read its %s, and may skip work. %s%s",
+				u, outer.use(), outer.resumesAt, giveKey, a.wayPast(outer.resumesAt))
 		}
 	}
 	return nil
+}
+
+// checkRepetition lets a step's name be used again only in a job for which an operator has accepted that. It is a
+// change of its own kind, so that replays must still reach the stored uses.
+func (a *attempt) checkRepetition(u use) error {
+	if u.kind != "step" {
+		return nil
+	}
+	uses, change := a.steps.usesOf(u.name), "repeated:"+u.name
+	switch {
+	case uses.running:
+		return brokenRule("%v is used again without a key while it is still running. %s, or another name", u, giveKey)
+	case uses.hasGapAt(u.turn):
+		return brokenRule("%v was used again without a key after it had failed, so its stored results may be those of other items. "+
+			"Rerun the job from the step around it, or finish it on a worker of 0.10.0. See %s", u, storedWorkflowsPage)
+	case u.turn == 1 || a.accepts(change):
+		return nil
+	}
+	return &mismatch{change: change, message: fmt.Sprintf("%v is used twice without a key. %s, or another name. "+
+		"To finish a job that has stored it without a key, keep that job's code, and accept the change. Each use then gets the "+
+		"stored result with its number, which is right only if the order is the same. See %s", u, giveKey, storedWorkflowsPage)}
 }

@@ -102,17 +102,12 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 		line += ", but the steps inside it that are stored stay"
 	}
 	step.output.isDropped = true
-	if step.undo != nil && a.replacesUndos() {
+	if step.undo != nil {
 		line += ". If the step returns again, only its latest result is undone"
-	} else if step.undo != nil {
-		line += ". Until all nodes have version 0.10.0, this result is undone as well as a later one"
 	}
 	a.worker.queueLogLine(a, line)
 	return cause
 }
-
-// replacesUndos is true if all nodes replace the undo of a dropped result by the step's next one.
-func (a *attempt) replacesUndos() bool { return a.Revision >= droppedUndoRevision }
 
 // logLateResult is called when the step's result is stored. The caller holds a.mu.
 func (a *attempt) logLateResult(step *runningStep) {

@@ -2,6 +2,13 @@ package orrery
 
 import "fmt"
 
+const (
+	upgradesPage        = "docs/upgrades.md"
+	storedWorkflowsPage = upgradesPage + "#workflows-that-were-not-strict"
+
+	doesNotFit = "the replay doesn't fit this job's history: "
+)
+
 // mismatch says that a handler doesn't fit its job's history, or has broken a rule that replays depend
 // on. The node holds the job.
 type mismatch struct {
@@ -19,19 +26,19 @@ func brokenRule(format string, args ...any) error {
 // strayedFrom returns the mismatch of a replay that doesn't fit a stored step or wait.
 func strayedFrom(stored use, format string, args ...any) *mismatch {
 	return &mismatch{
-		message: "the replay doesn't fit this job's history: " + fmt.Sprintf(format, args...) +
+		message: doesNotFit + fmt.Sprintf(format, args...) +
 			". To let the job go on with the code as it is, retry it and accept the change",
 		change: stored.change(),
 	}
 }
 
-func (a *attempt) changedWait(u use) error {
+func changedWait(u use) error {
 	other := "another handler or payload"
 	if u.kind == "signal" {
 		other = "another signal"
 	}
 	return strayedFrom(u, "use %d of %v was stored for %s. Either the code has changed, or a payload differs from run to run. "+
-		"Restore the job's code, give each wait its own Name or Key, or compute the payload in a step%s", u.turn, u, other, a.compatHint("0.4"))
+		"Restore the job's code, give each wait its own Name or Key, or compute the payload in a step", u.turn, u, other)
 }
 
 // mismatchEnd returns the end of an attempt that has met a mismatch, and whether it has.
@@ -41,9 +48,6 @@ func (a *attempt) mismatchEnd() (reportBody, bool) {
 	a.mu.Unlock()
 	if !ok {
 		return reportBody{}, false
-	}
-	if !a.hasHoldRevision() { // an older node would fail the job, and undo its steps
-		return a.postponeForUpgrade(m.message+". Holding the job", holdRelease), true
 	}
 	end := endOf(Permanent(Named("ReplayMismatchError", m)))
 	if m.change != "" {

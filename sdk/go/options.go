@@ -33,8 +33,8 @@ type SubmitOptions struct {
 	// Default: the handler's limit, or none.
 	MaxPostponements int
 
-	// NoConcurrencyKey keeps a job that a handler creates from getting the key of its parent, in a queue
-	// with perKey.inherit. It has no effect beside a ConcurrencyKey.
+	// NoConcurrencyKey keeps a job that a handler creates from getting the key of its parent.
+	// It has no effect beside a ConcurrencyKey.
 	NoConcurrencyKey bool
 
 	// IdempotencyKey lets you repeat JobType.Submit without getting a second job. The client's own
@@ -61,10 +61,9 @@ type Retry struct {
 	Jitter   *float64      // the random share of a wait, from 0 to 1
 	On       []string      // retries only errors of these names, or that wrap such errors; see Named
 	NotOn    []string      // never retries errors of these names, or that wrap such errors
-	Inherit  bool          // only for a job: a zero value means its handler's rule
 
-	// NoInherit, only for a job, declines Inherit on nodes that have it by default. It has no effect beside Inherit.
-	NoInherit bool
+	// In a job's own Retry, a zero value means its handler's rule, unless it has NoInherit and not Inherit.
+	Inherit, NoInherit bool
 }
 
 // SLA has deadlines that count from when the job is due. A missed one raises an alert. Zero means none.

@@ -7,15 +7,13 @@ import "cmp"
 
 // callOrder is a part of the reports of steps and waits.
 type callOrder struct {
-	After      *string  `json:"after,omitempty"`
+	After      string   `json:"after"`
 	Outer      *stepKey `json:"outer,omitempty"`
 	AfterError bool     `json:"afterError,omitempty"`
 }
 
 func (r *reportBody) setOrder(order callOrder) {
-	if order.After != nil {
-		r.After, r.Outer, r.AfterError = *order.After, order.Outer, order.AfterError
-	}
+	r.After, r.Outer, r.AfterError = order.After, order.Outer, order.AfterError
 }
 
 // received is the latest of the history's results and errors that the handler has got.
@@ -55,10 +53,7 @@ func receivedAtStart(a *assignment) (r received) {
 
 // orderOfCall describes a call that the handler makes now, inside outer unless that is nil.
 func (a *attempt) orderOfCall(outer *runningStep) (order callOrder) {
-	if !a.hasOrderRevision() {
-		return order
-	}
-	order.After = new(a.received.id)
+	order.After = a.received.id
 	if outer != nil {
 		order.Outer, order.AfterError = new(outer.key()), outer.outermost().hasInnerError
 	}

@@ -53,21 +53,18 @@ func (a *attempt) patched(id string, from caller) (bool, error) {
 	if p.isAsked {
 		return p.isSet, nil
 	}
-	if a.isStrict && a.hasReadCheckpoint {
+	if a.hasReadCheckpoint {
 		return false, a.beginFailure(brokenRule("Patched(%q) can't tell whether the job has passed this point, "+
-			"because a checkpoint may skip steps. Call it before LastCheckpoint", id))
+			"because a checkpoint may skip steps. Call it before LastCheckpoint%s", id, a.wayPast("checkpoint")))
 	}
 	h.patches[id] = p
-	if !p.isSet && (p.isVoidedNow || !a.hasProgressAhead(p, 0)) {
+	if !p.isSet && (p.isVoidedNow || !a.hasProgressAhead(p)) {
 		if err := a.storePatch(id, true); err != nil {
 			return false, err
 		}
 		if !p.isVoidedNow {
 			a.logBegunSteps(a.onlyFailedSteps(), fmt.Sprintf("before Patched(%q) became true for this job", id))
 		}
-	}
-	if !p.isSet && a.hasResumed() && !a.hasProgressAhead(p, *cmp.Or(a.checkpoint.startNote.Position, new(positionOfOpen))) {
-		a.warn(patchBehindCheckpoint(id))
 	}
 	p.isAsked = true
 	return p.isSet, nil
@@ -88,22 +85,22 @@ func (a *attempt) storePatch(id string, isSet bool) error {
 }
 
 // hasProgressAhead tells whether earlier attempts have stored anything beyond the place where the handler is.
-// Steps and waits before the position from don't count. The caller holds a.mu, like those of the functions below.
-func (a *attempt) hasProgressAhead(p *patch, from int) bool {
+// The caller holds a.mu, like those of the functions below.
+func (a *attempt) hasProgressAhead(p *patch) bool {
 	h, c := a.steps, &a.checkpoint
 	isCursorAhead := func(cursor storedCursor) bool { return h.isAhead(stepKey{cursor.Name, cursor.Turn}) }
 	isInnerAhead := func(step storedStep) bool {
 		return step.Nested && !step.Again && step.position >= a.replayed && !a.hasRunOuterStep && h.isAhead(step.key())
 	}
-	return a.hasEntryAhead(p, from) ||
+	return a.hasEntryAhead(p) ||
 		a.Waits != nil && slices.ContainsFunc(a.Waits.Cursors, isCursorAhead) ||
 		slices.ContainsFunc(a.Steps, isInnerAhead) ||
-		c.start != "null" && !c.isUsed && a.replayed <= *cmp.Or(c.startNote.Position, new(int))
+		c.exists && !c.isUsed && a.replayed <= c.startNote.Position
 }
 
-func (a *attempt) hasEntryAhead(p *patch, from int) bool {
+func (a *attempt) hasEntryAhead(p *patch) bool {
 	entries, lastGiven := a.openGuard().entries, int(a.delivered.Load())-1
-	isPassedOver := map[string]bool{} // by key: a checkpoint has skipped the item, or it comes later this time
+	isPassedOver := map[string]bool{} // by key: the item comes later this time
 	for _, e := range entries {
 		if e.key != "" && !e.isReached && e.position < lastGiven {
 			isPassedOver[e.key] = true
@@ -111,15 +108,15 @@ func (a *attempt) hasEntryAhead(p *patch, from int) bool {
 	}
 	return slices.ContainsFunc(entries, func(e *entry) bool {
 		followsVoid := p.try > 0 && !e.isReached && e.position > p.position && !a.isAccepted(e.use)
-		isElsewhere := isPassedOver[e.key] && (a.hasResumed() || a.stepErrors.items.hasOtherKey(e.use))
-		return (e.isMissing() || followsVoid) && !isElsewhere && e.position >= from
+		isElsewhere := isPassedOver[e.key] && a.stepErrors.items.hasOtherKey(e.use)
+		return (e.isMissing() || followsVoid) && !isElsewhere
 	})
 }
 
 // markersToVoid returns the ids of the changes that the job has taken without getting anywhere, and that this code
 // hasn't asked for. If it does new work, as after a rollback, the job passes their place with the old code.
 func (a *attempt) markersToVoid() (ids []string) {
-	if len(a.Steps) == 0 || a.isTrial || !a.isRevised() {
+	if len(a.Steps) == 0 || a.isTrial {
 		return nil
 	}
 	for id, p := range a.openStepHistory().patches {

@@ -62,10 +62,10 @@ func ParseRetryAfter(header string, fallback time.Duration) time.Duration {
 	} else {
 		return fallback
 	}
-	if wait > waitDelayMax || wait <= 0 && !asksFor("0.8") {
+	if wait > waitDelayMax || wait <= 0 {
 		return fallback
 	}
-	return max(0, wait)
+	return wait
 }
 
 type finishingSteps struct{ error }
@@ -103,8 +103,8 @@ func (a *attempt) notePostponement(p *postponement) {
 		return
 	}
 	a.postponements = append(a.postponements, p)
-	if p.pause != "" && a.hasOrderRevision() && !a.isTrial && a.stopCause() == nil {
-		// The verdict doesn't matter: a node of 0.7.0 refuses this, and begins the cooldown at the attempt's end.
+	if p.pause != "" && !a.isTrial && a.stopCause() == nil {
+		// The verdict doesn't matter: the attempt's end asks for the cooldown too.
 		a.worker.queueAwaited(a, reportBody{Kind: "cooldown", DelayMs: p.delayMs, Pause: p.pause})
 	}
 }

@@ -6,17 +6,6 @@ import (
 	"time"
 )
 
-func TestParseRetryAfterKeepsAPastTimeOnlyWithCompat08(t *testing.T) {
-	for value, want := range map[string]time.Duration{"0.8": 0, "0.5, v0.8.0": 0, "0.7": time.Minute, "0.9": time.Minute} {
-		t.Setenv("ORRERY_COMPAT", value)
-		for header, want := range map[string]time.Duration{"0": want, "Sun, 06 Nov 1994 08:49:37 GMT": want, "soon": time.Minute} {
-			if got := ParseRetryAfter(header, time.Minute); got != want {
-				t.Errorf("with %q, %q gives %v, want %v", value, header, got, want)
-			}
-		}
-	}
-}
-
 func TestParseRetryAfter(t *testing.T) {
 	const fallback = time.Minute
 	for header, want := range map[string]time.Duration{

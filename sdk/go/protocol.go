@@ -8,16 +8,8 @@ import (
 // The messages of POST /work, as docs/reference/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
 
-// The revisions of the protocol, and the releases whose nodes first had them.
-const (
-	revision, revisedRelease                = 2, "0.4.0"  // tries of steps, undo, continuing, and stored empty fan-outs
-	holdRevision, holdRelease               = 3, "0.5.0"  // held jobs, cursors, notes, and undo of calls; reports don't name it
-	startsRevision                          = 4           // starts of steps, and the status; likewise
-	orderRevision                           = 5           // the order of steps and waits, and the status of a step; likewise
-	streamRevision, streamRelease           = 6, "0.9.0"  // what steps emit; likewise
-	maxFailuresRevision, maxFailuresRelease = 7, "0.10.0" // a fan-out that stops early; likewise
-	droppedUndoRevision                     = 7           // the undo of a dropped result; likewise
-)
+// revision is that of the protocol. Nodes before 0.10.0 give their attempts a lower one, or none.
+const revision = 7
 
 type workRequest struct {
 	Poll      *poll             `json:"poll,omitempty"`
@@ -47,8 +39,8 @@ type workAnswer struct {
 	Verdicts    []verdict     `json:"verdicts"`
 	Stop        []stopOrder   `json:"stop"`
 	HeartbeatMs int64         `json:"heartbeatMs"`
-	PollWaitMs  int64         `json:"pollWaitMs"` // 0 before 0.7.0
-	Instance    string        `json:"instance"`   // the node's process; "" before 0.7.0
+	PollWaitMs  int64         `json:"pollWaitMs"`
+	Instance    string        `json:"instance"` // the node's process
 	WaitedMs    float64       `json:"waitedMs"`
 	Declaration string        `json:"declaration"` // the digest to send in its place, or ""
 
@@ -66,7 +58,7 @@ type assignment struct {
 	Payload         string            `json:"payload"`
 	IsList          bool              `json:"isList"` // the payload is a list of items
 	Attempt         int               `json:"attempt"`
-	MaxAttempts     int               `json:"maxAttempts"` // 0 from nodes of 0.3.0
+	MaxAttempts     int               `json:"maxAttempts"`
 	IdempotencyKey  string            `json:"idempotencyKey"`
 	Fence           int64             `json:"fence"`
 	ScheduledForMs  int64             `json:"scheduledForMs"`
@@ -74,10 +66,9 @@ type assignment struct {
 	CancelInMs      int64             `json:"cancelInMs"`        // the time that its SLA.CancelAfter leaves it; 0 without one
 	MayRestart      bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
 	Checkpoint      string            `json:"checkpoint"`
-	CheckpointFinal bool              `json:"checkpointFinal"`
+	CheckpointFinal bool              `json:"checkpointFinal"` // set by a handler that wasn't strict; the note is then an earlier checkpoint's
 	CheckpointNote  string            `json:"checkpointNote"`
 	Revision        int               `json:"revision"`
-	ValueBytesMax   int               `json:"valueBytesMax"` // 0: a node is older than 0.6.0
 	Steps           []storedStep      `json:"steps"`
 	Waits           *storedWaits      `json:"waits"`
 	Parents         string            `json:"parents"`
@@ -91,19 +82,6 @@ type assignment struct {
 	RestoresStatus  bool              `json:"restoresStatus"`
 	InitialStatus   string            `json:"initialStatus"`
 }
-
-// isRevised tells whether all nodes know the revision. Until then, none of its fields may be sent.
-func (a *assignment) isRevised() bool { return a.Revision >= revision }
-
-func (a *assignment) hasHoldRevision() bool { return a.Revision >= holdRevision }
-
-func (a *assignment) hasStartsRevision() bool { return a.Revision >= startsRevision }
-
-func (a *assignment) hasOrderRevision() bool { return a.Revision >= orderRevision }
-
-func (a *assignment) hasStreamRevision() bool { return a.Revision >= streamRevision }
-
-func (a *assignment) hasMaxFailuresRevision() bool { return a.Revision >= maxFailuresRevision }
 
 type stepUse struct {
 	Name string `json:"name"`
@@ -311,7 +289,6 @@ type reportBody struct {
 	Try          int           `json:"try,omitempty"`
 	BackoffMs    *int64        `json:"backoffMs,omitempty"`
 	Rerun        []any         `json:"rerun,omitempty"` // tries of steps, and ids of sleeps
-	Final        bool          `json:"final,omitempty"`
 	Note         string        `json:"note,omitempty"`
 	Payload      string        `json:"payload,omitempty"`
 	Unread       []takenSignal `json:"unread,omitempty"`

@@ -15,8 +15,7 @@ const (
 	batchEndsMin     = 16 // fewer ends aren't worth dividing between the loops
 	batchReportsMax  = 1000
 	batchBytesMax    = 900 << 10 // nginx allows 1 MiB by default
-	requestBytesMax  = 3 << 20   // a node's limit
-	largeBytesMax    = 7 << 20   // that of nodes whose attempts have a ValueBytesMax
+	requestBytesMax  = 7 << 20   // a node's limit
 	batchLinger      = time.Millisecond
 	reportRetryDelay = 250 * time.Millisecond
 
@@ -62,10 +61,6 @@ func (w *Worker) queue(a *attempt, body reportBody) *report {
 		return nil
 	}
 	body.Token = a.Token
-	if body.Error != nil && !a.isRevised() {
-		body.Error = new(*body.Error)
-		body.Error.Bases = nil
-	}
 	if body.run != nil {
 		a.noteTryReported(body.run)
 	}
@@ -276,7 +271,7 @@ func (w *Worker) seal(r *report) (err error) {
 		r.text, err = encode(&r.body)
 	}
 	// A node may close the connection instead of answering a request that is far too large.
-	if len(r.text) > largeBytesMax || len(r.text) > requestBytesMax && r.attempt.ValueBytesMax == 0 {
+	if len(r.text) > requestBytesMax {
 		return errors.New(tooLarge(r))
 	}
 	return err
@@ -365,7 +360,7 @@ func (w *Worker) applyVerdicts(batch []*report, verdicts []verdict) {
 	retryAt := time.Now().Add(reportRetryDelay)
 	for i, r := range batch {
 		if verdicts[i].Verdict != verdictRetry {
-			w.decide(r, withVersionAdvice(verdicts[i]))
+			w.decide(r, verdicts[i])
 		} else if r.body.Kind != "begun" { // That list goes with the attempt's next report.
 			r.attempt.retryAt = retryAt
 			again = append(again, r)

@@ -3,7 +3,6 @@ package orrery
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -60,8 +59,8 @@ func fitting(items []*bulkItem, stops signalStops) (texts [][]byte) {
 	return texts
 }
 
-// sendSerial returns the answers for the first jobs, at least one. Nodes before 0.7.0 refuse the
-// batch, and get the jobs one by one.
+// sendSerial returns the answers for the first jobs, at least one. If the batch is refused as
+// such, they go one by one.
 func (c *Client) sendSerial(ctx context.Context, token string, texts [][]byte) []batchAnswer {
 	alone := slices.Repeat([]batchAnswer{{alone: true}}, len(texts))
 	if len(texts) == 1 || ctx.Err() != nil || time.Now().UnixMilli() < c.noSerialUntilMs.Load() {
@@ -80,20 +79,8 @@ func (c *Client) sendSerial(ctx context.Context, token string, texts [][]byte) [
 	if answers := answersOf(res.body); len(answers) > 0 && len(answers) <= len(texts) {
 		return answers
 	}
-	if status != http.StatusBadRequest || namesSerial(err) {
+	if status != http.StatusBadRequest {
 		c.noSerialUntilMs.Store(time.Now().Add(unsupportedFor).UnixMilli())
 	}
 	return alone
-}
-
-// namesSerial tells whether err refuses the field "serial", and not one of the jobs.
-func namesSerial(err error) bool {
-	if refusal, ok := errors.AsType[*RefusedError](err); ok {
-		for _, field := range refusal.Fields {
-			if field.Path == "serial" {
-				return true
-			}
-		}
-	}
-	return false
 }

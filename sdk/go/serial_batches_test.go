@@ -36,8 +36,8 @@ func TestAKeyedJobIsRepeatedBeforeTheRestOfItsListIsSent(t *testing.T) {
 	equal(t, strings.Contains(api.bodies[2], `"k0"`), false)
 }
 
-func TestAnOlderNodeGetsKeyedJobsOneByOne(t *testing.T) {
-	client, api := scripted(`400 {"errors":[{"path":"serial"}]}`, acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
+func TestKeyedJobsGoOneByOneIfAProxyRefusesTheirBatch(t *testing.T) {
+	client, api := scripted("404", acceptedAlone, acceptedAlone, acceptedAlone, acceptedAlone)
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	must(client.SubmitMany(t.Context(), uniqueJobs(2)))
 	equal(t, api.requests[3].URL.Path, "/api/job")

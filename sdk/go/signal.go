@@ -17,8 +17,8 @@ type SignalOptions struct {
 	// The client's own retries need none.
 	IdempotencyKey string
 
-	// Key is that of the wait which is to take the signal; see [WaitOptions].Key. Without it, any wait
-	// for this signal can.
+	// Key is that of the wait which is to take the signal; see [WaitOptions].Key. Without it, the signal
+	// is for a wait without a key.
 	Key any
 }
 

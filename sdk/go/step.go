@@ -16,8 +16,8 @@ const stepNameMax = 200
 // It returns when the result is durable. If the handler goes on after the step's error, replays get a
 // copy of that; see [ErrorName]. If the error fails the attempt, the next one runs the step again.
 //
-// Pass the context that run gets to the steps and submissions inside it. The nth use of a name is the
-// same step in every attempt, so in a loop or in goroutines, give each use a Key with [StepWith].
+// Pass the context that run gets to the steps and submissions inside it. A name is used once, so in a
+// loop, give each use a Key with [StepWith].
 func Step[T any](ctx context.Context, name string, run func(ctx context.Context) (T, error)) (T, error) {
 	return StepWith(ctx, name, run, nil)
 }
@@ -91,10 +91,8 @@ type stepPlan struct {
 	undo    *undoPlan
 }
 
-func (p stepPlan) hasRetryOrUndo() bool { return p.retry != nil || p.undo != nil }
-
 func (p stepPlan) check(a *attempt, from caller) error {
-	if p.hasRetryOrUndo() && from.inStep {
+	if (p.retry != nil || p.undo != nil) && from.inStep {
 		return errors.New("a step inside another step can't have Retry or Undo; give them to the outer step")
 	}
 	if p.timeout < 0 {
@@ -139,17 +137,6 @@ func (s *runningStep) use() use { return use{kind: "step", name: s.name, key: s.
 
 func (s *runningStep) key() stepKey { return stepKey{s.name, s.turn} }
 
-// visit takes the step's last stored try, or nil.
-func (s *runningStep) visit(stored *storedStep) visit {
-	switch {
-	case stored == nil:
-		return visit{use: s.use(), position: positionOfNew}
-	case !stored.isFinal():
-		return visit{use: s.use(), position: positionOfOpen}
-	}
-	return visit{use: s.use(), position: stored.position}
-}
-
 type runningStepKey struct{}
 
 // stepIn returns the innermost step that ctx belongs to, or nil.
@@ -165,8 +152,6 @@ func (a *attempt) step(ctx context.Context, plan stepPlan) (string, error) {
 		if result, err = a.runStep(ctx, step); err != nil {
 			a.awaitNeighbours(step)
 		}
-	} else if !from.inStep {
-		err = cmp.Or(a.awaitDueCheckpoint(), err)
 	}
 	return result, a.obeyHalt(ctx, from, err)
 }
@@ -187,16 +172,9 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 		return nil, "", a.doom(stepRefused(name, invalid.Error()))
 	}
 	uses := a.openStepHistory().usesOf(name)
-	if uses.running && plan.itemKey == "" && !a.isStrict {
-		return nil, "", a.doom(stepRefused(name, "a step of this name is still running; give concurrent steps different names or keys"))
-	}
 	step := &runningStep{stepPlan: plan, turn: uses.nextTurn(), from: from, outer: stepIn(ctx), try: 1}
 	step.order = a.orderOfCall(step.outer)
 	if step.outer != nil && step.outer.isAbandoned {
-		return nil, "", errHalting
-	}
-	if from.inStep && a.isStrict && !a.hasHoldRevision() { // replays would require it before its outer step
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, inside another in a strict handler,", name), holdRelease))
 		return nil, "", errHalting
 	}
 	if err := a.checkIdentity(step.use(), step.outer); err != nil {
@@ -205,42 +183,22 @@ func (a *attempt) beginStep(ctx context.Context, plan stepPlan, from caller) (*r
 	for outer := step.outer; outer != nil; outer = outer.outer {
 		outer.inner = append(outer.inner, step.key())
 	}
-	stored, err := uses.lastTryOf(step.key())
-	if stored != nil && stored.Turn != step.turn {
-		step.turn = stored.Turn
-		a.warn(resultOfLaterUse(step.use()))
-	}
+	stored := uses.lastTries[step.turn]
 	a.openGuard().noteUse(step.use())
-	hasEnd := stored != nil && stored.isFinal()
-	if v := step.visit(stored); from.inStep {
-		a.watchInnerStep(v, step.outer)
-	} else {
+	if !from.inStep {
 		step.number = a.stepErrors.noteUse(step.use(), from)
 		a.stir(from)
-		v.comesAgain = uses.lastTries[step.turn+1] != nil
-		if from.onHandler { // a suspension may have come before the step of another goroutine
-			a.warnIfNew(v)
-			a.warnIfLate(v.use)
-		}
-		a.watchUse(v)
-		err = cmp.Or(a.whyNotGoOn(from), err)
 	}
 	switch {
-	case err != nil:
-		return nil, "", err
-	case hasEnd:
+	case stored != nil && stored.isFinal():
 		result, err := a.serveStep(step, stored)
 		return nil, result, err
 	case stored != nil:
 		a.continueTries(step, stored)
 	}
 	// A step whose own context has ended fails like any other, so that replays take the same way.
-	if err := context.Cause(ctx); err != nil && (a.isOver() || !a.isRevised()) {
+	if err := context.Cause(ctx); err != nil && a.isOver() {
 		return nil, "", err
-	}
-	if !a.isRevised() && !from.inStep && (plan.hasRetryOrUndo() || stored != nil) {
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("the step %q, with Retry or Undo,", name), revisedRelease))
-		return nil, "", errHalting
 	}
 	uses.running, step.cursor = true, a.cursorOf(step.key())
 	a.running = append(a.running, step)
@@ -258,9 +216,6 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 	if stored.Emitted > 0 {
 		noteChunks(step.outer)
 	}
-	if step.from.onHandler {
-		a.openGuard().noteOwnResult(stored.position)
-	}
 	if stored.Error == nil {
 		a.stepErrors.noteCompletion(step)
 		return stored.Result, nil
@@ -268,9 +223,7 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 	err := a.copyOfError(step.use(), stored)
 	if step.outer == nil {
 		step.try = stored.Try
-		if !a.behavesAs("0.4") {
-			a.guard.noteStoredError(step.use())
-		}
+		a.guard.noteStoredError(step.use())
 		a.noteFailure()
 		a.noteStatusAtError()
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
@@ -368,21 +321,22 @@ func callStep(ctx context.Context, run func(context.Context) (string, error)) (s
 func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, err error) {
 	a.mu.Lock()
 	submissions := step.submissions
-	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, a.reportedTry(step), slices.Clone(step.inner)
+	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, step.reportedTry(), slices.Clone(step.inner)
 	body.setOrder(step.order)
 	body.Status = step.status
 	a.mu.Unlock()
-	body.Nested = step.from.inStep && a.hasHoldRevision()
+	body.Nested = step.from.inStep
 	body.Submitted, err = a.acceptedCalls(submissions)
 	a.addTimes(step, &body)
 	return body, err
 }
 
-func (a *attempt) reportedTry(step *runningStep) int {
-	if step.try == 1 || !a.isRevised() {
+// reportedTry leaves the first try's number out.
+func (s *runningStep) reportedTry() int {
+	if s.try == 1 {
 		return 0
 	}
-	return step.try
+	return s.try
 }
 
 // storeResult stores a try's result after its chunks.
@@ -438,16 +392,12 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 		a.logIfStoredLate(step)
 		a.received.noteResult(step.use(), step.position)
 		a.stepErrors.noteCompletion(step)
-		a.openKeptSubmissions().noteStored(step.submissions)
-		if step.from.onHandler && !step.from.inStep {
-			a.openGuard().noteOwnResult(positionOfOpen)
-		}
 	} else if step.outer != nil {
 		step.outermost().hasInnerError = true
 		step.outer.submissions = append(step.outer.submissions, step.submissions...)
 	}
 	a.noteDelivery(a.length())
-	a.hasRunOuterStep = a.hasRunOuterStep || step.resumesAt != "" || step.hasReadCheckpoint || len(step.inner) > 0
+	a.hasRunOuterStep = a.hasRunOuterStep || step.resumesAt != "" || len(step.inner) > 0
 	a.running = slices.DeleteFunc(a.running, func(other *runningStep) bool { return other == step })
 	a.stir(step.from)
 }

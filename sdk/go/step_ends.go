@@ -26,7 +26,7 @@ func (a *attempt) noteFailure() {
 // child is to blame for that, the handler may have given up on a step that hangs, and so the steps have only the
 // grace period.
 func (a *attempt) finishSteps() {
-	if cause := a.stopCause(); cause == ErrSuspended || cause == ErrAttemptEnded || a.behavesAs("0.5") {
+	if cause := a.stopCause(); cause == ErrSuspended || cause == ErrAttemptEnded {
 		a.awaitUndoableSteps()
 		return
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"sync"
+	"strings"
 )
 
 // This file stores the errors of steps, so that replays take the way that the handler took after them,
@@ -16,9 +16,8 @@ const rerunMax = 1000 // a job has no more steps
 // stepErrors has the errors of an attempt's steps, and what the handler has done since, outside of steps.
 // The attempt's mutex guards it.
 type stepErrors struct {
-	uses        int  // of steps and waits
-	handlerUses int  // those on the handler's goroutine
-	hasWorked   bool // a step or a child has completed
+	uses        int // of steps and waits
+	handlerUses int // those on the handler's goroutine
 	failed      []*failedStep
 	items       items
 	hasReturned bool // the handler has: what completes later builds on nothing
@@ -34,19 +33,16 @@ type failedStep struct {
 	isStored bool
 	isCopy   bool // an earlier attempt has stored it
 
-	uses, handlerUses int    // as in stepErrors, when it failed
-	hadWorked         bool   // likewise
-	reaction          string // the first step or child since
-	handlerReaction   string // the first of those on the handler's goroutine
-	hasOwnReaction    bool   // a step with the same key, or likewise without one, has completed since
-	ownReaction       string // the first of those on its goroutine
-	goroutine         string
-	waited            bool
-	isBuiltOn         bool  // a wait or a completed step has followed that isn't another item's
-	mayBeBuiltOn      bool  // likewise a step that was running when the handler returned, or has failed half done
-	hasItemAfter      bool  // any of these has followed that is another item's
-	superseded        bool  // a later use of its name has completed
-	sleeps            []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
+	uses, handlerUses  int  // as in stepErrors, when it failed
+	hasReaction        bool // a step has completed since
+	hasHandlerReaction bool // likewise, on the handler's goroutine
+	hasOwnReaction     bool // a step with the same key, or likewise without one, has completed since
+	waited             bool
+	isBuiltOn          bool  // a wait or a completed step has followed that isn't another item's
+	mayBeBuiltOn       bool  // likewise a step that was running when the handler returned, or has failed half done
+	hasItemAfter       bool  // any of these has followed that is another item's
+	superseded         bool  // a later use of its name has completed
+	sleeps             []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
 }
 
 // noteUse returns the number of a step or wait that begins.
@@ -60,8 +56,7 @@ func (e *stepErrors) noteUse(u use, from caller) int {
 }
 
 func (e *stepErrors) noteError(f *failedStep) {
-	f.uses, f.handlerUses, f.hadWorked = e.uses, e.handlerUses, e.hasWorked
-	f.goroutine = goroutineName()
+	f.uses, f.handlerUses = e.uses, e.handlerUses
 	if f.resumesAt != "" || len(f.inner) > 0 { // a retry may skip a part of it
 		e.noteUnfinished(f.runningStep)
 	}
@@ -73,16 +68,12 @@ func (e *stepErrors) noteCompletion(step *runningStep) {
 	if step.from.inStep || e.hasReturned {
 		return
 	}
-	e.hasWorked = true
-	goroutine := sync.OnceValue(goroutineName)
 	for _, f := range e.failed {
 		if f.isFollowedBy(step) {
 			e.noteSequel(f, step.itemKey, step.from, &f.isBuiltOn)
-			f.noteReaction(step.name, step.from)
+			f.hasReaction = true
+			f.hasHandlerReaction = f.hasHandlerReaction || step.from.onHandler
 			f.hasOwnReaction = f.hasOwnReaction || step.itemKey == f.itemKey
-			if f.ownReaction == "" && step.itemKey == f.itemKey && f.goroutine == goroutine() {
-				f.ownReaction = step.name
-			}
 			f.superseded = f.superseded || step.name == f.name
 		}
 	}
@@ -113,13 +104,12 @@ func (e *stepErrors) noteSequel(f *failedStep, key string, from caller, mark *bo
 	}
 }
 
-// noteWait is called when the handler starts or awaits a wait. child is the name of one that has children.
-func (e *stepErrors) noteWait(u use, child string) {
+// noteWait is called when the handler starts or awaits a wait.
+func (e *stepErrors) noteWait(u use) {
 	e.noteUse(u, theHandler)
 	for _, f := range e.failed {
 		e.noteSequel(f, u.key, theHandler, &f.isBuiltOn)
 		f.waited = true
-		f.noteReaction(child, theHandler)
 	}
 }
 
@@ -128,13 +118,6 @@ func (e *stepErrors) noteUnnamedSleep(id string) {
 		if f.from.onHandler {
 			f.sleeps = append(f.sleeps, id)
 		}
-	}
-}
-
-func (f *failedStep) noteReaction(name string, from caller) {
-	f.reaction = cmp.Or(f.reaction, name)
-	if from.onHandler {
-		f.handlerReaction = cmp.Or(f.handlerReaction, name)
 	}
 }
 
@@ -162,10 +145,10 @@ func (a *attempt) failStep(step *runningStep, err error) error {
 	return cmp.Or(a.storeErrorsOfSteps(), err)
 }
 
-// storeErrorsOfSteps stores the noted errors without a wait, which older nodes couldn't take back.
+// storeErrorsOfSteps stores the noted errors, so that replays get them.
 func (a *attempt) storeErrorsOfSteps() error {
 	a.mu.Lock()
-	isDue := a.isRevised() && a.stepErrors.hasErrorsToStore()
+	isDue := a.stepErrors.hasErrorsToStore()
 	a.mu.Unlock()
 	if !isDue || a.fate() != nil {
 		return nil
@@ -189,7 +172,7 @@ func (a *attempt) storeFailedSteps(failed []*failedStep) error {
 		}
 		failure := endOf(f.err)
 		body := reportBody{Result: "null", Error: withLosses(failure.Error, f.err), Position: new(f.position)}
-		if a.isRevised() && f.retry == nil && failure.allowsRetry() {
+		if f.retry == nil && failure.allowsRetry() {
 			body.Retryable = new(true)
 		}
 		body, err := a.stepReport(f.runningStep, body)
@@ -218,13 +201,6 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		return end
 	}
 	end := endOf(err)
-	if end.Pause != "" && !a.hasOrderRevision() {
-		a.worker.queueLogLine(a, "only this job is postponed: pausing its "+end.Pause+" needs version 0.7.0 on all nodes")
-		end.Pause = ""
-	}
-	if !a.isRevised() {
-		return end
-	}
 	a.order.Lock()
 	defer a.order.Unlock()
 	escaped := a.escapedSteps(err)
@@ -236,7 +212,7 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 		uses := a.steps.usesOf(f.name)
 		return uses.turn < uses.lastStored
 	}
-	d := a.decideRerun(escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults), end.Kind == "postponed")
+	d := a.decideRerun(escaped, a.isReplaying() || slices.ContainsFunc(escaped, hasUnusedResults))
 	a.mu.Unlock()
 	if a.fate() == nil {
 		// If that fails, the retry runs these steps again, as it does after a worker's death.
@@ -254,8 +230,6 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	}
 	if d.whyNoRetry != "" {
 		a.worker.queueLogLine(a, d.whyNoRetry)
-	} else if d.warning != "" {
-		a.warn(d.warning)
 	}
 	if end.Kind == "failed" && len(escaped) == 0 && d.lastStaying != nil {
 		a.worker.queueLogLine(a, fmt.Sprintf("a retry doesn't run the failed step %q again, because the handler went on "+
@@ -276,19 +250,14 @@ type rerunDecision struct {
 	forbidsRetry  bool
 	mayHaveUndone bool
 	whyNoRetry    string
-	warning       string
 }
 
 // decideRerun takes the steps whose errors the handler has returned. The caller holds a.mu.
 //
-// Nobody sees when the handler gets the error of a step in another goroutine. So what came after one
-// that it returns is only worth a warning, but one that it doesn't return may well have been handled.
-// In a strict handler, all that came after an error counts as built on it, but for other items.
-func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bool) (d rerunDecision) {
-	isDirect := slices.ContainsFunc(escaped, func(f *failedStep) bool { return !f.from.onHandler || f.isUnanswered() })
+// All that came after an error counts as built on it, but for other items.
+func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunDecision) {
 	// What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
 	keepsStored := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.isCopy })
-	var ofUndo, ofCaught string // warnings
 	hasEarlierEscaped := false
 	areItems := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.itemKey == "" })
 	for _, f := range a.stepErrors.failed {
@@ -298,33 +267,19 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bo
 		switch {
 		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
-		case a.isStrict && !hasEscaped && (keepsStored && f.isCopy || f.mayBeBuiltOn):
+		case !hasEscaped && (keepsStored && f.isCopy || f.mayBeBuiltOn):
 			stays = true
-		case a.isStrict && f.hasItemAfter && !f.isBuiltOn:
+		case f.hasItemAfter && !f.isBuiltOn:
 			stays = !hasEarlierEscaped && (f.from.onHandler || !areItems && !slices.ContainsFunc(escaped, f.failedTogetherWith))
-		case isPostponed && f.isCopy && a.behavesAs("0.3"):
-			stays = true
 		case f.isUnanswered():
-		case a.isStrict && hasEscaped && f.isOnlyBesideOtherItems():
-		case a.isStrict && hasEscaped:
+		case hasEscaped && f.isOnlyBesideOtherItems():
+		case hasEscaped:
 			if d.forbidsRetry = true; f.retry == nil {
 				d.mayHaveUndone, d.whyNoRetry = true, cmp.Or(d.whyNoRetry, f.builtOnMessage())
 			}
-		case a.isStrict && f.isOnlyBesideOtherItems() && slices.ContainsFunc(escaped, f.failedTogetherWith):
-		case a.isStrict:
+		case f.isOnlyBesideOtherItems() && slices.ContainsFunc(escaped, f.failedTogetherWith):
+		default:
 			stays = true
-		case !hasEscaped && slices.ContainsFunc(escaped, f.failedTogetherWith):
-		case hasEscaped && f.from.onHandler && f.waited && f.mayHaveBeenCompensated():
-			d.forbidsRetry, d.mayHaveUndone, d.whyNoRetry = true, true, f.notRetriedMessage()
-		case !hasEscaped && (f.waited || f.superseded || f.retry != nil || isDirect):
-			stays = true
-		}
-		if reaction := cmp.Or(f.handlerReaction, f.ownReaction); !stays && !a.isStrict && reaction != "" {
-			if warning := retryAfterReaction(f.use(), reaction); f.hadWorked {
-				ofUndo = cmp.Or(ofUndo, warning)
-			} else if !hasEscaped {
-				ofCaught = cmp.Or(ofCaught, warning)
-			}
 		}
 		if stays {
 			d.staying = append(d.staying, f)
@@ -336,31 +291,22 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying, isPostponed bo
 			d.sleeps = append(d.sleeps, f.sleeps...)
 		}
 	}
-	d.warning = cmp.Or(ofUndo, ofCaught)
 	return d
 }
 
-func (f *failedStep) isUnanswered() bool { return f.reaction == "" && !f.waited }
+func (f *failedStep) isUnanswered() bool { return !f.hasReaction && !f.waited }
 
 // isFollowedBy is false for a step that was already running.
 func (f *failedStep) isFollowedBy(step *runningStep) bool { return step.number > f.uses }
 
 // isOnlyBesideOtherItems is true for an item of an errgroup after whose error only its siblings went on.
 func (f *failedStep) isOnlyBesideOtherItems() bool {
-	return !f.from.onHandler && !f.waited && f.handlerReaction == "" && !f.hasOwnReaction
+	return !f.from.onHandler && !f.waited && !f.hasHandlerReaction && !f.hasOwnReaction
 }
-
-func (f *failedStep) mayHaveBeenCompensated() bool { return f.hadWorked && f.handlerReaction != "" }
 
 // failedTogetherWith finds the other steps of an errgroup, which returns only the first of their errors.
 func (f *failedStep) failedTogetherWith(other *failedStep) bool {
 	return !f.from.onHandler && !other.from.onHandler && f.handlerUses == other.handlerUses && !f.superseded
-}
-
-func (f *failedStep) notRetriedMessage() string {
-	return fmt.Sprintf("the step %q failed, and the handler then ran %q, which may have undone earlier steps. So the job is not retried, "+
-		"unless you retry it by hand. Use StepWith and its option Retry, which tries the step again before the handler gets its error",
-		f.name, f.handlerReaction)
 }
 
 func (f *failedStep) builtOnMessage() string {
@@ -399,4 +345,22 @@ func isSameError(one, other error) bool {
 		return one == other
 	}
 	return reflect.DeepEqual(one, other)
+}
+
+// escapedByText finds the step whose error the handler has returned with the verb %v, which keeps only the
+// text. The error of another goroutine would otherwise count as handled.
+func (a *attempt) escapedByText(failed []*failedStep, err error) []*failedStep {
+	for _, f := range slices.Backward(failed) {
+		if f.from.onHandler || !strings.Contains(fmt.Sprint(err), fmt.Sprint(f.err)) {
+			continue
+		}
+		a.mu.Lock()
+		runsAgainAnyway := f.isUnanswered() && f.retry == nil
+		a.mu.Unlock()
+		if !runsAgainAnyway {
+			a.warn("the handler's error was taken for that of " + the(f.use()) + ", because it contains its text. Wrap a step's error with %w")
+		}
+		return []*failedStep{f}
+	}
+	return nil
 }

@@ -20,7 +20,6 @@ type stepUses struct {
 	backoffs   int                 // how many stored tries were followed by a backoff
 	turn       int
 	running    bool
-	shifted    bool // the first use took the result of a later turn
 }
 
 // openStepHistory reads the stored steps when they are first needed. The caller holds a.mu.
@@ -148,24 +147,5 @@ func (u *stepUses) nextTurn() int {
 	return u.turn
 }
 
-// lastTryOf returns the last stored try of a use, or nil if it has none.
-func (u *stepUses) lastTryOf(key stepKey) (*storedStep, error) {
-	step := u.lastTries[key.turn]
-	if step != nil && !step.isFinal() {
-		return step, nil
-	}
-	if !u.shifted {
-		if step != nil || key.turn > u.lastStored {
-			return step, nil
-		}
-		if key.turn == 1 && len(u.lastTries) == 1 { // the handler retried the step by itself
-			if step = u.lastTries[u.lastStored]; !step.isFinal() {
-				return nil, nil
-			}
-			u.shifted = true
-			return step, nil
-		}
-	}
-	return nil, stepRefused(key.name, "an earlier attempt used this name again after it had failed, "+
-		"so its stored results can't be matched; give each use its own name")
-}
+// hasGapAt tells whether a later use of the name is stored, but not this one: it has failed inside another step.
+func (u *stepUses) hasGapAt(turn int) bool { return u.lastTries[turn] == nil && turn < u.lastStored }

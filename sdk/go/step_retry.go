@@ -28,11 +28,6 @@ const backoffSuffix = " (retry)"
 
 // tryStep calls the step's function until it succeeds or no try is left.
 func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error) {
-	if !step.from.inStep {
-		if err := a.awaitDueCheckpoint(); err != nil {
-			return "", err
-		}
-	}
 	for isInPlace := false; ; {
 		if err := a.backOff(ctx, step, isInPlace); err != nil {
 			return "", err
@@ -64,7 +59,7 @@ func (a *attempt) tryStep(ctx context.Context, step *runningStep) (string, error
 		if err := a.storeTry(step, failed); err != nil {
 			return "", err
 		}
-		isInPlace = !a.behavesAs("0.4") && a.hasTimeFor(time.Duration(*failed.BackoffMs)*time.Millisecond)
+		isInPlace = a.hasTimeFor(time.Duration(*failed.BackoffMs) * time.Millisecond)
 		a.mu.Lock()
 		uses := a.steps.usesOf(step.name)
 		uses.backoffs++

@@ -36,9 +36,6 @@ func (r *tryRun) times(now time.Time) (runMs int64, agoMs *int64) {
 
 // timeTry calls a step's function, and notes when it begins and how it ends.
 func (a *attempt) timeTry(step *runningStep, call func() (string, error)) (result string, err error) {
-	if !a.hasStartsRevision() {
-		return call()
-	}
 	run := &tryRun{stepTry: stepTry{step.key(), step.try}, order: step.order, startedAt: time.Now()}
 	w := a.worker
 	w.mu.Lock()
@@ -75,9 +72,6 @@ func begunErrorOf(err error) *begunError {
 
 // addTimes completes the report of a step's latest try.
 func (a *attempt) addTimes(step *runningStep, body *reportBody) {
-	if !a.hasStartsRevision() {
-		return
-	}
 	a.worker.mu.Lock()
 	defer a.worker.mu.Unlock()
 	body.RunMs = new(int64) // if its context had ended before it could begin

@@ -43,7 +43,7 @@ func (n *fakeNode) withoutHeartbeats() <-chan sentWork {
 func TestStepsThatSucceedOneAfterAnotherSendNoList(t *testing.T) {
 	node := newFakeNode(t)
 	requests := node.withoutHeartbeats()
-	node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		steps("a b")(ctx)
 		return Step(ctx, "c", func(context.Context) (int, error) { time.Sleep(20 * time.Millisecond); return 1, nil })
 	})
@@ -70,7 +70,7 @@ func TestRunningStepGoesWithAHeartbeatUntilOneGetsThrough(t *testing.T) {
 		}
 		return 0
 	}
-	node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		return Step(ctx, "slow", func(context.Context) (int, error) {
 			for beatsSince.Load() < 3 {
 				receive(t, node.beats)
@@ -80,7 +80,7 @@ func TestRunningStepGoesWithAHeartbeatUntilOneGetsThrough(t *testing.T) {
 	})
 	step := node.expect("begun").Steps[0]
 	equal(t, jsonOf([]any{step.Name, step.Turn, step.Try, step.AgoMs, step.Error}), `["slow",1,1,null,null]`)
-	node.expect("step")
+	equal(t, receive(t, node.reports).Kind, "step")
 	node.expect("completed")
 }
 
@@ -92,7 +92,7 @@ func TestFailedStepIsListedInTheRequestOfTheEnd(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := newFakeNode(t)
 			requests := node.withoutHeartbeats()
-			node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) {
+			node.run(assignment{}, func(ctx context.Context) (any, error) {
 				return Step(ctx, "pay", func(context.Context) (int, error) { return 0, fail() })
 			})
 			work := receive(t, requests)
@@ -107,7 +107,7 @@ func TestFailedStepIsListedInTheRequestOfTheEnd(t *testing.T) {
 func TestErrorThatIsStoredLaterSaysWhenItCame(t *testing.T) {
 	node := newFakeNode(t)
 	node.withoutHeartbeats()
-	node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		_, _ = Step(ctx, "pay", func(context.Context) (int, error) { return 0, io.EOF })
 		time.Sleep(20 * time.Millisecond)
 		return Step(ctx, "invoice", returning(1))
@@ -122,7 +122,7 @@ func TestLongListKeepsWhatIsRunning(t *testing.T) {
 	node.withoutHeartbeats()
 	mayEnd := make(chan struct{})
 	defer close(mayEnd)
-	node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		return Step(ctx, "outer", func(ctx context.Context) (int, error) {
 			for i := range 120 {
 				_, _ = Step(ctx, fmt.Sprint(i), func(context.Context) (int, error) { return 0, io.EOF })
@@ -136,17 +136,6 @@ func TestLongListKeepsWhatIsRunning(t *testing.T) {
 	equal(t, fmt.Sprintln(len(list), list[0].Name, list[1].Name, list[99].Name), "100 outer 21 119\n")
 }
 
-func TestOlderNodeGetsNoStartsAndNoStatus(t *testing.T) {
-	node := newFakeNode(t)
-	node.run(assignment{Revision: holdRevision}, func(ctx context.Context) (any, error) {
-		Status(ctx, "paying")
-		steps("book")(ctx)
-		return Step(ctx, "pay", func(context.Context) (int, error) { return 0, io.EOF })
-	})
-	equal(t, node.expect("step").RunMs, nil)
-	node.expect("failed")
-}
-
 func TestStatusIsNotSetBackByAReplay(t *testing.T) {
 	run := func(ctx context.Context) {
 		for _, name := range []string{"book", "pay", "mail"} {
@@ -155,9 +144,9 @@ func TestStatusIsNotSetBackByAReplay(t *testing.T) {
 		}
 	}
 	checkReplays(t, map[string]replayCase{
-		"first": {revision: startsRevision, run: run, want: "status, book, status, pay, status, mail, completed"},
-		"retry": {revision: startsRevision, steps: history("book pay"), run: run, want: "status, mail, completed"},
-		"again": {revision: startsRevision, steps: history("book pay!!"), run: run, want: "status, pay, status, mail, completed"},
+		"first": {run: run, want: "status, book, status, pay, status, mail, completed"},
+		"retry": {steps: history("book pay"), run: run, want: "status, mail, completed"},
+		"again": {steps: history("book pay!!"), run: run, want: "status, pay, status, mail, completed"},
 	})
 }
 
@@ -165,7 +154,7 @@ func TestStatusThatCannotBeSentIsLogged(t *testing.T) {
 	for message, value := range map[string]any{"the status is ignored: it has 1025 characters": strings.Repeat("x", 1023), "can't be stored as JSON": func() {}} {
 		t.Run(message, func(t *testing.T) {
 			node := newFakeNode(t)
-			node.run(assignment{Revision: startsRevision}, func(ctx context.Context) (any, error) { Status(ctx, value); return nil, nil })
+			node.run(assignment{}, func(ctx context.Context) (any, error) { Status(ctx, value); return nil, nil })
 			contains(t, node.expect("log").Lines[0], message)
 			node.expect("completed")
 		})
@@ -178,8 +167,8 @@ func TestStepKeepsItsIdempotencyKeyAcrossARerun(t *testing.T) {
 	var got []string
 	kept := []keptKey{{stepUse{"pay", 1}, "before"}}
 	node.run(assignment{IdempotencyKey: "after", StepKeys: kept}, func(ctx context.Context) (any, error) {
-		for range 2 {
-			must(Step(ctx, "pay", func(ctx context.Context) (int, error) {
+		for _, name := range []string{"pay", "ship"} {
+			must(Step(ctx, name, func(ctx context.Context) (int, error) {
 				mu.Lock()
 				defer mu.Unlock()
 				got = append(got, must(CurrentStep(ctx)).IdempotencyKey)
@@ -193,5 +182,5 @@ func TestStepKeepsItsIdempotencyKeyAcrossARerun(t *testing.T) {
 	hash := func(text string) string { sum := sha256.Sum256([]byte(text)); return hex.EncodeToString(sum[:16]) }
 	mu.Lock()
 	defer mu.Unlock()
-	equal(t, slices.Equal(got, []string{hash("before\n1\npay"), hash("after\n2\npay")}), true)
+	equal(t, slices.Equal(got, []string{hash("before\n1\npay"), hash("after\n1\nship")}), true)
 }

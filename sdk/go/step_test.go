@@ -19,7 +19,7 @@ func TestStoredStepsAreNotRunAgain(t *testing.T) {
 		{Name: "outer", Turn: 1, Result: "2", Inner: []stepKey{{"send", 1}}},
 		{Name: "send", Turn: 2, Result: "3"},
 	}
-	node.run(assignment{Steps: stored}, func(ctx context.Context) (any, error) {
+	node.run(assignment{Steps: stored, Waits: &storedWaits{Accepted: []string{"repeated:send"}}}, func(ctx context.Context) (any, error) {
 		return []int{
 			must(Step(ctx, "outer", returning(-1))),
 			must(Step(ctx, "send", returning(-1))),
@@ -30,17 +30,16 @@ func TestStoredStepsAreNotRunAgain(t *testing.T) {
 	equal(t, node.expect("completed").Result, "[2,3,4]")
 }
 
-func TestStepThatTheHandlerRetriedReturnsItsOneResult(t *testing.T) {
-	node := newFakeNode(t)
-	node.run(assignment{Steps: []storedStep{{Name: "pay", Turn: 2, Result: "7"}}}, func(ctx context.Context) (any, error) {
-		equal(t, must(Step(ctx, "pay", returning(-1))), 7)
-		return Step(ctx, "pay", returning(-1))
+func TestFailedUseOfANameNeverGetsTheResultOfTheNext(t *testing.T) {
+	second := []storedStep{{Name: "pay", Turn: 2, Result: "7", Nested: true}}
+	run := func(ctx context.Context) { within(ctx, nil, steps("pay")) }
+	checkReplays(t, map[string]replayCase{
+		"held":     {steps: second, run: run, want: "held by a rule"},
+		"accepted": {steps: second, waits: &storedWaits{Accepted: []string{"repeated:pay"}}, run: run, want: "held by a rule"},
 	})
-	contains(t, node.expect("log").Lines[0], "got the result of the next use of its name")
-	equal(t, node.expect("failed").Error.Name, "StepRefusedError")
 }
 
-func TestTwoStepsOfOneNameAtOnceFailTheJobEvenIfIgnored(t *testing.T) {
+func TestTwoStepsOfOneNameAtOnceHoldTheJobEvenIfIgnored(t *testing.T) {
 	node := newFakeNode(t)
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		return Step(ctx, "a", func(ctx context.Context) (int, error) {
@@ -48,9 +47,8 @@ func TestTwoStepsOfOneNameAtOnceFailTheJobEvenIfIgnored(t *testing.T) {
 			return 2, nil
 		})
 	})
-	node.expect("step")
 	end := node.expect("failed")
-	equal(t, end.Error.Name, "StepRefusedError")
+	equal(t, end.Error.Name, "ReplayMismatchError")
 	equal(t, *end.Retryable, false)
 }
 
@@ -130,4 +128,14 @@ func TestOnlyJobsInheritRetryRules(t *testing.T) {
 	if retry.fields()["inherit"] != true || retry.check() == nil {
 		t.Errorf("a job sends %v, and a step gets the error %v", retry.fields(), retry.check())
 	}
+}
+
+func TestOnlyAnInnerStepIsReportedAsNested(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		within(ctx, nil, steps("inner"))
+		return nil, nil
+	})
+	equal(t, node.expectAfterOthers("step").Nested, true)
+	equal(t, node.expectAfterOthers("step").Nested, false)
 }

@@ -29,7 +29,7 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 	if step.undo != nil {
 		defer a.warnAtStop(ctx, step)()
 	}
-	if step.retry != nil && (step.retry.countsTimeout() || a.behavesAs("0.5")) && !a.behavesAs("0.4") {
+	if step.retry != nil && step.retry.countsTimeout() {
 		defer a.countAtTimeout(step)()
 	}
 	warnOfOverrun := func() {}

@@ -10,7 +10,7 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 	for name, attempts := range map[string]int{"last": 1, "first": 2} {
 		t.Run(name, func(t *testing.T) {
 			node := newFakeNode(t)
-			node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", Revision: holdRevision}
+			node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null"}
 			finish := make(chan struct{})
 			handler := JobType[any, int]{Name: "test", Grace: waitDelayMax}.Handle(func(ctx context.Context, _ any) (int, error) {
 				return StepWith(ctx, "pay", func(ctx context.Context) (int, error) {
@@ -34,7 +34,7 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 
 func TestALateResultCountsAndIsLogged(t *testing.T) {
 	node := newFakeNode(t)
-	node.run(assignment{Revision: holdRevision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		_, _ = StepWith(ctx, "quick", func(context.Context) (int, error) { return 1, nil }, &StepOptions[int]{Timeout: time.Hour})
 		return StepWith(ctx, "pay", func(ctx context.Context) (int, error) {
 			<-ctx.Done()

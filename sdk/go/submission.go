@@ -31,14 +31,14 @@ func (a *attempt) submit(ctx context.Context, job JobRequest) (string, error) {
 	return a.jobIDOf(s)
 }
 
-// requestText returns the name and the options of a job that a handler creates. a is nil outside a handler.
-func (a *attempt) requestText(job JobRequest) (string, error) {
+// requestText returns the name and the options of a job that a handler creates.
+func requestText(job JobRequest) (string, error) {
 	if job.Options.sendsSignal() {
 		return "", errSignalFromJob
 	}
 	fields := job.Options.fields()
-	if o := job.Options; o.NoConcurrencyKey && o.ConcurrencyKey == "" && a != nil && a.hasStartsRevision() {
-		fields["concurrencyKey"] = nil // older nodes refuse that, and pass on no keys
+	if o := job.Options; o.NoConcurrencyKey && o.ConcurrencyKey == "" {
+		fields["concurrencyKey"] = nil
 	}
 	fields["name"] = job.Name
 	set(fields, "idempotencyKey", job.Options.IdempotencyKey) // for the node to refuse
@@ -49,7 +49,7 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 	if a.suspension.Load() != nil {
 		return nil, ErrSuspended
 	}
-	request, requestErr := a.requestText(job)
+	request, requestErr := requestText(job)
 	payload, payloadErr := storable("the payload of a submitted job", job.Payload)
 
 	a.mu.Lock()
@@ -57,17 +57,19 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 	if err := unlessRepeated(errors.Join(requestErr, payloadErr), step == nil && a.isReplaying()); err != nil {
 		return nil, a.doom(Named("SubmissionRefused", err))
 	}
-	if a.isStrict && step == nil && a.hasReadCheckpoint {
-		return nil, a.beginFailure(brokenRule("the job %q is submitted outside of steps, but this strict handler has read its checkpoint, "+
-			"so a retry could lose that job. Submit it in a step with a Key", job.Name))
+	if step == nil && a.hasReadCheckpoint {
+		return nil, a.beginFailure(brokenRule("the job %q is submitted outside of steps, but the handler has read its checkpoint, "+
+			"so a retry could lose that job. Submit it in a step with a Key%s", job.Name, a.wayPast("checkpoint")))
 	}
 	if err := a.judgeSaving(step, "submits a job"); err != nil {
 		return nil, err
 	}
 	s := &submission{call: &call{Request: request, Payload: payload}}
-	made := s.call
-	a.placeSubmission(s, step)
-	if s.call == made && (step != nil || !a.isReplaying()) {
+	isNew, err := a.placeSubmission(s, step)
+	if err != nil {
+		return nil, a.beginFailure(err)
+	}
+	if isNew && (step != nil || !a.isReplaying()) {
 		a.newJob = cmp.Or(a.newJob, job.Name)
 	}
 	s.report = a.worker.queueAwaited(a, reportBody{Kind: "submit", Call: s.call})
@@ -77,31 +79,36 @@ func (a *attempt) addSubmission(step *runningStep, job JobRequest) (*submission,
 
 // placeSubmission gives s the next free number in step, which may be nil, unless it repeats a kept call.
 // The caller holds a.mu.
-func (a *attempt) placeSubmission(s *submission, step *runningStep) {
-	kept := a.openKeptSubmissions()
+func (a *attempt) placeSubmission(s *submission, step *runningStep) (isNew bool, err error) {
 	if step != nil {
 		step.hasSubmitted = true
 	}
-	if a.checkpointMaySkip(step) {
-		if same := a.keptSubmissionLike(s.call); same != nil {
-			s.call = same
-			return
-		}
-		if !a.isStrict {
-			kept.recent = append(kept.recent, s)
-		}
+	a.numberCall(s.call, step)
+	kept, maySkip := a.openKeptSubmissions(), a.checkpointMaySkip(step)
+	if same := kept.repeatedBy(s.call, maySkip); same != nil {
+		s.call = same
+		return false, nil
 	}
-	for isTaken := true; isTaken; isTaken = kept.hasPlaceOf(s.call) {
-		if step == nil {
-			a.callsOwn++
-			s.call.Number = a.callsOwn
-		} else {
-			step.callsOwn++
-			s.call.Step = []any{step.name, step.turn, step.callsOwn}
-		}
+	if err := a.checkDiffersFromKept(s.call, maySkip); err != nil {
+		return false, err
+	}
+	for kept.hasPlaceOf(s.call) {
+		a.numberCall(s.call, step)
 	}
 	if step != nil {
 		step.submissions = append(step.submissions, s)
+	}
+	return true, nil
+}
+
+// numberCall is called with a.mu.
+func (a *attempt) numberCall(c *call, step *runningStep) {
+	if step == nil {
+		a.callsOwn++
+		c.Number = a.callsOwn
+	} else {
+		step.callsOwn++
+		c.Step = []any{step.name, step.turn, step.callsOwn}
 	}
 }
 
@@ -135,7 +142,7 @@ func (a *attempt) restoredCalls() (calls []any) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, kept := range a.openKeptSubmissions().restored {
+	for _, kept := range a.openKeptSubmissions().calls {
 		calls = append(calls, kept.call)
 	}
 	for _, step := range a.openStepHistory().valid {

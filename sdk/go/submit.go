@@ -80,9 +80,6 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		// Without an id, only its key tells that it is a repetition, and the key may be free again.
 		harmfulLate: options.sharesKey() && options.ID == "" && !isSignal,
 	}, &accepted)
-	if refusal, ok := errors.AsType[*RefusedError](err); ok && isSignal {
-		refusal.Detail = withSignalAdvice(refusal.Detail)
-	}
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {
 			return Accepted{ID: generated}, nil

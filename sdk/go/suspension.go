@@ -24,8 +24,6 @@ const (
 	// Up to longBackoff, a backoff can pass in place. From there on, it is worth a suspension although the
 	// handler isn't waiting, which gives it an error.
 	longBackoff = 5 * time.Second
-
-	upgradeDelayMs = 10_000
 )
 
 // errHalting leads from a step or a wait to [attempt.halt]. Handlers never get it.
@@ -173,16 +171,6 @@ func (a *attempt) isOver() bool { return a.returned || a.stopCause() != nil }
 // against MaxPostponements.
 func restart() reportBody { return reportBody{Kind: "postponed", UntilMs: new(int64(0))} }
 
-func (a *attempt) postponeForUpgrade(what, release string) reportBody {
-	return a.awaitUpgrade(what + " needs all nodes to be " + release + " or later, so the job is postponed until they are")
-}
-
-// awaitUpgrade logs why the job can't go on yet, and returns the attempt's end.
-func (a *attempt) awaitUpgrade(why string) reportBody {
-	a.worker.queueLogLine(a, why)
-	return reportBody{Kind: "postponed", DelayMs: new(int64(upgradeDelayMs))}
-}
-
 // beginHalt lets no further step or wait begin outside of the running steps. The caller holds a.mu.
 func (a *attempt) beginHalt(end reportBody) {
 	if a.halting == nil {
@@ -240,7 +228,7 @@ func (a *attempt) halt(from caller) error {
 		a.logStepsLeftBehind()
 		end := *a.halting
 		a.mu.Unlock()
-		if err := cmp.Or(a.awaitDueCheckpoint(), a.storeErrorsOfSteps(), a.fate()); err != nil {
+		if err := cmp.Or(a.storeErrorsOfSteps(), a.fate()); err != nil {
 			end = a.unsuccessfulEnd(err)
 		}
 		a.mu.Lock()

@@ -95,9 +95,7 @@ func (t *trial) skipOthers(ctx context.Context) error {
 func (t *trial) tryHandler(ctx context.Context, name string) error {
 	for query := (url.Values{"name": {name}}); ; {
 		var page replayPage
-		if err := t.client.Do(ctx, http.MethodGet, "/replays?"+query.Encode(), nil, &page); statusOf(err) == http.StatusNotFound {
-			return fmt.Errorf("it needs a node of %s or later: %w", holdRelease, err)
-		} else if err != nil {
+		if err := t.client.Do(ctx, http.MethodGet, "/replays?"+query.Encode(), nil, &page); err != nil {
 			return err
 		}
 		for _, job := range page.Skipped {

@@ -24,11 +24,7 @@ type finding struct {
 }
 
 func (t *trial) tryJob(ctx context.Context, job *assignment) (finding, error) {
-	handler := t.model.handlers[job.Name]
-	if orNull(job.Checkpoint) != "null" && !t.model.isStrict(handler) {
-		return finding{whySkipped: "it has a checkpoint and its handler isn't strict, so a replay could do new work"}, nil
-	}
-	a := t.begin(ctx, job, handler)
+	a := t.begin(ctx, job, t.model.handlers[job.Name])
 	defer func() {
 		a.stop(ErrAttemptEnded)
 		close(a.forgotten)
@@ -61,8 +57,6 @@ func (t *trial) tryJob(ctx context.Context, job *assignment) (finding, error) {
 func (t *trial) begin(ctx context.Context, job *assignment, handler Handler) *attempt {
 	w := &Worker{
 		middleware:    t.model.middleware,
-		strict:        t.model.strict,
-		compat:        t.model.compat,
 		log:           slog.New(slog.DiscardHandler),
 		base:          context.WithValue(context.WithoutCancel(ctx), runningStepKey{}, nil), // the trial itself may run in a step
 		reportsQueued: make(signal, 1),

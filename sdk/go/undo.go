@@ -72,7 +72,7 @@ func (p *undoPlan) check(a *attempt) error {
 	if o := p.job.Options; o.ID != "" || o.Key != "" || o.IdempotencyKey != "" || o.sharesKey() {
 		return errors.New("the job of its Undo can't have ID, Key, IdempotencyKey, Unique, Signal, Debounce or Throttle")
 	}
-	_, err := a.requestText(p.job)
+	_, err := requestText(p.job)
 	return err
 }
 
@@ -90,7 +90,7 @@ func undoOfCall[R any](a *attempt, o *CallOptions) (string, error) {
 	if err := undo.of(nil).check(a); err != nil {
 		return "", err
 	}
-	return a.requestText(undo.job)
+	return requestText(undo.job)
 }
 
 // payloadText turns a panic into an error, since a retry of the job would repeat the finished step.
@@ -121,7 +121,7 @@ func (a *attempt) warnAtStop(ctx context.Context, step *runningStep) (done func(
 
 // storeUndo comes before the step's result, so that no stored step lacks its undo job.
 func (a *attempt) storeUndo(step *runningStep, result string) error {
-	request, requestErr := a.requestText(step.undo.job)
+	request, requestErr := requestText(step.undo.job)
 	payload, payloadErr := step.undo.payloadText()
 	if payload == result && asError[*loss](payloadErr) != nil { // the log has what the result has lost
 		payloadErr = nil
@@ -130,8 +130,8 @@ func (a *attempt) storeUndo(step *runningStep, result string) error {
 		return a.refuseWait(fmt.Errorf("the step %q has run, but its undo job is invalid: %w", step.name, err), false)
 	}
 	_, err := a.askForWait(reportBody{
-		Kind: "undo", Name: step.name, Turn: step.turn, Try: a.reportedTry(step), Request: request, Payload: payload,
-		Dropped: step.output.isDropped && a.replacesUndos(),
+		Kind: "undo", Name: step.name, Turn: step.turn, Try: step.reportedTry(), Request: request, Payload: payload,
+		Dropped: step.output.isDropped,
 	})
 	return err
 }

@@ -3,10 +3,8 @@ package orrery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 )
 
 // FindUnique returns the latest job of a unique key while it is unfinished or holds the key, and otherwise
@@ -28,17 +26,10 @@ func (c *Client) askByUniqueKey(ctx context.Context, method, key, queue string) 
 	var job Job
 	// A second cancellation could meet another job of the key.
 	_, err := c.send(ctx, request{method: method, path: "/jobs/unique?" + query.Encode(), repeatable: method == http.MethodGet}, &job)
-	var refusal *RefusedError
-	switch status := statusOf(err); {
-	case err == nil:
-		return &job, nil
-	case errors.As(err, &refusal) && refusal.UniqueKey != "":
+	if refusal, ok := errors.AsType[*RefusedError](err); ok && refusal.UniqueKey != "" {
 		return nil, nil
-	case strings.Contains(err.Error(), "has no API"):
-		return nil, err
-	case status == http.StatusNotFound || status == http.StatusMethodNotAllowed:
-		return nil, fmt.Errorf("%w; finding a job by its unique key needs nodes of 0.6.0 or later", err)
-	default:
+	} else if err != nil {
 		return nil, err
 	}
+	return &job, nil
 }

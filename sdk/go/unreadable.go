@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file holds the job of a strict handler whose types no longer fit its stored results.
+// This file holds the job of a handler whose types no longer fit its stored results.
 //
 // The handler gets the error first: an earlier attempt may have got the same one, say for a malformed
 // signal, and gone on. If it answers with new work, the guard holds the job. That leaves its failure.
@@ -20,7 +20,7 @@ type unreadable struct {
 func (a *attempt) noteUnreadable(u use, err error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if g := a.openGuard(); a.isStrict && !a.isAccepted(u) {
+	if g := a.openGuard(); !a.isAccepted(u) {
 		if e := g.byID[u.id()]; e != nil && e.position != positionOfOpen {
 			g.unreadable = &unreadable{e, err}
 		}

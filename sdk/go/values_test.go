@@ -22,9 +22,9 @@ func TestAReturnedValueIsStoredAndItsLossIsLogged(t *testing.T) {
 	node := newFakeNode(t)
 	sent := output{"m1", metadata{map[string]int{}}}
 	send := func(context.Context) (output, error) { return sent, nil }
-	node.run(assignment{Revision: revision}, func(ctx context.Context) (any, error) {
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		equal(t, must(Step(ctx, "send", send)).ID, "m1")
-		must(Step(ctx, "send", send))
+		must(Step(ctx, "send again", send))
 		contains(t, fmt.Sprint(Checkpoint(ctx, sent)), "Metadata would arrive as {}")
 		sent.ID = "Grüße"[:3]
 		return sent, nil
@@ -40,12 +40,13 @@ func TestAReplayRefusesOnlyTheCallsThatAreNew(t *testing.T) {
 	node := newFakeNode(t)
 	payload := output{"m1", metadata{map[string]int{}}}
 	called := &waitOutcome{ID: "call:1:" + testJob.Name, Check: checkOf(`{"ID":"m1","Metadata":{}}`), Result: "1"}
-	node.run(assignment{Revision: revision, Waits: &storedWaits{Ended: []*waitOutcome{called}, ResumeAt: new(0)}}, func(ctx context.Context) (any, error) {
+	node.run(assignment{Waits: &storedWaits{Ended: []*waitOutcome{called}, ResumeAt: new(0)}}, func(ctx context.Context) (any, error) {
 		equal(t, Checkpoint(ctx, payload), nil)
 		must(testJob.SubmitOnCompletion(ctx, payload, nil))
 		must(testJob.Call(ctx, payload, nil))
 		return testJob.Call(ctx, payload, nil)
 	})
+	node.expect("checkpoint")
 	node.expect("submit")
 	contains(t, node.expect("failed").Error.Message, "Call: the payload can't be stored as JSON: Metadata")
 }
@@ -130,12 +131,12 @@ func TestAReplayFindsACallThatGo126HasSpelledOtherwise(t *testing.T) {
 		"\"d\ufffd\"":                "d\ufffd",
 	} {
 		cases["unnamed "+stored[1:2]] = replayCase{
-			strict: true, want: "completed",
+			want:  "completed",
 			waits: &storedWaits{ResumeAt: new(0), Ended: []*waitOutcome{{ID: "call:1:" + testJob.Name, Check: checkOf(stored), Result: "1"}}},
 			run:   func(ctx context.Context) { must(testJob.Call(ctx, payload, nil)) },
 		}
 		cases["named "+stored[1:2]] = replayCase{
-			strict: true, want: "completed",
+			want: "completed",
 			waits: &storedWaits{ResumeAt: new(0), Ended: []*waitOutcome{
 				{ID: "call:1:item", Check: checkOf(testJob.Name), PayloadCheck: checkOf("0"), Result: "1"},
 				{ID: "call:2:item", Check: checkOf(testJob.Name), PayloadCheck: checkOf(stored), Result: "2"},

@@ -152,7 +152,7 @@ func (t JobType[P, R]) Call(ctx context.Context, payload P, options *CallOptions
 func (t JobType[P, R]) StartCall(ctx context.Context, payload P, options *CallOptions) *Future[R] {
 	o := cmp.Or(options, &CallOptions{})
 	a, _ := attemptIn(ctx, "Call") // startWait says if there is none
-	request, requestErr := a.requestText(t.Request(payload, &o.Job))
+	request, requestErr := requestText(t.Request(payload, &o.Job))
 	text, payloadErr := childPayload("the payload", payload)
 	undo, undoErr := undoOfCall[R](a, o)
 	terms := newWait{

@@ -24,7 +24,7 @@ func TestSuspensionRunsDefersAndEndsTheGoroutineUnrecovered(t *testing.T) {
 		return nil, nil
 	})
 	end := node.expect("waiting")
-	equal(t, jsonOf(end.Begin), `[{"kind":"sleep","name":"sleep","turn":1,"delayMs":3600000}]`)
+	equal(t, jsonOf(end.Begin), `[{"after":"","kind":"sleep","name":"sleep","turn":1,"delayMs":3600000}]`)
 	equal(t, receive(t, seen), "<nil> true true")
 }
 
@@ -140,7 +140,7 @@ func TestEachCallOfOneNameGetsTheResultOfItsPayload(t *testing.T) {
 				}
 				stored.Ended = append(stored.Ended, outcome)
 			}
-			node.run(assignment{Revision: startsRevision, Waits: stored}, func(ctx context.Context) (any, error) {
+			node.run(assignment{Waits: stored}, func(ctx context.Context) (any, error) {
 				var results []any
 				for _, payload := range c.payloads {
 					results = append(results, must(testJob.Call(ctx, payload, c.options)))
@@ -178,4 +178,31 @@ func TestSubmissionBeforeAWaitIsLoggedOnce(t *testing.T) {
 		"first":  {run: run, want: "submit, log, waiting"},
 		"replay": {waits: &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: new(0)}, run: run, want: "submit, waiting"},
 	})
+}
+
+// afterOneSleep has the waits of a job that was suspended in a sleep, which has ended.
+func afterOneSleep(position int) *storedWaits {
+	return &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep", Position: position}}, ResumeAt: &position, EmptyBelow: &position}
+}
+
+func TestFanOutThatAnOldLibraryDidNotStoreWasEmpty(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{Waits: afterOneSleep(0)}, func(ctx context.Context) (any, error) {
+		equal(t, must(testJob.CallEach(ctx, Items([]any{1}), nil)).Total, 0)
+		_ = Sleep(ctx, "", time.Hour)
+		return testJob.CallEach(ctx, Items([]any{1}), nil)
+	})
+	contains(t, node.expect("log").Lines[0], "counts as having no items")
+	equal(t, node.expect("items").Turn, 2)
+}
+
+func TestNoConcurrencyKeyReachesAChildAndItsUndo(t *testing.T) {
+	node := newFakeNode(t)
+	node.run(assignment{}, func(ctx context.Context) (any, error) {
+		without := SubmitOptions{NoConcurrencyKey: true}
+		return testJob.Call(ctx, nil, &CallOptions{Job: without, Undo: testJob.Undo(&without)})
+	})
+	call := node.expect("waiting").Begin[0]
+	equal(t, call.Request, `{"concurrencyKey":null,"name":"test"}`)
+	equal(t, call.Undo, call.Request)
 }

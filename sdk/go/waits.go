@@ -3,7 +3,6 @@ package orrery
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -47,7 +46,6 @@ type waits struct {
 	turns         map[string]int
 	pending       []*wait
 	awaiters      []*awaiter
-	revision      int
 	known         int
 	signals       int
 	reporting     int       // how many goroutines are in reportWaits
@@ -67,11 +65,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 		w.unsent, w.outcome = nil, noItems()
 	}
 	a.checkWait(w, fits)
-	if w.hasChildren {
-		a.stepErrors.noteWait(w.use, terms.Name)
-	} else {
-		a.stepErrors.noteWait(w.use, "")
-	}
+	a.stepErrors.noteWait(w.use)
 	if terms.Kind == "sleep" && terms.Name == "sleep" {
 		a.stepErrors.noteUnnamedSleep(w.id)
 	}
@@ -83,7 +77,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 	if err == errHalting {
 		return nil, a.halt(theHandler)
 	}
-	if err = cmp.Or(err, a.awaitDueCheckpoint()); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	a.mu.Lock()
@@ -98,30 +92,13 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 func (a *attempt) checkWait(w *wait, fits bool) {
 	a.openGuard().noteUse(w.use)
 	a.stir(theHandler)
-	v := visit{use: w.use, position: a.waits.positionOf(w), hasOtherTerms: !fits && !a.isAccepted(w.use)}
-	if !v.isStored() && a.wasCalledBefore(w) {
-		v.position = positionOfOpen // as it would be if the suspension hadn't been outdated
-	}
-	a.warnIfNew(v)
-	a.warnIfLate(v.use)
-	a.watchUse(v)
 	switch err := a.checkIdentity(w.use, nil); {
 	case a.halting != nil:
 	case err != nil:
 		_ = a.beginFailure(err)
-	case v.hasOtherTerms:
-		_ = a.beginFailure(a.changedWait(w.use))
-	case w.unsent != nil && w.unsent.Undo != "" && !a.hasHoldRevision():
-		a.beginHalt(a.postponeForUpgrade(fmt.Sprintf("%v, with Undo,", w.use), holdRelease))
-	case w.unsent != nil && !a.hasMaxFailuresRevision() && !a.isTrial && hasCancelAfter(w.unsent.Request):
-		a.beginHalt(a.postponeForUpgrade("SLA.CancelAfter", maxFailuresRelease))
+	case !fits && !a.isAccepted(w.use):
+		_ = a.beginFailure(changedWait(w.use))
 	}
-}
-
-// hasCancelAfter tells whether a child's request has that deadline, which came in one revision with MaxFailures.
-func hasCancelAfter(request string) bool {
-	var job struct{ SLA struct{ CancelAfter any } }
-	return json.Unmarshal([]byte(request), &job) == nil && job.SLA.CancelAfter != nil
 }
 
 // wasCalledBefore tells whether a new wait is of an outdated suspension, or a rerun begins at it.
@@ -151,16 +128,6 @@ func (ws *waits) find(terms *newWait) (w *wait, fits bool) {
 	return w, !isStored || check == terms.Check
 }
 
-func (ws *waits) positionOf(w *wait) int {
-	if w.unsent != nil {
-		return positionOfNew
-	}
-	if outcome := ws.ended[w.id]; outcome != nil {
-		return outcome.Position
-	}
-	return positionOfOpen
-}
-
 // open makes a wait pending, unless it has ended.
 func (ws *waits) open(w *wait) {
 	if w.outcome = cmp.Or(w.outcome, ws.ended[w.id]); w.outcome == nil {
@@ -171,7 +138,7 @@ func (ws *waits) open(w *wait) {
 // noteStepBesideWaits counts a try for the waits that the node has yet to hear of, so that a rerun from its step
 // keeps them. The caller holds a.order and a.mu.
 func (a *attempt) noteStepBesideWaits() {
-	if a.waits == nil || !a.hasStartsRevision() {
+	if a.waits == nil {
 		return
 	}
 	for _, w := range a.waits.pending {
@@ -188,7 +155,7 @@ func (a *attempt) openWaits() *waits {
 	}
 	ws := &waits{
 		ended: map[string]*waitOutcome{}, checks: map[string]string{}, undelivered: map[string]*wait{}, turns: map[string]int{},
-		payloadChecks: map[string]string{}, calls: map[string]*callTurns{}, revision: min(a.Revision, revision),
+		payloadChecks: map[string]string{}, calls: map[string]*callTurns{},
 	}
 	if stored := a.Waits; stored != nil {
 		ws.known, ws.signals = len(stored.Ended), stored.Signals
@@ -283,10 +250,9 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	delete(a.waits.undelivered, winner.id)
 	a.noteDelivery(winner.outcome.Position)
 	if winner.backoff == nil {
-		a.openGuard().noteOwnResult(winner.outcome.Position)
-		a.guard.noteGiven(winner.use)
+		a.openGuard().noteGiven(winner.use)
 		a.received.noteResult(winner.use, winner.outcome.Position)
-		a.stepErrors.noteWait(winner.use, "")
+		a.stepErrors.noteWait(winner.use)
 	}
 	if winner.outcome.Error != nil {
 		a.noteFailure()
@@ -296,9 +262,6 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	}
 	if winner.use.key != "" && winner.outcome.Error != nil {
 		a.stepErrors.hasItemFailed = true
-	}
-	if winner.hasChildren && winner.outcome.Error == nil {
-		a.stepErrors.hasWorked = true
 	}
 }
 
@@ -331,7 +294,7 @@ func (a *attempt) mayBeDoomed() bool {
 
 // report describes the pending waits, and tells whether all new ones fit into it.
 func (ws *waits) report() (report reportBody, isComplete bool) {
-	report, isComplete = reportBody{Kind: "wait", Known: new(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: ws.revision}, true
+	report, isComplete = reportBody{Kind: "wait", Known: new(ws.known), Begin: []*newWait{}, Awaited: []string{}, Revision: revision}, true
 	size := 0
 	for _, w := range ws.pending {
 		if w.unsent != nil {

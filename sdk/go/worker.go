@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -23,47 +22,8 @@ const (
 	defaultLease       = 15 * time.Second
 	requestTimeout     = 10 * time.Second // in addition to a poll's wait
 	lastReportsTimeout = 5 * time.Second  // for the ends that are left when Stop's time is up
+	oldNodePause       = time.Second
 )
-
-// WorkerOptions configure a [Worker]. Only Handlers is required.
-type WorkerOptions struct {
-	Handlers    []Handler
-	Concurrency int           // how many jobs run at once: up to 5,000; default: 10
-	Queues      []string      // takes jobs only from these; default: from all that the key allows
-	Lease       time.Duration // a job runs elsewhere after this long without a heartbeat; default: 15 s
-	Name        string        // shown in the dashboard; default: the program's name
-	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
-	Strict      bool          // the default of its handlers; see [JobType].Strict
-	NotStrict   bool          // declines the Strict of Defaults
-	Timeout     time.Duration // for its handlers without their own, or [NoTimeout]
-
-	// StepsRestartTimeout lets each stored step restart that Timeout, so that it ends only the attempts that hang.
-	// The context of such an attempt has no deadline: it is cancelled with the cause [ErrTimeout].
-	StepsRestartTimeout   bool
-	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
-
-	// Defaults, with the value "0.10", sets the options that this release recommends, unless you set
-	// them. Give the nodes the same.
-	Defaults string
-
-	// URLs are those of several nodes, in place of the client's URL. A random one is used, and the next when it fails.
-	URLs []string
-
-	// Middleware runs around every handler, for example to start a span. It must call next.
-	Middleware func(ctx context.Context, next func(context.Context) error) error
-
-	// OnCompleted, OnRetry and OnFailed are called once the node has stored the end of an attempt: its job has
-	// completed, will be retried, or has failed for good. Each call has a goroutine of its own. ctx has the
-	// values of the handler's context, so [AttemptOf] works. After a time-out, err is [ErrTimeout].
-	OnCompleted func(ctx context.Context, result json.RawMessage)
-	OnRetry     func(ctx context.Context, err error)
-	OnFailed    func(ctx context.Context, err error)
-
-	// DropLateResults drops what a step that has emitted returns after its context has ended, so that a retry runs
-	// the step again. Without it, that result is stored, and the job's log warns that it may be half an answer.
-	DropLateResults   bool
-	NoDropLateResults bool // stores it without the warning
-}
 
 // Worker asks Orrery for jobs and runs each in a goroutine.
 //
@@ -76,13 +36,12 @@ type Worker struct {
 	middleware func(context.Context, func(context.Context) error) error
 	listeners  listeners
 	lease      time.Duration
-	strict     bool
 	late       lateResults
 	timeout    time.Duration // the default of its handlers
-	compat     compat
 	log        *slog.Logger
 
 	hasToldOfDeadlines atomic.Bool // that OnFailed isn't called for them
+	hasToldOfOldNode   atomic.Bool
 
 	base          context.Context // the parent of handlers' contexts
 	endLoops      context.CancelFunc
@@ -147,11 +106,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	if len(options.Handlers) == 0 {
 		return nil, errors.New("orrery: a worker needs at least one handler")
 	}
-	compat, err := readCompat()
+	options, err := options.checked()
 	if err != nil {
-		return nil, err
-	}
-	if options, err = options.withDefaults(); err != nil {
 		return nil, err
 	}
 	w := &Worker{
@@ -159,10 +115,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		middleware:    options.Middleware,
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
-		strict:        options.Strict,
 		late:          lateResults{drop: options.DropLateResults, keep: options.NoDropLateResults},
 		timeout:       options.Timeout,
-		compat:        compat,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
 		reportsQueued: make(signal, 1),
@@ -187,8 +141,8 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		if _, taken := w.handlers[handler.name]; taken {
 			return nil, fmt.Errorf("orrery: two handlers have the name %q", handler.name)
 		}
-		if handler.strict && handler.notStrict {
-			return nil, fmt.Errorf("orrery: the handler %q has both Strict and NotStrict; set only one", handler.name)
+		if handler.notStrict {
+			return nil, notStrictError(fmt.Sprintf("the handler %q", handler.name))
 		}
 		if err := handler.checkCollect(); err != nil {
 			return nil, err
@@ -200,8 +154,6 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 	}
 	return w, nil
 }
-
-func (w *Worker) isStrict(h Handler) bool { return h.strict || w.strict && !h.notStrict }
 
 // processMark ends the ids of this process's workers, and so tells nodes that they die together.
 var processMark = randomHex()
@@ -281,7 +233,7 @@ func (w *Worker) announce(ctx context.Context) error {
 	for failures := 1; w.advance(workerStarting, workerStarting); failures++ {
 		_, err := w.exchange(ctx, workRequest{}, requestTimeout)
 		if err == nil || !isTransient(err) {
-			return withUpgradeAdvice(err)
+			return err
 		}
 		if failures < len(w.connection.clients) {
 			continue // with the next address
@@ -389,12 +341,29 @@ func (w *Worker) begin(assigned *assignment) {
 	w.free--
 	w.running++
 	w.lastBegun = time.Now()
-	if handler, known := w.handlers[a.Name]; known && w.takesJobs() && w.free >= 0 {
+	if a.Revision < revision {
+		go w.refuseOldNode(a)
+	} else if handler, known := w.handlers[a.Name]; known && w.takesJobs() && w.free >= 0 {
 		w.warnOfQueue(a, handler)
 		go a.run(ctx, handler)
 	} else {
-		go w.queueEnd(a, reportBody{Kind: "interrupted", Begun: new(false)})
+		go w.giveBack(a)
 	}
+}
+
+// giveBack ends an attempt whose handler was never called.
+func (w *Worker) giveBack(a *attempt) {
+	w.queueEnd(a, reportBody{Kind: "interrupted", Begun: new(false)})
+}
+
+// refuseOldNode gives the attempt back, after a pause because it will come again.
+func (w *Worker) refuseOldNode(a *attempt) {
+	if !w.hasToldOfOldNode.Swap(true) {
+		w.log.Error("orrery: the worker runs no jobs, because a node of the cluster is older than 0.10.0, " +
+			"which this library can't work with. Upgrade the nodes first: see " + upgradesPage)
+	}
+	_ = sleep(w.base, oldNodePause)
+	w.giveBack(a)
 }
 
 // releaseSlot makes an attempt's slot available. The caller holds w.mu.

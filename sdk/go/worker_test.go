@@ -91,6 +91,9 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if work.Poll != nil {
 		answer.Attempts = n.take(r.Context(), work.Poll)
+		for _, a := range answer.Attempts {
+			a.Revision = cmp.Or(a.Revision, revision)
+		}
 	}
 	answer.WaitedMs = float64(time.Since(start).Milliseconds())
 	_ = json.NewEncoder(w).Encode(answer)
@@ -148,10 +151,25 @@ func (n *fakeNode) run(a assignment, run func(context.Context) (any, error)) *Wo
 func (n *fakeNode) expect(kind string) reportBody {
 	n.t.Helper()
 	report := receive(n.t, n.reports)
+	for report.Kind == "begun" && kind != "begun" { // whether a report finds a step running is left to chance
+		report = receive(n.t, n.reports)
+	}
 	if report.Kind != kind {
 		n.t.Fatalf("got the report %s, want %s", must(encode(report)), kind)
 	}
 	return report
+}
+
+func (n *fakeNode) expectAfterOthers(kind string) reportBody {
+	n.t.Helper()
+	for {
+		switch report := receive(n.t, n.reports); report.Kind {
+		case kind:
+			return report
+		case "completed", "failed":
+			n.t.Fatalf("got the end %s, want %s", jsonOf(report), kind)
+		}
+	}
 }
 
 func receive[T any](t *testing.T, from <-chan T) T {
@@ -233,7 +251,7 @@ func TestHowAHandlerFails(t *testing.T) {
 		"type's name": {func() (any, error) { return nil, pathErr }, []string{`"error":{"name":"PathError","message":"reading: open x`}},
 		"joined":      {func() (any, error) { return nil, errors.Join(io.EOF, pathErr) }, []string{`"errors":[{"name":"Error","message":"EOF"}`}},
 		"no JSON":     {func() (any, error) { return func() {}, nil }, []string{"the result can't be stored", `"retryable":false`}},
-		"huge result": {func() (any, error) { return strings.Repeat("x", 4<<20), nil }, []string{"too large", `"retryable":false`}},
+		"huge result": {func() (any, error) { return strings.Repeat("x", requestBytesMax), nil }, []string{"too large", `"retryable":false`}},
 		"wrapped marks": {
 			func() (any, error) {
 				return nil, fmt.Errorf("a: %w", Permanent(Named("Busy", RetryAfter(io.EOF, time.Second))))
@@ -549,4 +567,18 @@ func TestARefusedKeyIsLoggedAlsoAfterAnOutage(t *testing.T) {
 			continue
 		}
 	}
+}
+
+func TestAttemptOfAnOlderNodeIsGivenBackWithoutRunning(t *testing.T) {
+	node, lines := newFakeNode(t), make(logLines, 10)
+	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null", Revision: revision - 1}
+	node.start(WorkerOptions{
+		Logger: slog.New(slog.NewTextHandler(lines, nil)),
+		Handlers: []Handler{testJob.Handle(func(context.Context, any) (any, error) {
+			t.Error("the handler has run")
+			return nil, nil
+		})},
+	})
+	contains(t, receive(t, lines), "Upgrade the nodes first")
+	equal(t, *node.expect("interrupted").Begun, false)
 }

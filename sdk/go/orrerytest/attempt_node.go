@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -20,8 +19,8 @@ const (
 	defaultAttempts  = 3
 )
 
-// marker matches the steps that the library stores for itself.
-var marker = regexp.MustCompile(`^(patched|submitted before checkpoint) \[key `)
+// patchMarker begins the names of the steps that the library stores for itself.
+const patchMarker = "patched [key "
 
 // attemptNode is a node's side of the worker protocol for one attempt. It hands that out, and records its reports.
 type attemptNode struct {
@@ -166,7 +165,7 @@ func (n *attemptNode) record(r report) object {
 		n.chunks = append(n.chunks, r.Entries...)
 	case "step":
 		n.kept[stepUse{r.Name, r.Turn}] = r.Emitted > 0
-		if r.Error == nil && !marker.MatchString(r.Name) {
+		if r.Error == nil && !strings.HasPrefix(r.Name, patchMarker) {
 			o.Steps = append(o.Steps, r.Name)
 		}
 	case "submit":

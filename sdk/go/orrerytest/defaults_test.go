@@ -10,15 +10,13 @@ import (
 	"orrery"
 )
 
-func TestDefaultsMakeTheHandlerStrict(t *testing.T) {
+func TestABrokenRuleIsTheOutcomesError(t *testing.T) {
 	twice := orrery.JobType[int, int]{Name: "twice"}.Handle(func(ctx context.Context, cents int) (int, error) {
 		step := func(context.Context) (int, error) { return cents, nil }
 		orrery.Step(ctx, "pay", step)
 		return orrery.Step(ctx, "pay", step)
 	})
-	equal(t, strings.Contains(Run(t, twice, 1, &Options{Defaults: "0.8"}).Err.Error(), "Strict by default"), true)
-	equal(t, strings.Contains(Run(t, twice, 1, &Options{Strict: true}).Err.Error(), "by default"), false)
-	equal(t, Run(t, twice, 1, &Options{Defaults: "0.8", NotStrict: true}).Err, nil)
+	equal(t, orrery.ErrorName(Run(t, twice, 1, nil).Err), "ReplayMismatchError")
 }
 
 func TestTheDefaultTimeoutIsNamed(t *testing.T) {
@@ -38,7 +36,7 @@ func TestTheLogNamesAStepWhoseTimeoutExceedsItsAttempts(t *testing.T) {
 			orrery.StepWith(ctx, "one", step, options)
 			return orrery.StepWith(ctx, "two", step, options)
 		})
-		logs := Run(t, long, 1, &Options{Defaults: "0.9"}).Logs
+		logs := Run(t, long, 1, &Options{Defaults: "0.10"}).Logs
 		equal(t, strings.Count(strings.Join(logs, "\n"), "ends it sooner"), lines)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 var (
 	mail = orrery.JobType[string, orrery.NoResult]{Name: "mail", Queue: "post"}
-	bill = orrery.JobType[int, int]{Name: "bill", Strict: true}
+	bill = orrery.JobType[int, int]{Name: "bill"}
 )
 
 func equal[T any](t *testing.T, got, want T) {
@@ -87,8 +87,9 @@ func TestRunPassesItsOptionsOn(t *testing.T) {
 	got := Run(t, job.HandleNoResult(func(ctx context.Context, _ string) error {
 		a := orrery.AttemptOf(ctx)
 		orrery.Logf(ctx, "%v", []any{a.Queue, a.Number, a.MaxAttempts, a.ConcurrencyKey, orrery.Tags(ctx), orrery.Metadata(ctx), ctx.Value(key{})})
+		submitted := errorOf(mail.SubmitOnCompletion(ctx, "ann", nil))
 		page, _, err := orrery.LastCheckpoint[int](ctx)
-		return errors.Join(err, errorOf(mail.SubmitOnCompletion(ctx, "ann", nil)), orrery.Checkpoint(ctx, page+1))
+		return errors.Join(submitted, err, orrery.Checkpoint(ctx, page+1))
 	}), "", &Options{
 		Attempt: 4, Checkpoint: 8, Tags: []string{"t"}, Metadata: map[string]string{"b": "2"}, ConcurrencyKey: "acme",
 		Middleware: func(ctx context.Context, next func(context.Context) error) error {
@@ -133,7 +134,7 @@ func TestRunFailsAnAttemptAsAWorkerDoes(t *testing.T) {
 		"invalid payload": Run(t, handlerOf(nil), "text", nil),
 		"panic: boom":     Run(t, handlerOf(func(context.Context) error { panic("boom") }), 1, nil),
 		"timed out":       Run(t, hasty.HandleNoResult(func(context.Context, int) error { <-t.Context().Done(); return nil }), 1, nil),
-		`"twice"`:         Run(t, twice, "", &Options{Strict: true}),
+		`"twice"`:         Run(t, twice, "", nil),
 	} {
 		if !strings.Contains(fmt.Sprint(got.Err), want) {
 			t.Errorf("got %v, want %s", got.Err, want)

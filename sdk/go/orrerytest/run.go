@@ -69,7 +69,6 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 	worker, err := orrery.NewWorker(clientOf(t, node.answer), orrery.WorkerOptions{
 		Handlers:  []orrery.Handler{handler},
 		Defaults:  o.Defaults,
-		Strict:    o.Strict,
 		NotStrict: o.NotStrict,
 		Timeout:   o.Timeout,
 		Lease:     time.Hour, // for breakpoints
@@ -95,7 +94,7 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 	outcome := node.outcome
 	outcome.Emitted = node.keptChunks()
 	if err := failure.Load(); err != nil {
-		outcome.Err = withDefaultAdvice(*err, node.failure, o)
+		outcome.Err = withTimeoutAdvice(*err, node.failure, o)
 	}
 	if outcome.Err == nil && outcome.Result == nil {
 		check(t, needsNode("a handler that is suspended"))
@@ -103,14 +102,10 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 	return outcome
 }
 
-// withDefaultAdvice names the option behind an error, as a node does, because the handler's code may not mention it.
-func withDefaultAdvice(err error, failure report, o Options) error {
-	hasDefaults := o.Defaults != ""
-	switch {
-	case failure.Kind == "timeout" && (o.Timeout > 0 || hasDefaults && o.Timeout == 0):
-		return fmt.Errorf("%w. Handlers have a default Timeout here (docs/new-project.md), unless they set their own, or NoTimeout", err)
-	case failure.Error != nil && failure.Error.Name == "ReplayMismatchError" && hasDefaults && !o.NotStrict:
-		return fmt.Errorf("%w. Handlers are Strict by default here (docs/new-project.md), unless they set NotStrict", err)
+// withTimeoutAdvice names the option behind a time-out, as a node does, because the handler's code may not mention it.
+func withTimeoutAdvice(err error, failure report, o Options) error {
+	if failure.Kind == "timeout" && (o.Timeout > 0 || o.Defaults != "" && o.Timeout == 0) {
+		return fmt.Errorf("%w. Handlers have a default Timeout here (docs/context.md#timeouts), unless they set their own, or NoTimeout", err)
 	}
 	return err
 }

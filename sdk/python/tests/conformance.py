@@ -11,7 +11,6 @@ import sys
 import time
 from collections.abc import Awaitable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextvars import ContextVar
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -21,7 +20,6 @@ import orrery
 Action = dict[str, Any]
 AnyContext = orrery.Context | orrery.AsyncContext
 
-is_resumed: ContextVar[bool] = ContextVar("is_resumed", default=False)
 said: set[tuple[str, str]] = set()
 workers: list[orrery.Worker] = []
 
@@ -69,16 +67,13 @@ def step_options_of(action: Action) -> dict[str, Any]:
     return options
 
 
-def note_start(ctx: AnyContext) -> None:
-    is_resumed.set(not ctx.name.endswith("strict") and ctx.last_checkpoint is not None)
-
-
 def due(ctx: AnyContext, actions: list[Action]) -> list[Action]:
+    is_resumed = any(one.get("fresh") for one in actions) and ctx.last_checkpoint is not None
     return [
         action
         for action in actions
         if action.get("attempt", ctx.attempt) == ctx.attempt
-        and not (action.get("fresh") and is_resumed.get())
+        and not (action.get("fresh") and is_resumed)
     ]
 
 
@@ -403,12 +398,10 @@ async def echo_async(ctx: orrery.AsyncContext, payload: Any) -> Any:
 
 
 def script(ctx: orrery.Context, payload: Any) -> list[Any]:
-    note_start(ctx)
     return perform(ctx, payload["do"])
 
 
 async def script_async(ctx: orrery.AsyncContext, payload: Any) -> list[Any]:
-    note_start(ctx)
     return await perform_async(ctx, payload["do"])
 
 
@@ -417,11 +410,14 @@ async def work(settings: dict[str, Any]) -> None:
     echoes: Any = echo_async if settings.get("async") else echo
     scripts: Any = script_async if settings.get("async") else script
     retry: orrery.Retry = {"attempts": 2, "backoff": "fixed", "base": "100ms"}
+    strict: Any = not settings.get("notStrict")
+    declared = orrery.handler(
+        f"{prefix}declared", queue=queue, timeout="1s", retry=retry, strict=strict
+    )
     handlers = [
         orrery.handler(f"{prefix}echo")(echoes),
         orrery.handler(f"{prefix}script", grace="1s")(scripts),
-        orrery.handler(f"{prefix}strict", strict=True)(scripts),
-        orrery.handler(f"{prefix}declared", queue=queue, timeout="1s", retry=retry)(scripts),
+        declared(scripts),
         orrery.handler(f"{prefix}scheduled", queue=queue, schedule={"cron": "0 3 1 1 *"})(echoes),
     ]
     if settings.get("options"):

@@ -234,8 +234,8 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
   },
 
   // The last case: the client remembers for a while that these routes are missing.
-  async "concurrent calls work with a node that has no routes for them"(at) {
+  async "concurrent calls work behind a proxy that has no routes for them"(at) {
     at.balancer.refuses = ({ path }) => /^\/jobs\/(batch|wait)/.test(path) ? 404 : undefined;
-    await submitAndAwaitTogether(at, "older");
+    await submitAndAwaitTogether(at, "alone");
   },
 };

@@ -2,15 +2,14 @@ import assert from "node:assert/strict";
 import { hasRedis } from "../../../tools/redis.ts";
 import { CLIENT_CASES } from "./client_cases.ts";
 import { COLLECT_CASES } from "./collect_cases.ts";
-import { COMPAT_CASES } from "./compat_cases.ts";
 import { EXCHANGE_CASES } from "./exchange_cases.ts";
 import { FAULT_CASES } from "./fault_cases.ts";
-import { GUESS_CASES } from "./guess_cases.ts";
 import { HANDLER_CASES } from "./handler_cases.ts";
 import { type Language, LANGUAGES } from "./languages.ts";
 import { LARGE_CASES } from "./large_cases.ts";
 import { LATE_CASES } from "./late_cases.ts";
 import { OPTION_CASES } from "./option_cases.ts";
+import { REFUSAL_CASES } from "./refusal_cases.ts";
 import { REPLAY_CASES } from "./replay_cases.ts";
 import { RULE_CASES } from "./rules/rule_cases.ts";
 import { Scene, type Stage } from "./scene.ts";
@@ -39,8 +38,7 @@ async function checkLanguage(
     await using scene = newScene();
     const { url, seen } = await scene.balancer();
     const worker = await scene.worker({ url });
-    // A worker logs only the first warnings of a handler.
-    for (const cases of [GUESS_CASES, HANDLER_CASES, WAIT_CASES, REPLAY_CASES, RULE_CASES]) {
+    for (const cases of [HANDLER_CASES, WAIT_CASES, REPLAY_CASES, RULE_CASES]) {
       await Promise.all(
         Object.entries(cases).map(([title, run]) => check(title, () => run(scene, worker))),
       );
@@ -68,7 +66,7 @@ async function checkLanguage(
     ...COLLECT_CASES,
     ...SIGNAL_CASES,
     ...EXCHANGE_CASES,
-    ...COMPAT_CASES,
+    ...REFUSAL_CASES,
   }).values();
   await Promise.all(Array.from({ length: FAULT_LANES }, async () => {
     for (const [title, run] of faults) {

@@ -3,7 +3,6 @@
  * miss them. So no other file runs beside this one (`tools/test_weight.ts`), and the languages take turns.
  */
 import { hasRedis } from "../../../tools/redis.ts";
-import { COMPAT_TIMEOUT_CASES } from "./compat_cases.ts";
 import { workerWithTwoAddresses } from "./exchange_cases.ts";
 import { LEASE_CASES } from "./fault_cases.ts";
 import { HANDLER_TIMEOUT_CASES } from "./handler_cases.ts";
@@ -23,7 +22,6 @@ const CASES: Record<string, (scene: Scene) => Promise<void>> = {
   ...WAIT_LEASE_CASES,
   ...UNDO_LEASE_CASES,
   ...OPTION_LEASE_CASES,
-  ...COMPAT_TIMEOUT_CASES,
 };
 for (const [title, run] of Object.entries({ ...HANDLER_TIMEOUT_CASES, ...REPLAY_TIMEOUT_CASES })) {
   CASES[title] = async (scene) => run(scene, await scene.worker());

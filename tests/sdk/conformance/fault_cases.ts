@@ -48,11 +48,12 @@ async function failOver(
 ): Promise<void> {
   const rescuer = await standby(scene);
   const child = { op: "submit", name: scene.name("echo"), payload: null };
+  const submits = { ...step("submit", child), key: "1" };
   const returnsAfterMs = recover === undefined ? 600_000 : LEASE_MS * 1.5;
   const waits: Action[] = [UNTIL_STOPPED, { op: "ignore", ms: returnsAfterMs }];
   const ids = await Promise.all(
     [...waits, ...waits, ...waits].map((wait) =>
-      scene.script([CONTEXT, child, CHECKPOINT, say("start"), { ...wait, fresh: true }])
+      scene.script([CONTEXT, submits, CHECKPOINT, say("start"), { ...wait, fresh: true }])
     ),
   );
   for (const id of ids) await victim.says(id, "start");

@@ -181,7 +181,7 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
 
   async "postponing uses no attempt, and keeps steps and the checkpoint"(scene, worker) {
     const id = await scene.script([
-      step("once", say("once")),
+      { ...step("once", say("once")), key: "1" },
       { op: "checkpoint", value: AWKWARD, fresh: true },
       { op: "postpone", ms: 1_500, fresh: true },
       CONTEXT,

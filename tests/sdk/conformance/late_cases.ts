@@ -8,6 +8,7 @@ import {
   type Action,
   caught,
   CHECKPOINT,
+  fresh,
   say,
   type Scene,
   step,
@@ -16,10 +17,8 @@ import {
 } from "./scene.ts";
 import { emit, read } from "./stream_cases.ts";
 
-/** Only in the first attempt, after `CHECKPOINT`. */
-const fresh = (...actions: Action[]) => actions.map((action) => ({ ...action, fresh: true }));
-/** Goes on without an error when it is told to stop. */
-const CUT_OFF = fresh(say("waiting"), caught(UNTIL_STOPPED));
+/** In its step's first run, it goes on without an error when it is told to stop. */
+const CUT_OFF = [CHECKPOINT, ...[say("waiting"), caught(UNTIL_STOPPED)].map(fresh)];
 const WHOLE = [["whole"]];
 const DROPPED =
   /^the step "answer" has emitted, and returned after it was told to stop.*drop_?late_?results drops it/i;
@@ -52,7 +51,7 @@ async function kept(scene: Scene, id: string): Promise<unknown[]> {
 /** Cancels an answer whose step then returns what it has. Returns the job's id. */
 async function stopAnswer(scene: Scene): Promise<string> {
   const answer = step("answer", emit("text"), caught(UNTIL_STOPPED), value("half"));
-  const id = await scene.script([answer], { name: scene.name("strict") });
+  const id = await scene.script([answer]);
   await read(scene, id, 1);
   await scene.api("DELETE", `/job/${id}`);
   return id;
@@ -73,9 +72,6 @@ function keeping(
     assert.deepEqual(lines.filter((line) => /"answer".*(returned|incomplete)/.test(line)), []);
   }
   const answer = step("answer", emit("text"), say("waiting"), caught(UNTIL_STOPPED), value("half"));
-  // The defaults make every handler strict.
-  const start = (scene: Scene, action: Action, options = {}) =>
-    scene.script([action], { name: scene.name("strict"), ...options });
 
   return {
     async [`late: ${how}, a stop button keeps its text, even for a retry`](scene: Scene) {
@@ -88,7 +84,7 @@ function keeping(
 
     async [`late: ${how}, a deploy doesn't repeat a step that has emitted`](scene: Scene) {
       const first = await scene.worker({ ...settings, stopMs: 1 });
-      const id = await start(scene, answer);
+      const id = await scene.script([answer]);
       await waiting(first, id);
       first.signal("SIGTERM");
       await scene.worker(settings);
@@ -98,8 +94,8 @@ function keeping(
     async [`late: ${how}, a timeout doesn't repeat a step that has emitted`](scene: Scene) {
       await scene.worker(settings);
       const ids = [
-        await start(scene, answer, { timeout: "5s" }),
-        await start(scene, { ...step("outer", answer), timeoutMs: 2_000 }),
+        await scene.script([answer], { timeout: "5s" }),
+        await scene.script([{ ...step("outer", answer), timeoutMs: 2_000 }]),
       ];
       for (const id of ids) await assertKept(scene, id);
     },
@@ -126,16 +122,18 @@ async function assertSaving(scene: Scene, isKept: boolean, line?: RegExp): Promi
 }
 
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
-  ...keeping("without the option", { defaults: "0.10" }, WARNED),
-  ...keeping("with the option declined", { defaults: "0.10", dropLateResults: false }),
+  ...keeping("without the option", {}, WARNED),
+  ...keeping("with the option declined", { dropLateResults: false }),
 
   async "late: with the option, only steps that haven't emitted outlast a deploy"(scene) {
     const first = await scene.worker({ ...DROPPING, stopMs: 1 });
     const end = [...CUT_OFF, value("whole")];
-    const script = (action: Action) => scene.script([CHECKPOINT, action]);
-    const own = await script(step("answer", ...fresh(emit("half")), emit("text"), ...end));
+    const script = (action: Action) => scene.script([action]);
+    const own = await script(step("answer", fresh(emit("half")), emit("text"), ...end));
     const inner = await script(step("outer", step("answer", emit("text"), ...end)));
-    const around = await script(step("answer", step("inner", emit("text")), ...end));
+    const around = await script(
+      step("answer", { ...step("inner", emit("text")), key: "1" }, ...end),
+    );
     const silent = await script(step("answer", ...end));
     for (const id of [own, inner, around, silent]) await waiting(first, id);
     await read(scene, own, 2);
@@ -173,7 +171,6 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   ) {
     await scene.worker(DROPPING);
     const id = await scene.script([
-      CHECKPOINT,
       step("answer", emit("text"), ...CUT_OFF, value("whole")),
     ]);
     await read(scene, id, 1);
@@ -250,8 +247,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const answer = step("answer", emit("text"), ...CUT_OFF, value("whole"));
     const options = { timeout: "5s" };
     const ids = [
-      await scene.script([CHECKPOINT, answer], options),
-      await scene.script([CHECKPOINT, { ...answer, attempts: 2 }], options),
+      await scene.script([answer], options),
+      await scene.script([{ ...answer, attempts: 2 }], options),
     ];
     for (const id of ids) {
       assert.deepEqual((await scene.ends(id)).result, WHOLE);

@@ -46,11 +46,11 @@ export class Program implements AsyncDisposable {
   constructor(
     [program, ...args]: readonly string[],
     mode: string,
-    { compat, ...settings }: Readonly<Record<string, unknown>>,
+    { env = {}, ...settings }: Readonly<Record<string, unknown>>,
   ) {
     this.#child = new Deno.Command(program!, {
       args: [...args, mode, JSON.stringify(settings)],
-      env: compat ? { ORRERY_COMPAT: `${compat}` } : {},
+      env: env as Record<string, string>,
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

@@ -24,14 +24,7 @@ import {
 } from "./scene.ts";
 import { call, rescued, signal, sleep } from "./wait_cases.ts";
 
-const RETRY = { attempts: 3, backoff: "fixed", base: "50ms" };
-
-export const before = (action: Action): Action => ({ ...action, attempt: 1 });
-export const after = (action: Action): Action => ({ ...action, attempt: 2 });
-
-function strict(scene: Scene, actions: readonly Action[]): Promise<string> {
-  return scene.submit("strict", { do: actions }, { retry: RETRY });
-}
+const before = (action: Action): Action => ({ ...action, attempt: 1 });
 
 /** Waits until the job has said so much, and checks that it has said nothing else. */
 async function hasSaid(worker: Program, id: string, texts: readonly string[]): Promise<void> {
@@ -40,8 +33,8 @@ async function hasSaid(worker: Program, id: string, texts: readonly string[]): P
   assert.deepEqual(said(), texts);
 }
 
-/** Waits until the job is held for `change`. Without one, it can't be accepted, and is cancelled. */
-export async function isHeld(scene: Scene, id: string, change?: string): Promise<void> {
+/** Waits until the job is held for a broken rule, which can't be accepted, and cancels it. */
+async function isHeld(scene: Scene, id: string): Promise<void> {
   const job = await scene.reach(
     id,
     ({ error, finishedAt }) => error?.name === "ReplayMismatchError" || finishedAt !== null,
@@ -49,9 +42,9 @@ export async function isHeld(scene: Scene, id: string, change?: string): Promise
   const error = job.error as { name: string; details?: { change?: string } } | null;
   assert.deepEqual(
     [error?.name, error?.details?.change, job.finishedAt],
-    ["ReplayMismatchError", change, null],
+    ["ReplayMismatchError", undefined, null],
   );
-  if (change === undefined) await scene.api("DELETE", `/job/${id}`);
+  await scene.api("DELETE", `/job/${id}`);
 }
 
 export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Promise<void>> = {
@@ -62,11 +55,10 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       FAIL_FIRST,
       ...["c", "b", "a"].flatMap(item),
     ];
-    for (const id of [await scene.script(actions), await strict(scene, actions)]) {
-      const { result } = await scene.ends(id);
-      assert.deepEqual(result, [["payc"], "c", ["payb"], "b", ["paya"], "a"]);
-      await hasSaid(worker, id, ["paya", "payb", "payc"]);
-    }
+    const id = await scene.script(actions);
+    const { result } = await scene.ends(id);
+    assert.deepEqual(result, [["payc"], "c", ["payb"], "b", ["paya"], "a"]);
+    await hasSaid(worker, id, ["paya", "payb", "payc"]);
   },
 
   async "a broken rule holds the job on its first run, before the step"(scene, worker) {
@@ -78,17 +70,28 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       // The turn of a step inside one with a key would depend on the order of the keys.
       scene.script([work("a1"), { ...step("outer", work("b")), key: "1" }]),
       scene.script([work("a1"), step("outer", submit, cursor(1)), work("b")]),
-      strict(scene, [work("a1"), work("a1")]),
-      strict(scene, [CONTEXT, work("a", "1"), CHECKPOINT, work("b")]),
+      scene.script([CONTEXT, work("a", "1"), CHECKPOINT, work("b")]),
       // A checkpoint may skip the entries by which `patched` decides.
-      strict(scene, [CONTEXT, work("a", "1"), { op: "patched", name: "late" }, work("b", "1")]),
-      strict(scene, [CONTEXT, work("a", "1"), sleep(1), work("b", "1")]),
-      strict(scene, [CONTEXT, work("a", "1"), submit, work("b", "1")]),
+      scene.script([CONTEXT, work("a", "1"), { op: "patched", name: "late" }, work("b", "1")]),
+      scene.script([CONTEXT, work("a", "1"), sleep(1), work("b", "1")]),
+      scene.script([CONTEXT, work("a", "1"), submit, work("b", "1")]),
     ].map(async (submitted) => {
       const id = await submitted;
       await isHeld(scene, id);
       await hasSaid(worker, id, ["a1"]);
     }));
+  },
+
+  async "the log tells how to run a failed step again that no retry will"(scene) {
+    for (const end of [FAIL, step("mail", FAIL)]) {
+      const actions = [caught(step("pay", FAIL)), step("record"), end];
+      const id = await scene.script(actions, { retry: { attempts: 1 } });
+      await scene.ends(id, "failed");
+      assert.equal(
+        /failed step "pay" again.*--from-step/.test(`${await scene.log(id)}`),
+        end === FAIL,
+      );
+    }
   },
 
   async "a signal whose wait a checkpoint skips is not unread"(scene) {
@@ -209,7 +212,7 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
   async "a call is undone with its child's result, and a retry calls it again"(scene) {
     const undo = { name: scene.name("echo"), queue: scene.queue };
     // The retry gets the call's outcome with an empty id, so the sleep after that is not required.
-    const id = await strict(scene, [
+    const id = await scene.script([
       call(scene, "echo", "seat 12", { undo }),
       sleep(1),
       signal("never", { timeoutMs: 100 }),
@@ -228,11 +231,17 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
   },
 };
 
-/** This has a short timeout, so `deadlines_test.ts` runs it. */
+/** These have short timeouts, so `deadlines_test.ts` runs them. */
 export const REPLAY_TIMEOUT_CASES: Record<
   string,
   (scene: Scene, worker: Program) => Promise<void>
 > = {
+  async "the job's timeout uses no try of a step that is retried only on other errors"(scene) {
+    const picky = { ...step("fetch", before(UNTIL_STOPPED)), attempts: 5, on: ["RateLimited"] };
+    const job = await scene.ends(await scene.script([picky], { timeout: "3s" }));
+    assert.equal(job.attempt, 2);
+  },
+
   async "the job's timeout uses up a try of a step"(scene, worker) {
     const hanging = { ...step("pay", say("try"), UNTIL_STOPPED), attempts: 1 };
     const id = await scene.script([hanging], { timeout: "2s" });

@@ -32,6 +32,8 @@ export function work(name: string, key?: string): Action {
   const text = name + (key ?? "");
   return { ...step(name, say(text), value(text)), key };
 }
+/** It is skipped if there was a checkpoint when its list of actions began. */
+export const fresh = (action: Action): Action => ({ ...action, fresh: true });
 export const CURRENT: Action = { op: "current" };
 export const CONTEXT: Action = { op: "context" };
 export const CHECKPOINT: Action = { op: "checkpoint", value: "begun" };

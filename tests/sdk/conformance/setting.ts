@@ -14,7 +14,6 @@ const keys = [
   { name: "user", sha256: hashOfKey(KEYS.user), scopes: ["read", "write"] },
   { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
 ];
-/** Nodes before 0.10.0 don't start with this key. */
 const observer = { name: "observer", sha256: hashOfKey(KEYS.observer), scopes: ["observe"] };
 
 /** The options of a cluster that accepts the keys of the scenes. */

@@ -12,6 +12,7 @@ import {
   CURRENT,
   FAIL,
   FAIL_FIRST,
+  fresh,
   type Job,
   say,
   type Scene,
@@ -104,16 +105,13 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     scene,
   ) {
     const worker = await scene.worker();
-    const skipped = [work("tax"), { op: "checkpoint", value: 1 }].map((one) => ({
-      ...one,
-      fresh: true,
-    }));
-    const id = await scene.script([...skipped, FAIL_FIRST, work("ship")]);
+    const skipped = [work("tax", "1"), { op: "checkpoint", value: 1 }].map(fresh);
+    const id = await scene.script([...skipped, FAIL_FIRST, work("ship", "1")]);
     await scene.ends(id);
     await scene.api("POST", `/job/${id}/retry`, { fromStep: "tax" });
     await scene.ends(id);
     await worker.says(await scene.script([say("last")]), "last");
-    assert.deepEqual(worker.said(id).map(({ text }) => text), ["tax", "ship", "tax", "ship"]);
+    assert.deepEqual(worker.said(id).map(({ text }) => text), ["tax1", "ship1", "tax1", "ship1"]);
   },
 
   async "attempt: a postponed job begins a cooldown of its key or its queue, also from a step"(
@@ -160,30 +158,6 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     await scene.api("DELETE", `/job/${id}`);
   },
 
-  async "attempt: a node of 0.6.0 is asked for no cooldown, and the job's log says so"(scene) {
-    const balancer = await watchedWorker(scene, { revision: 4 });
-    const id = await scene.script([{ op: "postpone", ms: 3_600_000, pause: "queue" }]);
-    await scene.reach(id, ({ state, attempts }) => state === "scheduled" && attempts.length > 0);
-    assert.doesNotMatch(JSON.stringify(requestsOf(balancer, id)), /"pause":/);
-    assert.match((await scene.log(id)).join(), /pausing its queue needs version 0.7.0/);
-  },
-
-  async "attempt: a node of 0.6.0 gets no order, and no status of a step"(scene) {
-    const balancer = await watchedWorker(scene, { revision: 4 });
-    const id = await scene.script([
-      step("a", status(1), caught(step("b", FAIL)), step("c")),
-      caught(call(scene, "script", { do: [{ ...FAIL, retryable: false }] })),
-      status(2),
-      sleep(1),
-    ]);
-    await scene.ends(id);
-    assert.doesNotMatch(
-      JSON.stringify(requestsOf(balancer, id)),
-      /"(after|outer|afterError|beforeError|status)":/,
-    );
-    assert.equal(reportsOf(balancer, id, "step").length, 2);
-  },
-
   async "attempt: only a heartbeat has the starts of steps that succeed one after another"(scene) {
     const balancer = await watchedWorker(scene);
     const id = await scene.script(["a", "b", "c", "d"].map((name) => work(name)));
@@ -209,16 +183,6 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.ok(isWithEnd || byHeartbeat, `${last}`);
   },
 
-  async "attempt: an older node gets no starts, durations or status"(scene) {
-    const balancer = await watchedWorker(scene, { revision: 3 });
-    const id = await scene.script([status(1), caught(step("a", FAIL)), step("b", FAIL_FIRST)]);
-    await scene.ends(id);
-    const isNew = ({ kind, runMs, agoMs }: Report) =>
-      kind === "begun" || kind === "status" || kind === "step" && (runMs ?? agoMs) !== undefined;
-    assert.deepEqual(requestsOf(balancer, id).flatMap(({ reports }) => reports).filter(isNew), []);
-    assert.notDeepEqual(reportsOf(balancer, id, "step"), []);
-  },
-
   async "attempt: stepKeys keeps the idempotency key of the steps that it names"(scene) {
     await watchedWorker(scene, {
       stepKeys: [{ name: "kept [key 7]", turn: 1, idempotencyKey: "earlier" }],
@@ -240,20 +204,17 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       ...[status(1), work("a"), status(2), sleep(1), status(3), step("b", status(4))],
       ...[FAIL_FIRST, signal("go"), status(5)],
     ];
-    const retry = { attempts: 2, backoff: "fixed", base: "50ms" };
-    await Promise.all(["script", "strict"].map(async (handler) => {
-      const id = await scene.submit(handler, { do: actions }, { retry });
-      const waiting = await scene.reach(
-        id,
-        (job) =>
-          JSON.stringify((job as Job & { waitingFor: unknown }).waitingFor ?? []).includes('"go"'),
-      );
-      assert.equal(statusOf(waiting), 4);
-      await scene.api("POST", `/job/${id}/signal/go`, null);
-      assert.equal(statusOf(await scene.ends(id)), 5);
-      const sent = reportsOf(balancer, id, "status").map(({ value }) => value);
-      assert.deepEqual(sent, sent.toSorted());
-    }));
+    const id = await scene.script(actions);
+    const waiting = await scene.reach(
+      id,
+      (job) =>
+        JSON.stringify((job as Job & { waitingFor: unknown }).waitingFor ?? []).includes('"go"'),
+    );
+    assert.equal(statusOf(waiting), 4);
+    await scene.api("POST", `/job/${id}/signal/go`, null);
+    assert.equal(statusOf(await scene.ends(id)), 5);
+    const sent = reportsOf(balancer, id, "status").map(({ value }) => value);
+    assert.deepEqual(sent, sent.toSorted());
   },
 
   async "attempt: a retry takes back the status of a catch, and no other"(scene) {

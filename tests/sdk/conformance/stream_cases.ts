@@ -180,7 +180,7 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   async "stream: the chunks of a worker that has died are discarded"(scene) {
     const first = await scene.worker({ leaseMs: 5_000 });
     const lost = [emit("lost"), UNTIL_STOPPED].map((action) => ({ ...action, fresh: true }));
-    const id = await scene.script([CHECKPOINT, step("answer", ...lost, emit("kept"))]);
+    const id = await scene.script([step("answer", CHECKPOINT, ...lost, emit("kept"))]);
     await read(scene, id, 1);
     first.signal("SIGKILL");
     await scene.worker();
@@ -222,15 +222,6 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       await scene.script([caught(emit("a"))]),
       /^StepRefusedError: .*inside a step.*"answer"/,
     );
-  },
-
-  async "stream: emit waits for the upgrade of older nodes"(scene) {
-    const balancer = await watchedWorker(scene, { revision: 5 });
-    const id = await scene.script([caught(step("answer", caught(emit("a"))))]);
-    await scene.reach(id, (job) => job.state === "scheduled" && job.attempts.length > 0);
-    assert.match(`${await scene.log(id)}`, /needs version 0\.9\.0 on all nodes/);
-    assert.deepEqual([...reportsOf(balancer, id, "emit"), ...reportsOf(balancer, id, "step")], []);
-    await scene.api("DELETE", `/job/${id}`);
   },
 
   async "stream: a client reads it all, after any event, and through a 503"(scene) {

@@ -81,7 +81,7 @@ func TestRateLimitEndsOnlyTheJobThatIsAlwaysRefused(t *testing.T) {
 			job := newsletter
 			job.Name, job.Queue = rand.Text(), rand.Text()
 			worker := must(orrery.NewWorker(client, orrery.WorkerOptions{
-				Defaults: "0.10", Concurrency: 50, Logger: slog.New(slog.DiscardHandler),
+				Concurrency: 50, Logger: slog.New(slog.DiscardHandler),
 				Handlers: []orrery.Handler{job.HandleNoResult(func(ctx context.Context, users []string) error {
 					return sendAll(context.WithValue(ctx, providerKey{}, mails), users)
 				})},

@@ -64,9 +64,9 @@ func stepWith[T any](ctx context.Context, name string, run func(context.Context)
 	}, options)
 }
 
-// serve starts a worker with a strict handler, and returns a function that submits a job of it.
+// serve starts a worker with this handler, and returns a function that submits a job of it.
 func serve(t *testing.T, run func(context.Context, string) error) (submit func(payload string) handle) {
-	job := orrery.JobType[string, any]{Name: rand.Text(), Strict: true, Retry: quickly}
+	job := orrery.JobType[string, any]{Name: rand.Text(), Retry: quickly}
 	worker := must(orrery.NewWorker(client, orrery.WorkerOptions{Logger: slog.New(slog.DiscardHandler), Handlers: []orrery.Handler{
 		job.Handle(func(ctx context.Context, payload string) (any, error) { return nil, run(ctx, payload) }),
 		getQuote.Handle(func(_ context.Context, carrier string) (int, error) { return 1, effects.try(carrier) }),

@@ -9,7 +9,7 @@ import { run } from "../conformance/languages.ts";
 import type { Abilities } from "./draw.ts";
 import { printGo } from "./go/print.ts";
 import type { Command } from "./process.ts";
-import { functionsOf, hasPostponingSteps, type Program } from "./program.ts";
+import { functionsOf, type Program } from "./program.ts";
 import { printPython } from "./python/print.ts";
 import { printTypeScript } from "./typescript/print.ts";
 
@@ -21,9 +21,9 @@ export interface Built {
 
 export interface Dialect extends Pick<Abilities, "isAsync" | "keepsLosers" | "keptTraits"> {
   print(program: Program): string;
-  /** Builds in the empty `folder`, with the library of the source at `root`. */
-  build(programs: readonly Program[], folder: string, root: string): Promise<Built>;
-  /** Likewise, the worker for the programs of rerun/. */
+  /** Builds in the empty `folder`. */
+  build(programs: readonly Program[], folder: string): Promise<Built>;
+  /** Likewise, the worker for the programs of rerun/, with the library of the source at `root`. */
   buildInterpreter(folder: string, root: string): Promise<Command>;
 }
 
@@ -34,10 +34,10 @@ const typeScript: Dialect = {
   keepsLosers: true,
   keptTraits: ["name", "field"],
   print: printTypeScript,
-  async build(programs, folder, root) {
+  async build(programs, folder) {
     await Deno.writeTextFile(
       `${folder}/programs.ts`,
-      `import { createWorker, type HandlerContext } from "${root}sdk/typescript/worker.ts";
+      `import type { HandlerContext } from "${ROOT}sdk/typescript/worker.ts";
 import type { Key } from "${HERE}questions.ts";
 import { main } from "${HERE}typescript/main.ts";
 import {
@@ -46,12 +46,10 @@ import {
 } from "${HERE}typescript/outside.ts";
 
 ${programs.map(printTypeScript).join("\n")}
-await main({ ${namesOf(programs).join(", ")} }, createWorker, { hasStrict: ${
-        hasStrict(programs)
-      }, mayUnwind: ${root === ROOT} });
+await main({ ${namesOf(programs).join(", ")} });
 `,
     );
-    const command = await bundle(folder, root);
+    const command = await bundle(folder, ROOT);
     return { worker: command, reference: command };
   },
   async buildInterpreter(folder, root) {
@@ -82,7 +80,7 @@ function python(isAsync: boolean): Dialect {
     keepsLosers: false,
     keptTraits: ["name", "class", "field"],
     print,
-    async build(programs, folder, root) {
+    async build(programs, folder) {
       await cp(`${HERE}python`, folder, { recursive: true });
       await Deno.writeTextFile(
         `${folder}/programs.py`,
@@ -94,13 +92,12 @@ import orrery
 from outside import *
 
 IS_ASYNC = ${isAsync ? "True" : "False"}
-HAS_STRICT = ${hasStrict(programs) ? "True" : "False"}
 
 ${programs.map(print).join("\n")}`,
       );
       const words = ["python3", `${folder}/main.py`];
       return {
-        worker: { words, env: { PYTHONPATH: `${root}sdk/python/src` } },
+        worker: { words, env: { PYTHONPATH: `${ROOT}sdk/python/src` } },
         reference: { words, env: { PYTHONPATH: `${folder}/plain` } },
       };
     },
@@ -117,7 +114,7 @@ const go: Dialect = {
   keepsLosers: false,
   keptTraits: ["name"],
   print: printGo,
-  async build(programs, folder, root) {
+  async build(programs, folder) {
     await cp(`${HERE}go`, folder, { recursive: true });
     await Deno.writeTextFile(
       `${folder}/programs.go`,
@@ -129,16 +126,14 @@ import ("context"; "errors"; "fmt"; "maps"; "slices"; "time"; "orrery")
 var _ = []any{errors.Is, fmt.Sprint, slices.Sorted(maps.Keys(functions)), time.Now, orrery.Sleep}
 
 func init() {
-${hasStrict(programs) ? "\tstrictJob.Strict, limitedJob.Strict = true, true" : ""}
-${root === ROOT ? "\tfinishSteps = orrery.FinishSteps" : ""}
-${programs.some(hasPostponingSteps) ? "\tpostponeQueue = orrery.PostponeQueue" : ""}
+	finishSteps, postponeQueue = orrery.FinishSteps, orrery.PostponeQueue
 ${namesOf(programs).map((name) => `\tfunctions["${name}"] = ${name}`).join("\n")}
 }
 
 ${programs.map(printGo).join("\n")}`,
     );
     return {
-      worker: await buildGo(folder, { tag: "worker", library: `${root}sdk/go` }),
+      worker: await buildGo(folder, { tag: "worker", library: `${ROOT}sdk/go` }),
       reference: await buildGo(folder, { tag: "plain", library: "./plain" }),
     };
   },
@@ -171,9 +166,4 @@ export const DIALECTS: Readonly<Record<string, Dialect>> = {
 
 function namesOf(programs: readonly Program[]): string[] {
   return programs.flatMap(functionsOf).map(({ name }) => name);
-}
-
-/** Only then does the worker declare a strict handler, which older libraries don't know. */
-function hasStrict(programs: readonly Program[]): boolean {
-  return programs.some(({ isStrict }) => isStrict);
 }

@@ -18,7 +18,6 @@ import {
   type Task,
   TRACED_MS_MIN,
   type Trait,
-  waitsOf,
 } from "./program.ts";
 
 export interface Abilities {
@@ -26,10 +25,6 @@ export interface Abilities {
   readonly isAsync: boolean;
   /** A function that has lost a race goes on: nothing cancels it. */
   readonly keepsLosers: boolean;
-  /** Steps have the options `retry` and `undo`, and a job can continue as new. */
-  readonly hasRevision2: boolean;
-  /** There are keys, cursors and `patched`. */
-  readonly hasRevision3: boolean;
   /** What the copy of a stored error is sure to have. */
   readonly keptTraits: readonly Trait[];
 }
@@ -54,38 +49,33 @@ const TAGS = ["red", "green", "blue", "new", "sale", "gift"];
 const LARGE_FAN_OUT = 260;
 const LIMITERS = 6;
 
-export class Drawer {
+export abstract class Drawer {
   #names = 0;
   #sleeps = 0;
 
   constructor(protected readonly random: Random, protected readonly abilities: Abilities) {}
 
   program(): Block {
-    const { random, abilities: { hasRevision2 } } = this;
+    const { random } = this;
     const place = {
       depth: random.int(1, 2),
       failing: random.pick([0, 0.15, 0.4]),
-      undoing: hasRevision2 ? random.pick([0, 0, 0, 0, 0.6, 1]) : 0,
+      undoing: random.pick([0, 0, 0, 0, 0.6, 1]),
       mayWait: true,
       maySignal: true,
       isInChild: false,
     };
     const body = this.body(place);
     // The reference runs one version of the code, but two runs could have two.
-    if (!hasRevision2 || random.chance(0.9) || has(body, "edit")) return body;
+    if (random.chance(0.9) || has(body, "edit")) return body;
     // The first run leaves signals unread, for which it may have waited in vain, and the second takes them.
     const signals = this.#sameSignals();
-    const lost = random.chance(0.5) ? [this.raceOf(this.sleep(place), signals.slice(0, 1))] : [];
+    const lost = random.chance(0.5) ? [this.#raceOf(this.sleep(place), signals.slice(0, 1))] : [];
     const last = [...lost, ...this.#causing(place, signals)];
     return [{ op: "if-continued", body: signals }, ...body, { op: "continue", body: last }];
   }
 
-  protected body(place: Place): Block {
-    const around = () => this.block({ ...place, depth: 1 }, 0, 1);
-    return this.random.chance(0.85)
-      ? this.block(place, 1, 3)
-      : [...around(), this.resume(place), ...around()];
-  }
+  protected abstract body(place: Place): Block;
 
   protected block(place: Place, least = 1, most = 2): Block {
     return this.several(least, most, () => this.statements(place)).flat();
@@ -106,7 +96,7 @@ export class Drawer {
       [2, () => [this.#each(inner)]],
       [2, () => [this.#all(inner)]],
       [1, () => [this.#slowAll(inner)]],
-      [this.abilities.hasRevision3 ? 3 : 0, () => [this.#items(inner)]],
+      [3, () => [this.#items(inner)]],
       [2, () => [this.#late(inner)]],
       [4, () => [this.#try(inner)]],
       [1, () => [this.#closeRace(inner)]],
@@ -135,7 +125,7 @@ export class Drawer {
       name: this.name(random.pick(VERBS)),
       isNamedByItem: random.chance(0.3),
       ...(random.chance(place.failing) && { fault: this.fault() }),
-      ...(this.abilities.hasRevision2 && random.chance(place.failing / 2) &&
+      ...(random.chance(place.failing / 2) &&
         { attempts: random.int(2, 3) }),
       hasUndo: random.chance(place.undoing),
       ...(random.chance(0.25) && { slowMs: random.pick([30, 150]) }),
@@ -163,13 +153,15 @@ export class Drawer {
 
   protected call(place: Place): Call {
     const { random } = this;
-    return {
+    const call: Call = {
       op: "call",
       name: this.name("child"),
       isNamed: random.chance(0.4),
       tags: random.chance(0.4) ? TAGS.filter(() => random.chance(0.7)) : [],
       child: this.#child(place),
     };
+    if (!random.chance(place.undoing)) return call;
+    return { ...call, hasUndo: true, child: call.child.slice(0, 1) };
   }
 
   #child(place: Place): Block {
@@ -296,22 +288,18 @@ export class Drawer {
   /** The signals that the losers have waited for are sent after the race, and later waits must get them. */
   #race(place: Place): Block {
     const losers = this.several(1, 2, () => this.#loser(place, 2));
-    const lost = this.givenUp(losers);
+    const lost = givenUp(losers);
     const signal = place.maySignal && this.random.chance(0.2) ? this.signal() : undefined;
     return [
       ...signal ? this.#causing(place, [signal]) : [],
-      this.raceOf(signal ?? this.#racer(place), losers),
+      this.#raceOf(signal ?? this.#racer(place), losers),
       ...lost.length > 0 ? this.answered(place, lost) : [],
     ];
   }
 
-  /** The waits that take no signal once their race is lost. */
-  protected givenUp(losers: readonly Loser[]): Signal[] {
-    return losers.flatMap(waitsOf).filter((wait) => wait.op === "signal");
-  }
-
-  protected raceOf(winner: Task, losers: readonly Loser[]): Statement {
-    const isWrapped = this.random.chance(0.25);
+  #raceOf(winner: Task, losers: readonly Loser[]): Statement {
+    // A wait loses only to a winner that is given directly, too.
+    const isWrapped = givenUp(losers).length === 0 && this.random.chance(0.25);
     return { op: "race", name: this.name("race"), winner, isWrapped, losers };
   }
 
@@ -364,4 +352,9 @@ export class Drawer {
     let left = this.random.next() * choices.reduce((sum, [weight]) => sum + weight, 0);
     return choices.find(([weight]) => (left -= weight) < 0)![1]();
   }
+}
+
+/** The waits that take no signal once their race is lost. One that isn't given directly to the race goes on. */
+function givenUp(losers: readonly Loser[]): Signal[] {
+  return losers.filter((loser) => loser.op === "signal");
 }

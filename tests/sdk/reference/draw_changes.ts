@@ -3,7 +3,8 @@
  * orders, decisions by an error, cancellations and edits.
  * @module
  */
-import { Drawer, type Place } from "./draw.ts";
+import type { Random } from "../../../sim/world/random.ts";
+import { type Abilities, Drawer, type Place } from "./draw.ts";
 import {
   type Block,
   type Fault,
@@ -17,57 +18,67 @@ import {
 
 const PEOPLE = ["ann", "bob", "cyd", "dee"];
 
-export abstract class ChangeDrawer extends Drawer {
+export class ChangeDrawer extends Drawer {
   /** The mistake that it has made. */
   flaw: Flaw | undefined;
-  protected abstract readonly hasCursors: boolean;
+
+  /** `mayErr`: it may make one mistake. */
+  constructor(random: Random, abilities: Abilities, private readonly mayErr: boolean) {
+    super(random, abilities);
+  }
 
   /** Whether it makes this mistake now. */
-  protected abstract errs(flaw: Flaw): boolean;
+  #errs(flaw: Flaw): boolean {
+    if (!this.mayErr || this.flaw !== undefined) return false;
+    this.flaw = flaw;
+    return true;
+  }
 
   /** Whether an edit asks `patched`. `isAhead`: the job comes to it only after the deploy. */
-  protected abstract patches(isAhead: boolean): boolean;
+  #patches(isAhead: boolean): boolean {
+    return isAhead ? this.random.chance(0.7) : !this.#errs("an edit without patched");
+  }
 
   /** The pieces of a function, between which anything may be put. */
-  protected parts(place: Place): Block[] {
+  #parts(place: Place): Block[] {
     const inner = { ...place, depth: place.depth - 1 };
     return this.oneOf<Block[]>(
       [8, () => this.several(1, 3, () => this.statements(place))],
-      [1, () => this.around(this.resume(place), inner)],
-      [5, () => this.around(this.#checkpointLoop(inner), inner)],
-      [1, () => this.around(this.walk(place, "checkpoint"), inner)],
-      [3, () => this.around(this.#unordered(inner), inner)],
+      [1, () => this.#around(this.resume(place), inner)],
+      [5, () => this.#around(this.#checkpointLoop(inner), inner)],
+      [1, () => this.#around(this.#walk(place, "checkpoint"), inner)],
+      [3, () => this.#around(this.#unordered(inner), inner)],
     );
   }
 
-  protected around(one: Statement, place: Place): Block[] {
+  #around(one: Statement, place: Place): Block[] {
     return [this.block(place, 0, 1), [one], this.block(place, 0, 1)];
   }
 
   protected override body(place: Place): Block {
     const { random } = this;
-    const parts = this.parts(place);
+    const parts = this.#parts(place);
     const insert = (part: Block) => {
       const at = random.int(0, parts.length);
       parts.splice(at, 0, part);
       return at;
     };
-    if (random.chance(0.15)) insert([this.postponement()]);
+    if (random.chance(0.15)) insert([this.#postponement()]);
     if (random.chance(place.undoing > 0 ? 0.25 : 0.05)) {
       insert([{ ...this.step(place), cancelsAfterMs: random.pick([0, 40, 400]) }]);
     }
     if (random.chance(0.2)) {
       const deployAt = insert(this.#deploy(place));
       const at = random.int(0, parts.length);
-      const isPatched = this.patches(at > deployAt);
+      const isPatched = this.#patches(at > deployAt);
       if (isPatched && has(parts.slice(0, at).flat(), "resume")) {
         this.flaw ??= "patched after a checkpoint";
       }
       parts.splice(at, 0, [this.#edit(place, isPatched)]);
-    } else if (this.abilities.hasRevision3 && random.chance(0.25)) {
-      const readAt = parts.findIndex((part) => has(part, "resume", "stages"));
+    } else if (random.chance(0.25)) {
+      const readAt = parts.findIndex((part) => has(part, "resume"));
       // An error stays only once a step or wait has followed it, and work outside of steps is neither.
-      const mayCheckpoint = !has(parts.flat(), "checkpoint", "stages", "try");
+      const mayCheckpoint = !has(parts.flat(), "checkpoint", "try");
       const change = random.chance(0.4)
         ? this.#rollback(place)
         : this.#deployInStep(place, { mayCheckpoint });
@@ -81,8 +92,8 @@ export abstract class ChangeDrawer extends Drawer {
   protected override statements(place: Place): Block {
     return this.oneOf<Block>(
       [17, () => super.statements(place)],
-      [place.failing > 0 ? 3 : 0, () => [this.decision(place)]],
-      [this.hasCursors ? 1 : 0, () => [this.walk(place, "cursor")]],
+      [place.failing > 0 ? 3 : 0, () => [this.#decision(place)]],
+      [1, () => [this.#walk(place, "cursor")]],
     );
   }
 
@@ -100,15 +111,15 @@ export abstract class ChangeDrawer extends Drawer {
       isNext,
       ...(random.chance(0.25) && { by: "step" }),
     };
-    const work = sometimes(this.round(place));
+    const work = sometimes(this.#round(place));
     const ending = this.oneOf<Block>(
       [3, () => [checkpoint]],
       [1, () => sometimes([checkpoint])],
-      [2, () => [this.bare(place), checkpoint]],
+      [2, () => [this.#bare(place), checkpoint]],
     );
     const pause = this.oneOf<Block>(
       [2, () => []],
-      [2, () => sometimes([this.postponement()])],
+      [2, () => sometimes([this.#postponement()])],
       [1, () => sometimes([this.sleep(place)])],
     );
     return {
@@ -120,12 +131,12 @@ export abstract class ChangeDrawer extends Drawer {
     };
   }
 
-  protected walk(place: Place, by: "cursor" | "checkpoint"): Statement & { op: "walk" } {
+  #walk(place: Place, by: "cursor" | "checkpoint"): Statement & { op: "walk" } {
     const { random } = this;
     const name = this.name("walk");
     const work = this.oneOf<Block>(
-      [2, () => [this.bare(place)]],
-      [1, () => [this.#plain(place), this.bare(place)]],
+      [2, () => [this.#bare(place)]],
+      [1, () => [this.#plain(place), this.#bare(place)]],
       [1, () => [this.#plain(place), this.#taker(place)]],
     );
     return {
@@ -152,17 +163,17 @@ export abstract class ChangeDrawer extends Drawer {
       over: random.pick(["set", "map"]),
       items: PEOPLE.slice(0, random.int(2, PEOPLE.length)),
       body: [
-        ...this.round({ ...place, maySignal: false }),
+        ...this.#round({ ...place, maySignal: false }),
         ...this.oneOf<Block>(
           [2, () => []],
           [2, () => [this.sleep(place)]],
-          [1, () => [this.postponement()]],
+          [1, () => [this.#postponement()]],
         ),
       ],
     };
   }
 
-  protected round(place: Place): Block {
+  #round(place: Place): Block {
     return this.oneOf<Block>(
       [4, () => this.block(place)],
       [1, () => [this.step(place), this.#taker(place)]],
@@ -173,11 +184,11 @@ export abstract class ChangeDrawer extends Drawer {
     );
   }
 
-  protected decision(place: Place): Statement {
+  #decision(place: Place): Statement {
     const { random, abilities: { keptTraits } } = this;
     const wanted = random.pick(TRAITS);
     const isTaken = keptTraits.includes(wanted) ||
-      !place.isInChild && this.errs(`a decision by an error's ${wanted}`);
+      !place.isInChild && this.#errs(`a decision by an error's ${wanted}`);
     const way = (least: number) =>
       this.several(least, 1, () => this.step({ ...place, failing: 0 }));
     const by = isTaken ? wanted : random.pick(keptTraits);
@@ -194,7 +205,7 @@ export abstract class ChangeDrawer extends Drawer {
   /** The first step is stored when the code changes, so the history shows how far the job has come. */
   #deploy(place: Place): Block {
     const safe = { ...place, failing: 0 };
-    const pause = this.random.chance(0.8) ? this.sleep(place) : this.postponement();
+    const pause = this.random.chance(0.8) ? this.sleep(place) : this.#postponement();
     return [
       this.step(safe),
       { ...this.step(safe), name: this.name("deploy"), deploys: true },
@@ -221,7 +232,7 @@ export abstract class ChangeDrawer extends Drawer {
     const { random } = this;
     const [safe, name] = [{ ...place, failing: 0 }, this.name("import")];
     const fault = failingOnce({ then: "deploy", round: random.int(0, 2) });
-    const failing = { ...this.bare(safe), fault };
+    const failing = { ...this.#bare(safe), fault };
     const edit = this.#edit(place, true);
     const checkpoint = { op: "checkpoint", loop: name, isNext: true } as const;
     if (mayCheckpoint && random.chance(0.25)) {
@@ -255,7 +266,7 @@ export abstract class ChangeDrawer extends Drawer {
     return { op: "edit", name: this.name("edit"), isPatched, yes, no };
   }
 
-  protected postponement(): Statement & { op: "postpone" } {
+  #postponement(): Statement & { op: "postpone" } {
     return { op: "postpone", name: this.name("busy") };
   }
 
@@ -266,7 +277,7 @@ export abstract class ChangeDrawer extends Drawer {
   }
 
   /** Where there are undos it is a step, because a retry after them has no checkpoint or cursor. */
-  protected bare(place: Place): Step {
+  #bare(place: Place): Step {
     return { ...this.#plain(place), isBare: place.undoing === 0 };
   }
 

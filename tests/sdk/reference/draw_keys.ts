@@ -1,5 +1,5 @@
 /**
- * Keys: gives the steps and waits of a program the keys that the rules of strict handlers ask for, and some more.
+ * Keys: gives the steps and waits of a program the keys that the rules of replays ask for, and some more.
  * @module
  */
 import type { Random } from "../../../sim/world/random.ts";

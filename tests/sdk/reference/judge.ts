@@ -42,21 +42,13 @@ export interface Runs {
 const RETRY_REFUSAL = /a retry would build on an undone step|may belong to a step that was undone/;
 /** What the job's log says if a retry by hand leaves a child failed. */
 const KEPT_CHILD = /is not retried, because the handler has dealt with its error/;
-/** What the job's log says if a retry goes on after code that has handled the error. */
-const WARNING = /A retry runs .* again, but not the steps before it|may have undone earlier steps/;
 /** The node's clock and this one are read at different moments. */
 const CLOCK_SLACK_MS = 2;
 
-/** Each begins with its kind and a colon. A job that `isRefused` need not get anywhere, but must have done no harm. */
-export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: boolean }): string[] {
+/** Each begins with its kind and a colon. */
+export function differencesOf(all: Runs): string[] {
   const events = all.real.events.filter((event) => !isVoid(event, all));
   const runs = { ...all, real: { ...all.real, events }, reference: referenceOf(all) };
-  if (isRefused) {
-    const stopped = { ...runs, real: { ...runs.real, ending: { heldBy: "its refusal" } } };
-    const gaps = omissions({ ...stopped, reference: referenceOf(stopped) });
-    const checks = [extras, repetitions, undos, replays, limiters];
-    return [...gaps, ...checks.flatMap((check) => check(runs))];
-  }
   const checks = [
     limiters,
     patches,
@@ -75,7 +67,7 @@ export function differencesOf(all: Runs, { isRefused }: { readonly isRefused: bo
 
 /** What the job was told about a retry. */
 export function retryAdviceOf({ refusal = "", log }: Outcome): string | undefined {
-  return (RETRY_REFUSAL.exec(refusal) ?? KEPT_CHILD.exec(log) ?? WARNING.exec(log))?.[0];
+  return (RETRY_REFUSAL.exec(refusal) ?? KEPT_CHILD.exec(log))?.[0];
 }
 
 /** The message with which the job or a child was held, even if it went on later. */
@@ -371,32 +363,22 @@ function isInterrupted({ place }: Event, events: readonly Event[]): boolean {
 }
 
 /**
- * It ran in a `catch` or `finally`, for a failure that a retry then tried again. That is what any retry of a function
- * does. But if a `catch` may have undone earlier work, or has done something in place of what failed, the job must warn.
- * A strict handler leaves such a retry to a person.
+ * It ran in a `catch` or `finally`, for a failure that a retry then tried again. Such a retry is left to a
+ * person.
  */
-function isCleanUp(event: Event, { program, real: { events, log, failures } }: Runs): boolean {
+function isCleanUp(event: Event, { real: { events, failures } }: Runs): boolean {
   const { handles } = event.place;
   if (handles === undefined) return false;
   const at = events.indexOf(event);
   const retried = events.slice(0, at).filter(({ id, hasFailed, place }) =>
     hasFailed && place.guards.includes(handles.of) && events.slice(at).some((one) => one.id === id)
   );
-  const [failed] = retried;
-  if (failed === undefined) return false;
-  if (program.isStrict) {
-    // The job's failure may be due to any of them: another may have had a retry of its own.
-    return handles.part !== "fallback" && retried.some((one) => {
-      const againMs = events.findLast(({ id }) => id === one.id)!.atMs;
-      return failures.map(({ finishedAt }) => Date.parse(finishedAt!))
-        .some((atMs) => one.atMs <= atMs + CLOCK_SLACK_MS && atMs <= againMs);
-    });
-  }
-  if (handles.part === "finally" || isSleep(event) || WARNING.test(log)) return true;
-  const hadWork = events.slice(0, events.indexOf(failed))
-    .filter((one) => isOfSecondRun(one) === isOfSecondRun(failed))
-    .some((one) => !one.hasFailed && !isSleep(one) && isOrdered(one, failed));
-  return handles.part === "undoing" && !hadWork;
+  // The job's failure may be due to any of them: another may have had a retry of its own.
+  return handles.part !== "fallback" && retried.some((one) => {
+    const againMs = events.findLast(({ id }) => id === one.id)!.atMs;
+    return failures.map(({ finishedAt }) => Date.parse(finishedAt!))
+      .some((atMs) => one.atMs <= atMs + CLOCK_SLACK_MS && atMs <= againMs);
+  });
 }
 
 /** The attempts that were lost with their worker or their lease. */

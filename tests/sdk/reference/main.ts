@@ -1,30 +1,24 @@
 /**
  * `deno task reference`: compares random workflows with the same functions run once, straight through.
  *
- *     deno task reference [--seed 1] [--programs 2000] [--language node,python,python-async,go] [--release 0.3.0]
- *     deno task reference --strict                                   draws programs for strict handlers
- *     deno task reference --strict --unnoticeable                    also with mistakes that may go unnoticed
+ *     deno task reference [--seed 1] [--programs 2000] [--language node,python,python-async,go]
+ *     deno task reference --unnoticeable                             also with mistakes that may go unnoticed
  *     deno task reference --postponing                               all programs have steps that postpone their job
  *     deno task reference --calm                                     kills no worker, and shuffles no loop
- *     deno task reference --compare                                  also lists what the last release did better
- *     ORRERY_COMPAT=0.4 deno task reference --compare                the same for that setting and its release
  *     deno task reference --seed 7 --language go --show p12,p40      runs only these, and prints their traces
  *     deno task reference --rerun                                    mends a step of each job and reruns it, twice
- *     deno task reference --rerun --release 0.6.0 --upgrade-after 1  this source takes over after 1 or 2 runs
+ *     deno task reference --rerun --release 0.6.0 --upgrade-after 1  this source takes over what that one has stored
  *
  * Without `--show`, it prints the smallest program of each kind of violation.
- * Exit code 1 for a violation or a regression, 2 when the command line is wrong.
+ * Exit code 1 for a violation, 2 when the command line is wrong.
  * @module
  */
 import { parseArgs } from "node:util";
-import { behavesAs } from "../../../runtime/compat_driver.ts";
 import { isOlder } from "../../../runtime/version_order.ts";
 import { type Release, RELEASES } from "../../support/previous_release.ts";
 import { DIALECTS } from "./dialects.ts";
-import { hasGroundForDoubt } from "./flaws.ts";
 import type { Program } from "./program.ts";
-import { regressionsIn } from "./regressions.ts";
-import { examplesOf, summaryOf, textOf, textOfRegressions } from "./report.ts";
+import { examplesOf, summaryOf, textOf } from "./report.ts";
 import { reportOf, runRerunTrial } from "./rerun/trial.ts";
 import { drawPrograms, runTrial, type TrialOptions } from "./trial.ts";
 
@@ -37,11 +31,9 @@ function parseArguments(args: string[]) {
       programs: { type: "string", default: "2000" },
       language: { type: "string", default: Object.keys(DIALECTS).join() },
       release: { type: "string" },
-      strict: { type: "boolean" },
       unnoticeable: { type: "boolean" },
       postponing: { type: "boolean" },
       calm: { type: "boolean" },
-      compare: { type: "boolean" },
       rerun: { type: "boolean" },
       "upgrade-after": { type: "string" },
       show: { type: "string" },
@@ -55,25 +47,16 @@ function parseArguments(args: string[]) {
     if (known.includes(text)) return text;
     throw new TypeError(`--${flag} must be one of ${known.join(", ")}, but is "${text}"`);
   };
-  const { language, release, show, strict, unnoticeable, calm, compare } = values;
-  if (unnoticeable && !strict) throw new TypeError("--unnoticeable needs --strict");
-  if (strict && release !== undefined && isOlder(release, "0.5.0")) {
-    throw new TypeError(
-      `release ${release} has no strict handlers: leave out --strict or --release`,
-    );
-  }
-  if (compare && (strict || release !== undefined)) {
-    throw new TypeError("--compare can't be combined with --strict or --release");
-  }
-  const { rerun, "upgrade-after": upgrade } = values;
-  if (rerun && (strict || calm || compare || release !== undefined && isOlder(release, "0.6.0"))) {
-    throw new TypeError("--rerun excludes --strict, --calm, --compare and releases before 0.6.0");
+  const { language, release, show, unnoticeable, calm, rerun, "upgrade-after": upgrade } = values;
+  if (rerun && calm) throw new TypeError("--rerun excludes --calm");
+  if (release !== undefined && (!upgrade || isOlder(release, "0.6.0"))) {
+    throw new TypeError("--release needs --upgrade-after, and must be 0.6.0 or later");
   }
   if (upgrade && !(rerun && release)) {
     throw new TypeError("--upgrade-after needs --rerun and --release");
   }
   const shown = show?.split(",");
-  const [letter, last] = [rerun ? "r" : strict ? "s" : "p", count("programs")];
+  const [letter, last] = [rerun ? "r" : "p", count("programs")];
   const unknown = shown?.find((name) =>
     !new RegExp(`^${letter}[1-9]\\d*$`).test(name) || Number(name.slice(1)) > last
   );
@@ -84,14 +67,12 @@ function parseArguments(args: string[]) {
   }
   return {
     seed: count("seed"),
-    programs: strict ? 0 : count("programs"),
-    strictPrograms: strict ? count("programs") : 0,
+    programs: count("programs"),
     hasUnnoticeable: unnoticeable,
     allPostpone: values.postponing,
     languages: language.split(",").map((name) => oneOf("language", name, Object.keys(DIALECTS))),
     release: release === undefined ? undefined : oneOf("release", release, RELEASES) as Release,
     isCalm: calm,
-    compares: compare,
     reruns: rerun,
     upgradeAfter: upgrade ? Number(oneOf("upgrade-after", upgrade, ["1", "2"])) : undefined,
     shown,
@@ -118,10 +99,7 @@ async function runAndReport(
   console.log(
     `${language}, seed ${seed}, ${isCalm ? "calm, " : ""}${seconds} s: ${summaryOf(all)}\n`,
   );
-  // The setting brings back the faults of its release too, so a comparison counts only regressions.
-  const isOnlyCompared = asked.compares && behavesAs("0.4");
-  if (!isOnlyCompared && all.some(({ violations }) => violations.length > 0)) Deno.exitCode = 1;
-  return all;
+  if (all.some(({ violations }) => violations.length > 0)) Deno.exitCode = 1;
 }
 
 for (const language of asked.languages) {
@@ -133,13 +111,5 @@ for (const language of asked.languages) {
     continue;
   }
   const programs = drawPrograms(options).filter(({ name }) => asked.shown?.includes(name) ?? true);
-  const all = await runAndReport(programs, options);
-  if (!asked.compares) continue;
-  // A program may also have been right by luck: a kill excuses a repeated action.
-  const doubtful = all.filter((one) => one.standing !== "right" || hasGroundForDoubt(one.program))
-    .map(({ program }) => program);
-  const calm = asked.isCalm ? all : await runAndReport(doubtful, { ...options, isCalm: true });
-  const regressions = await regressionsIn(calm, options);
-  console.log(`${textOfRegressions(regressions, options.dialect)}\n`);
-  if (regressions.length > 0) Deno.exitCode = 1;
+  await runAndReport(programs, options);
 }

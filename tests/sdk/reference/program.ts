@@ -11,8 +11,6 @@ export interface Program {
   /** Of its function and its job, such as `p17`. */
   readonly name: string;
   readonly body: Block;
-  /** It runs in a strict handler, and so do its children. */
-  readonly isStrict?: boolean;
   /** How it breaks a rule on purpose. Its job may be held. */
   readonly flaw?: Flaw | undefined;
 }
@@ -159,24 +157,10 @@ export type Statement =
   }
   /** Only in the rounds of `loop` whose number is a multiple of `every`. */
   | { readonly op: "every"; readonly loop: string; readonly every: number; readonly body: Block }
-  /** Reads the checkpoint, for the stages in `body`. */
-  | { readonly op: "stages"; readonly body: Block }
-  /** If that checkpoint is below `number`: does `body`, and stores `number`. */
-  | { readonly op: "stage"; readonly number: number; readonly body: Block }
-  /** Postpones the job when it comes here for the first time with these items, or always. */
-  | { readonly op: "postpone"; readonly name: string; readonly isAlways?: boolean }
+  /** Postpones the job when it comes here for the first time with these items. */
+  | { readonly op: "postpone"; readonly name: string }
   /** Submits a job that does nothing. It is known by its payload. */
   | { readonly op: "submit"; readonly name: string; readonly child: Block }
-  /**
-   * A function that adds a signal to a list loses a race, and is raced again after `body` has caused one signal.
-   * `hasValue`: the function returns something.
-   */
-  | {
-    readonly op: "collect";
-    readonly name: string;
-    readonly hasValue: boolean;
-    readonly body: Block;
-  }
   /** In a `catch`: is the error a declined card? */
   | { readonly op: "decide"; readonly by: Trait; readonly yes: Block; readonly no: Block }
   /** The edited code has `yes` in place of `no`, or asks `patched`. A program has at most one. */
@@ -318,28 +302,6 @@ export function has(block: Block, ...ops: readonly Statement["op"][]): boolean {
   return statementsOf(block).some(({ op }) => ops.includes(op));
 }
 
-/** It can't run on releases before 0.4.0. */
-export function needsRevision2({ body }: Program): boolean {
-  return statementsOf(body).some((one) =>
-    one.op === "continue" || "attempts" in one || one.op === "step" && one.hasUndo
-  );
-}
-
-/** It can't run on releases before 0.5.0. */
-export function needsRevision3({ body }: Program): boolean {
-  return statementsOf(body).some((one) => "key" in one || one.op === "edit" && one.isPatched);
-}
-
-/** It can't run on releases before 0.7.0, which have no cooldowns. */
-export function hasPostponingSteps({ body }: Program): boolean {
-  return statementsOf(body).some((one) => "postpones" in one);
-}
-
-/** It can't run on releases before 0.10.0. */
-export function hasMaxFailures({ body }: Program): boolean {
-  return statementsOf(body).some((one) => "maxFailures" in one);
-}
-
 /** A copy in which neither the order of a loop nor the moment of a cancellation depends on chance. */
 export function withoutChance(block: Block): Block {
   return block.map((one) => {
@@ -354,7 +316,6 @@ export function withoutChance(block: Block): Block {
  */
 export function withoutUnseenWork(program: Program): Program {
   const staysAwaited = statementsOf(program.body).some((one) =>
-    one.op === "collect" ||
     one.op === "race" && (one.isWrapped || one.losers.some((loser) => "of" in loser))
   );
   const direct = (block: Block): Block =>
@@ -379,8 +340,7 @@ export function waitsOf(loser: Loser): Exclude<Loser, { of: unknown }>[] {
   return "of" in loser ? loser.of.flatMap(waitsOf) : [loser];
 }
 
-/** `limited` is strict too. In JavaScript it always unwinds, as the manual advises for a limiter around steps. */
-export function handlerOf({ isStrict, body }: Program): string {
-  if (!isStrict) return "run";
-  return statementsOf(body).some((one) => "limiter" in one) ? "limited" : "strict";
+/** In JavaScript `limited` always unwinds, as the manual advises for a limiter around steps. */
+export function handlerOf({ body }: Program): string {
+  return statementsOf(body).some((one) => "limiter" in one) ? "limited" : "run";
 }

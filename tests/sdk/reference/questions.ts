@@ -7,7 +7,7 @@
 /** The items of the loops around a place, nested in any way. */
 export type Key = string | number | readonly Key[];
 
-/** That of the handlers `run` and `strict`, which call the generated function that it names. */
+/** That of the handlers `run` and `limited`, which call the generated function that it names. */
 export interface Payload {
   readonly run: string;
   readonly at: Key;

@@ -6,21 +6,17 @@
 import assert from "node:assert/strict";
 import { LANGUAGES } from "../conformance/languages.ts";
 import { DIALECTS } from "./dialects.ts";
-import { mayGoUnnoticed } from "./flaws.ts";
 import { examplesOf, summaryOf, textOf } from "./report.ts";
 import { drawPrograms, runTrial } from "./trial.ts";
 
 const SEED = Number(Deno.env.get("ORRERY_SEED") ?? 1);
-const COUNTS = { programs: 100, strictPrograms: 30 };
+const PROGRAMS = 100;
 
 Deno.test("random workflows do what their code says", async (test) => {
   // The languages run side by side, because each mostly waits for the leases of killed workers.
   const trials = LANGUAGES.map(({ name }) => {
     const dialect = DIALECTS[name]!;
-    // Whether such a flaw shows may depend on the moment of a kill. main.ts runs those programs too.
-    const programs = drawPrograms({ dialect, seed: SEED, ...COUNTS }).filter((one) =>
-      !mayGoUnnoticed(one)
-    );
+    const programs = drawPrograms({ dialect, seed: SEED, programs: PROGRAMS });
     return { name, dialect, trial: runTrial(programs, { dialect, seed: SEED }) };
   });
   await Promise.allSettled(trials.map(({ trial }) => trial));

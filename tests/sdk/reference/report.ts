@@ -6,12 +6,11 @@ import type { Dialect } from "./dialects.ts";
 import { mayGoUnnoticed } from "./flaws.ts";
 import { mismatchOf } from "./judge.ts";
 import { has, statementsOf } from "./program.ts";
-import type { Regression } from "./regressions.ts";
 import type { Judged } from "./verdict.ts";
 import type { Event } from "./world.ts";
 
 const EVENTS_SHOWN = 40;
-const SHAPES = ["resume", "stages", "walk", "unordered", "collect", "decide", "edit"] as const;
+const SHAPES = ["resume", "walk", "unordered", "decide", "edit"] as const;
 
 /** How the jobs ended, the advice that they got, and the programs that fail the test, by their first violation. */
 export function summaryOf(all: readonly Judged[]): string {
@@ -31,9 +30,6 @@ export function summaryOf(all: readonly Judged[]): string {
     ),
     ...groups(({ advice }) => advice && `told: ${advice.replaceAll(/"[^"]*"/g, '"…"')}`),
     ...groups((one) => mismatchOf(one) && one.program.flaw && `held for ${one.program.flaw}`),
-    ...groups(({ standing, differences: [first] }) =>
-      standing === "wrong with a warning" ? `warned: ${first!.split(":")[0]}` : undefined
-    ),
     ...groups((one) => kindOf(one) && `FAILS: ${kindOf(one)}`),
   ].join("\n");
 }
@@ -44,24 +40,9 @@ export function examplesOf(all: readonly Judged[]): Judged[] {
   return [...Map.groupBy(failing, kindOf).values()].map(([smallest]) => smallest!);
 }
 
-/** Each with its source and all traces, the smallest first, and then their kinds. */
-export function textOfRegressions(all: readonly Regression[], dialect: Dialect): string {
-  const texts = smallestFirst(all).flatMap((one) => [
-    `regression ${textOf(one, dialect)}`,
-    `${one.release}:      ${traceOf(one.earlier.real.events)}`,
-    `            ${JSON.stringify(one.earlier.real.ending)}`,
-    "",
-  ]);
-  const kinds = groupsOf(all, (one) => {
-    const kind = one.differences[0]?.split(":")[0] ?? one.standing;
-    return `right on ${one.release}: ${kind}${shapeOf(one)}`;
-  });
-  return [...texts, `${all.length} regressions`, ...kinds].join("\n");
-}
-
 /** A program's source, its faults and both traces. */
 export function textOf(
-  { program, real, reference, differences, violations, standing, warnings }: Judged,
+  { program, real, reference, violations, standing, warnings }: Judged,
   dialect: Dialect,
 ): string {
   const faults = statementsOf(program.body).flatMap((one) => {
@@ -77,9 +58,7 @@ export function textOf(
   );
   const failures = real.failures.map(({ attempt, error }) => `${error?.message} (${attempt})`);
   return [
-    `${program.name}: ${
-      [...new Set([standing, ...violations, ...differences])].slice(0, 6).join("; ")
-    }`,
+    `${program.name}: ${[...new Set([standing, ...violations])].slice(0, 6).join("; ")}`,
     dialect.print(program),
     `flaw:       ${program.flaw ?? ""}`,
     `faults:     ${faults.join("; ")}`,
@@ -106,7 +85,7 @@ function traceOf(events: readonly Event[]): string {
 function kindOf(one: Judged): string | undefined {
   const { violations: [first], program } = one;
   if (first === undefined) return undefined;
-  if (program.isStrict && mayGoUnnoticed(program)) return `unnoticed: ${program.flaw}`;
+  if (mayGoUnnoticed(program)) return `unnoticed: ${program.flaw}`;
   return first.split(":")[0] + shapeOf(one);
 }
 
@@ -116,9 +95,9 @@ function shapeOf({ program }: Judged): string {
   return ops.length === 0 ? "" : ` [${ops.join(" ")}]`;
 }
 
-function groupsOf<One extends Judged>(
-  all: readonly One[],
-  titleOf: (one: One) => string | undefined,
+function groupsOf(
+  all: readonly Judged[],
+  titleOf: (one: Judged) => string | undefined,
 ): string[] {
   return [...Map.groupBy(smallestFirst(all), titleOf)].flatMap(([title, some]) => {
     const names = some.slice(0, 8).map(({ program }) => program.name);
@@ -126,7 +105,7 @@ function groupsOf<One extends Judged>(
   });
 }
 
-function smallestFirst<One extends Judged>(some: readonly One[]): One[] {
+function smallestFirst(some: readonly Judged[]): Judged[] {
   const sizeOf = ({ program }: Judged) => statementsOf(program.body).length;
   return some.toSorted((one, other) => sizeOf(one) - sizeOf(other));
 }

@@ -24,7 +24,7 @@ export function scopeOf(program: Program): Scope {
 /** Such a function first asks the world for its `facts`, so that it needs no I/O between its steps. */
 export function needsFacts(body: Block): boolean {
   return statementsOf(body).some((one) =>
-    one.op === "edit" || one.op === "postpone" && !one.isAlways ||
+    one.op === "edit" || one.op === "postpone" ||
     one.op === "unordered" && one.over === "turned"
   );
 }

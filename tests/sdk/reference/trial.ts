@@ -4,29 +4,17 @@
  * @module
  */
 import { createClient } from "../../../sdk/typescript/client.ts";
-import { isOlder } from "../../../runtime/version_order.ts";
 import { Random } from "../../../sim/world/random.ts";
 import type { Client } from "../../support/client.ts";
-import { ROOT } from "../../support/node_process.ts";
-import { folderOfRelease, type Release } from "../../support/previous_release.ts";
 import { Workspace } from "../../support/workspace.ts";
 import type { Built, Dialect } from "./dialects.ts";
-import { drawLooseProgram } from "./draw_loose.ts";
 import { withStoppingFanOut } from "./draw_max_failures.ts";
 import { withPostponingSteps } from "./draw_postponements.ts";
-import { drawStrictProgram } from "./draw_strict.ts";
+import { drawProgram } from "./draw_program.ts";
 import type { Runs } from "./judge.ts";
 import { placesOf } from "./places.ts";
 import { ProgramProcess } from "./process.ts";
-import {
-  hasMaxFailures,
-  hasPostponingSteps,
-  needsRevision2,
-  needsRevision3,
-  type Program,
-  withoutChance,
-  withoutUnseenWork,
-} from "./program.ts";
+import { has, type Program, withoutChance, withoutUnseenWork } from "./program.ts";
 import type { Answer, Payload, Question } from "./questions.ts";
 import { logOf, RealRun, type RealRunOptions } from "./real_run.ts";
 import { judge, type Judged } from "./verdict.ts";
@@ -35,10 +23,8 @@ import { type RealWorld, ReferenceWorld } from "./world.ts";
 export interface DrawOptions {
   readonly dialect: Dialect;
   readonly seed: number;
-  /** How many for a handler that isn't strict, and for one that is. */
   readonly programs: number;
-  readonly strictPrograms: number;
-  /** Strict programs also have flaws that may go unnoticed. Some of them will differ. */
+  /** Programs also have flaws that may go unnoticed. Some of them will differ. */
   readonly hasUnnoticeable?: boolean | undefined;
   /** All programs have steps that postpone their job, and not only every tenth. */
   readonly allPostpone?: boolean | undefined;
@@ -47,8 +33,6 @@ export interface DrawOptions {
 export interface TrialOptions extends Pick<DrawOptions, "dialect" | "seed"> {
   /** No worker is killed or stopped, and the programs leave nothing to chance. */
   readonly isCalm?: boolean | undefined;
-  /** Whose node and library are tried; absent: those of this source. */
-  readonly release?: Release | undefined;
 }
 
 const PROGRAMS_AT_ONCE = 100;
@@ -59,44 +43,37 @@ const KILLS_MAX = 3;
 
 export function drawPrograms(options: DrawOptions): Program[] {
   const { dialect: { isAsync, keepsLosers, keptTraits }, seed, hasUnnoticeable = false } = options;
-  const revisions = { hasRevision2: true, hasRevision3: true };
-  const abilities = { isAsync, keepsLosers, keptTraits, ...revisions, hasUnnoticeable };
-  const drawn = (length: number, draw: typeof drawStrictProgram) =>
-    Array.from({ length }, (_, at) => {
-      const plain = draw(seed, at + 1, abilities);
-      const program = (at + 1) % 10 === 5
-        ? withStoppingFanOut(plain, new Random(seed).fork(`${plain.name} stops`))
-        : plain;
-      if (!options.allPostpone && (at + 1) % 10 !== 0) return program;
-      return withPostponingSteps(program, new Random(seed).fork(`${program.name} postpones`));
-    });
-  return [
-    ...drawn(options.strictPrograms, drawStrictProgram),
-    ...drawn(options.programs, drawLooseProgram),
-  ].map((program) => keepsLosers ? withoutUnseenWork(program) : program);
+  const abilities = { isAsync, keepsLosers, keptTraits, hasUnnoticeable };
+  return Array.from({ length: options.programs }, (_, at) => {
+    let program = drawProgram(seed, at + 1, abilities);
+    const [digit, random] = [(at + 1) % 10, new Random(seed)];
+    if (digit === 3) program = withSubmission(program);
+    if (digit === 5) program = withStoppingFanOut(program, random.fork(`${program.name} stops`));
+    if (digit === 0 || options.allPostpone) {
+      program = withPostponingSteps(program, random.fork(`${program.name} postpones`));
+    }
+    return keepsLosers ? withoutUnseenWork(program) : program;
+  });
 }
 
-/** Leaves out the programs that the release can't run. */
+/** Every replay then submits the same job again. A job that continues would submit one in each run. */
+function withSubmission(program: Program): Program {
+  if (has(program.body, "continue")) return program;
+  return { ...program, body: [{ op: "submit", name: "later", child: [] }, ...program.body] };
+}
+
 export async function runTrial(
   drawn: readonly Program[],
   options: TrialOptions,
 ): Promise<Judged[]> {
-  const { dialect, seed, release, isCalm = false } = options;
-  const isBefore = (version: string) => release !== undefined && isOlder(release, version);
-  const programs = drawn
-    .filter((one) => !(isBefore("0.4.0") && needsRevision2(one)))
-    .filter((one) => !(isBefore("0.5.0") && needsRevision3(one)))
-    .filter((one) => !(isBefore("0.7.0") && hasPostponingSteps(one)))
-    .filter((one) => !(isBefore("0.10.0") && hasMaxFailures(one)))
-    .map((one) => isCalm ? { ...one, body: withoutChance(one.body) } : one);
-  if (programs.length === 0) return [];
-  const source = release && await folderOfRelease(release);
+  const { dialect, seed, isCalm = false } = options;
+  const programs = drawn.map((one) => isCalm ? { ...one, body: withoutChance(one.body) } : one);
   await using workspace = await Workspace.create();
   const folder = workspace.path("programs");
   await Deno.mkdir(folder);
   const [built, { node, client }] = await Promise.all([
-    dialect.build(programs, folder, source ?? ROOT),
-    workspace.serve({ source }),
+    dialect.build(programs, folder),
+    workspace.serve(),
   ]);
   await using trial = new Trial({ built, client, url: node.url, random: new Random(seed), isCalm });
   return (await trial.run(programs)).map(judge);
@@ -148,7 +125,7 @@ class Trial implements AsyncDisposable {
     // An undo names no function, but its id begins with its job's.
     const families = Map.groupBy(
       await this.#parts.client.list(),
-      ({ id, payload }) => /[ps]\d+/.exec((payload as Partial<Payload>).run ?? id)![0],
+      ({ id, payload }) => /p\d+/.exec((payload as Partial<Payload>).run ?? id)![0],
     );
     return await Array.fromAsync(runs, async (one) => {
       const family = families.get(one.program.name) ?? [];

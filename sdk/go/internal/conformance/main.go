@@ -23,6 +23,7 @@ type settings struct {
 	LeaseMs, StopMs  milliseconds
 
 	Defaults        string
+	NotStrict       bool
 	DropLateResults *bool
 }
 
@@ -79,9 +80,8 @@ func runWorker(client *orrery.Client, s settings) error {
 	handlers := []orrery.Handler{
 		echoJob{Name: s.Prefix + "echo"}.Handle(echo),
 		scriptJob{Name: s.Prefix + "script", Grace: time.Second}.Handle(runScript),
-		scriptJob{Name: s.Prefix + "strict", Strict: true}.Handle(runStrictScript),
 		scriptJob{
-			Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second,
+			Name: s.Prefix + "declared", Queue: queue, Timeout: time.Second, Strict: true, NotStrict: s.NotStrict,
 			Retry: &orrery.Retry{Attempts: 2, Backoff: "fixed", Base: 100 * time.Millisecond},
 		}.Handle(runScript),
 		echoJob{Name: s.Prefix + "scheduled", Queue: queue, Schedule: &orrery.Schedule{Cron: "0 3 1 1 *"}}.Handle(echo),

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -58,25 +59,22 @@ func (a action) key() any {
 // interpreter performs the actions of one attempt.
 type interpreter struct {
 	attempt orrery.Attempt
-	resumed bool // it began with a checkpoint
 }
 
 func runScript(ctx context.Context, s script) ([]any, error) {
-	_, resumed, err := orrery.LastCheckpoint[any](ctx)
-	if err != nil {
-		return nil, err
-	}
-	return interpreter{attempt: orrery.AttemptOf(ctx), resumed: resumed}.run(ctx, s.Do)
-}
-
-func runStrictScript(ctx context.Context, s script) ([]any, error) {
 	return interpreter{attempt: orrery.AttemptOf(ctx)}.run(ctx, s.Do)
 }
 
 func (in interpreter) run(ctx context.Context, actions []action) ([]any, error) {
-	values := []any{}
+	values, isResumed := []any{}, false
+	if slices.ContainsFunc(actions, func(a action) bool { return a.Fresh }) {
+		var err error
+		if _, isResumed, err = orrery.LastCheckpoint[any](ctx); err != nil {
+			return nil, err
+		}
+	}
 	for _, a := range actions {
-		if a.Attempt != 0 && a.Attempt != in.attempt.Number || a.Fresh && in.resumed {
+		if a.Attempt != 0 && a.Attempt != in.attempt.Number || a.Fresh && isResumed {
 			continue
 		}
 		value, err := in.perform(ctx, a)

@@ -10,13 +10,15 @@ import (
 	"orrery"
 )
 
-func TestErrorThatPassesADeferredCallIsRetried(t *testing.T) {
+func TestErrorThatPassesADeferredCallIsRetriedOnlyByHand(t *testing.T) {
 	s := newScene(t)
 	unlock := s.child("unlock")
 	s.start(func(ctx context.Context) (string, error) {
 		defer unlock.Call(ctx, "", nil)
 		return orrery.Step(ctx, "x", s.failing("x", 1))
 	})
+	s.fails("x, unlock")
+	must(s.job.Retry(t.Context()))
 	s.completes("x, unlock, x")
 }
 
@@ -125,20 +127,6 @@ func TestStepThatWasTooLateForItsContextStaysFailed(t *testing.T) {
 	s.completes("fallback")
 }
 
-func TestRetryAfterACompensatingStepWarns(t *testing.T) {
-	s := newScene(t)
-	s.start(func(ctx context.Context) (string, error) {
-		s.step(ctx, "book")
-		_, err := orrery.Step(ctx, "pay", s.failing("pay", 1))
-		if err != nil {
-			s.step(ctx, "unbook")
-		}
-		return "", err
-	})
-	s.completes("book, pay, unbook, pay")
-	contains(t, s.log(), `the step "pay" failed, and the handler then ran "unbook". A retry runs "pay" again`)
-}
-
 func TestJobIsRetriedOnlyByHandAfterACompensatingChild(t *testing.T) {
 	s := newScene(t)
 	unbook := s.child("unbook")
@@ -151,7 +139,7 @@ func TestJobIsRetriedOnlyByHandAfterACompensatingChild(t *testing.T) {
 		return "", err
 	})
 	equal(t, s.fails("book, pay, unbook").Error.Message, "declined (not retried: see the job's log)")
-	contains(t, s.log(), `then ran "unbook", which may have undone earlier steps`)
+	contains(t, s.log(), `the step "pay" failed, and the handler went on to other steps or waits`)
 	must(s.job.Retry(t.Context()))
 	s.completes("book, pay, unbook, pay")
 }
@@ -171,19 +159,6 @@ func TestReplayThatReturnsAHandledErrorStrays(t *testing.T) {
 	contains(t, report.Message, "test it with orrery.ErrorName")
 	equal(t, report.Cause.Name, "PathError")
 	equal(t, report.Details["change"], "sleep:sleep")
-}
-
-func TestStepThatTheHandlerRepeatsRunsAgainInARetry(t *testing.T) {
-	s := newScene(t)
-	s.start(func(ctx context.Context) (_ string, err error) {
-		for range 2 {
-			if _, err = orrery.Step(ctx, "pay", s.failing("pay", 3)); err == nil {
-				return "", nap(ctx)
-			}
-		}
-		return "", err
-	})
-	equal(t, s.completes("pay, pay, pay, pay").Attempt, 2)
 }
 
 func TestStepWhoseErrorPostponesTheJobRunsAgain(t *testing.T) {
@@ -221,9 +196,8 @@ func TestPermanentErrorCountsWhereverItIsJoined(t *testing.T) {
 	s.fails("run")
 }
 
-func TestStrictHandlerRetriesNoErrorThatItHasBuiltOn(t *testing.T) {
+func TestHandlerRetriesNoErrorThatItHasBuiltOn(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	s.start(func(ctx context.Context) (string, error) {
 		if _, err := orrery.Step(ctx, "quote", s.failing("quote", 1)); err != nil {
 			s.step(ctx, "guess")

@@ -145,25 +145,16 @@ func TestRetryRulesMatchWrappedErrors(t *testing.T) {
 		"hidden by its name": {orrery.Named("Busy", refused), nil, []string{"OpError", "Error"}, 2},
 	} {
 		retry := &orrery.Retry{Attempts: 2, Base: time.Millisecond, On: c.on, NotOn: c.notOn}
-		for _, where := range []string{"job", "step", "replay"} {
+		for _, where := range []string{"job", "step"} {
 			t.Run(title+" in a "+where, func(t *testing.T) {
 				s := newScene(t)
 				try := func(context.Context) (string, error) { s.note("try"); return "", c.err }
 				s.startListening(orrery.SubmitOptions{Retry: retry}, func(ctx context.Context) (string, error) {
-					switch where {
-					case "step":
+					if where == "step" {
 						return orrery.StepWith(ctx, "try", try, &orrery.StepOptions[string]{Retry: retry})
-					case "replay":
-						_, err := orrery.Step(ctx, "try", try)
-						_, _ = orrery.WaitFor[string](ctx, "go", nil)
-						return "", err
 					}
 					return try(ctx)
 				})
-				if where == "replay" {
-					s.awaitSuspension("go", 1)
-					s.signal("go", "")
-				}
 				s.awaitEnd(orrery.StateFailed)
 				equal(t, s.count("try"), c.tries)
 			})

@@ -54,11 +54,10 @@ func readAs[T any](ctx context.Context, source, childName string) (err error) {
 	return err
 }
 
-func TestChangedTypeOfAResultHoldsAStrictJob(t *testing.T) {
+func TestChangedTypeOfAResultHoldsTheJob(t *testing.T) {
 	for _, source := range []string{"step", "signal", "child", "fan-out"} {
 		t.Run(source, func(t *testing.T) {
 			s := newScene(t)
-			s.options.Strict = true
 			refund := s.child("refund")
 			child := s.handle("load", func(context.Context, string) (string, error) { return "text", nil })
 			var isChanged, hasRead atomic.Bool
@@ -91,9 +90,8 @@ func TestChangedTypeOfAResultHoldsAStrictJob(t *testing.T) {
 	}
 }
 
-func TestMalformedSignalsDoNotHoldAStrictJob(t *testing.T) {
+func TestMalformedSignalsDoNotHoldTheJob(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	s.start(func(ctx context.Context) (string, error) {
 		if _, err := orrery.WaitFor[int](ctx, "first", nil); err != nil {
 			s.step(ctx, "ask again")

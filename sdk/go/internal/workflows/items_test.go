@@ -12,7 +12,6 @@ import (
 
 func TestLoopThatCollectsItsErrorsIsRetried(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	refund := s.child("refund")
 	s.start(func(ctx context.Context) (string, error) {
 		must(orrery.StepWith(ctx, "charge", s.effect("charge"), &options{Undo: refund.Undo(nil)}))
@@ -34,7 +33,6 @@ func TestLoopThatCollectsItsErrorsIsRetried(t *testing.T) {
 
 func TestLoopThatReleasesEarlierItemsIsNotRetried(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	s.start(func(ctx context.Context) (string, error) {
 		must(orrery.StepWith(ctx, "reserve", s.effect("reserve a"), &options{Key: "a"}))
 		_, err := orrery.StepWith(ctx, "reserve", s.failing("reserve b", 1), &options{Key: "b"})
@@ -48,7 +46,6 @@ func TestLoopThatReleasesEarlierItemsIsNotRetried(t *testing.T) {
 
 func TestFallbackToTheNextProviderOutlastsARetry(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	s.start(func(ctx context.Context) (string, error) {
 		for i, provider := range []string{"first", "second"} {
 			if _, err := orrery.StepWith(ctx, "pay", s.failing(provider, 1-i), &options{Key: provider}); err == nil {
@@ -64,35 +61,34 @@ func TestFallbackToTheNextProviderOutlastsARetry(t *testing.T) {
 }
 
 func TestStepsBesideTheFirstErrorRunOnce(t *testing.T) {
-	inBothModes(t, func(t *testing.T, s *scene) {
-		var hasReturned atomic.Bool
-		s.start(func(ctx context.Context) (string, error) {
-			defer hasReturned.Store(true)
-			errs := make(chan error, 4)
-			for item := range cap(errs) {
-				go func() {
-					_, err := orrery.StepWith(ctx, "mail", func(ctx context.Context) (string, error) {
-						if item == 0 {
-							s.eventually("the other items", func() bool { return s.count("mail") >= 3 })
-							return s.failing("flaky", 1)(ctx)
-						}
-						s.note("mail")
-						s.eventually("the handler's end", hasReturned.Load)
-						time.Sleep(100 * time.Millisecond) // an attempt that didn't wait would end meanwhile
-						return "", nil
-					}, &options{Key: item})
-					errs <- err
-				}()
+	s := newScene(t)
+	var hasReturned atomic.Bool
+	s.start(func(ctx context.Context) (string, error) {
+		defer hasReturned.Store(true)
+		errs := make(chan error, 4)
+		for item := range cap(errs) {
+			go func() {
+				_, err := orrery.StepWith(ctx, "mail", func(ctx context.Context) (string, error) {
+					if item == 0 {
+						s.eventually("the other items", func() bool { return s.count("mail") >= 3 })
+						return s.failing("flaky", 1)(ctx)
+					}
+					s.note("mail")
+					s.eventually("the handler's end", hasReturned.Load)
+					time.Sleep(100 * time.Millisecond) // an attempt that didn't wait would end meanwhile
+					return "", nil
+				}, &options{Key: item})
+				errs <- err
+			}()
+		}
+		for range cap(errs) {
+			if err := <-errs; err != nil {
+				return "", err
 			}
-			for range cap(errs) {
-				if err := <-errs; err != nil {
-					return "", err
-				}
-			}
-			return "", nil
-		})
-		s.completes("mail, mail, mail, flaky, flaky")
+		}
+		return "", nil
 	})
+	s.completes("mail, mail, mail, flaky, flaky")
 }
 
 func TestOnlyTheFailedItemsOfAFanOutRunAgain(t *testing.T) {

@@ -9,40 +9,37 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"orrery"
 )
 
 func TestLoopWithACheckpointSkipsNothing(t *testing.T) {
 	for name, loop := range map[string]struct {
-		items              int
-		ownNames, noSleeps bool
-		failsAt            int
-		effects            string
+		items    int
+		noSleeps bool
+		failsAt  int
+		effects  string
 	}{
-		"six items":      {items: 6, effects: "0, 1, 2, 3, 4, 5"},
-		"two items":      {items: 2, effects: "0, 1"},
-		"distinct names": {items: 4, ownNames: true, effects: "0, 1, 2, 3"},
-		"a retry":        {items: 4, noSleeps: true, failsAt: 2, effects: "0, 1, 2, 2, 3"},
-		"both":           {items: 4, failsAt: 1, effects: "0, 1, 1, 2, 3"},
+		"six items": {items: 6, effects: "0, 1, 2, 3, 4, 5"},
+		"two items": {items: 2, effects: "0, 1"},
+		"a retry":   {items: 4, noSleeps: true, failsAt: 2, effects: "0, 1, 2, 2, 3"},
+		"both":      {items: 4, failsAt: 1, effects: "0, 1, 1, 2, 3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
 			s.start(func(ctx context.Context) (string, error) {
 				next, _, err := orrery.LastCheckpoint[int](ctx)
 				for i := next; i < loop.items && err == nil; i++ {
-					name, send := "send", s.effect(strconv.Itoa(i))
-					if loop.ownNames {
-						name += strconv.Itoa(i)
-					}
+					send := s.effect(strconv.Itoa(i))
 					if i > 0 && i == loop.failsAt {
 						send = s.failing(strconv.Itoa(i), 1)
 					}
-					if _, err := orrery.Step(ctx, name, send); err != nil {
+					if _, err := orrery.StepWith(ctx, "send", send, &options{Key: i}); err != nil {
 						return "", err
 					}
 					if err = orrery.Checkpoint(ctx, i+1); err == nil && !loop.noSleeps {
-						err = nap(ctx)
+						err = orrery.SleepWith(ctx, orrery.SleepOptions{Key: i, For: time.Millisecond})
 					}
 				}
 				return "", err
@@ -59,8 +56,8 @@ func TestLoopWithACheckpointSkipsNothing(t *testing.T) {
 func TestLoopWithoutStepsGoesOnFromItsCheckpoint(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
-		next, _, _ := orrery.LastCheckpoint[int](ctx)
 		s.step(ctx, "load")
+		next, _, _ := orrery.LastCheckpoint[int](ctx)
 		for i := next; i < 3; i++ {
 			if s.note(strconv.Itoa(i)) == 1 && i == 2 {
 				return "", errDeclined
@@ -75,11 +72,11 @@ func TestLoopWithoutStepsGoesOnFromItsCheckpoint(t *testing.T) {
 func TestCheckpointsInsideStepsStayInForce(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
-		for range 4 {
-			_, err := orrery.Step(ctx, "page", func(ctx context.Context) (int, error) {
+		for i := range 4 {
+			_, err := orrery.StepWith(ctx, "page", func(ctx context.Context) (int, error) {
 				page, _, _ := orrery.LastCheckpoint[int](ctx)
 				return s.note(strconv.Itoa(page)), orrery.Checkpoint(ctx, page+1)
-			})
+			}, &orrery.StepOptions[int]{Key: i})
 			check(err)
 			check(nap(ctx))
 		}
@@ -88,7 +85,7 @@ func TestCheckpointsInsideStepsStayInForce(t *testing.T) {
 	s.completes("0, 1, 2, 3")
 }
 
-func TestCheckpointThatSkipsASleepFailsTheJob(t *testing.T) {
+func TestCheckpointThatCouldSkipASleepHoldsTheJob(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		next, _, _ := orrery.LastCheckpoint[int](ctx)
@@ -98,7 +95,7 @@ func TestCheckpointThatSkipsASleepFailsTheJob(t *testing.T) {
 		}
 		return "", nil
 	})
-	contains(t, s.fails("").Error.Message, "do the work of each round in a step")
+	contains(t, s.strays("").Message, "has read the checkpoint")
 }
 
 func TestLoopOverTheSortedKeysOfAMap(t *testing.T) {
@@ -108,7 +105,7 @@ func TestLoopOverTheSortedKeysOfAMap(t *testing.T) {
 			return map[int]int{907: 30, 15: 20, 402: 10}, nil
 		})
 		for _, customer := range slices.Sorted(maps.Keys(due)) {
-			_, _ = orrery.Step(ctx, "pay", s.effect(strconv.Itoa(customer)))
+			_, _ = orrery.StepWith(ctx, "pay", s.effect(strconv.Itoa(customer)), &options{Key: customer})
 			check(nap(ctx))
 		}
 		return "", err

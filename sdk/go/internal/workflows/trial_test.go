@@ -18,15 +18,14 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 	for name, c := range map[string]struct {
 		old, new string
 		suffix   string // of the new handler's name
-		strict   bool
 		queues   []string
 		want     string
 	}{
 		"unchanged":            {old: old, new: old, want: fits + ", warnings []"},
-		"patched":              {old: "a wait", new: "patched a wait b", strict: true, want: fits},
+		"patched":              {old: "a wait", new: "patched a wait b", want: fits},
 		"renamed step":         {old: "a wait", new: "b wait", want: `strays [ReplayMismatchError: the replay doesn't fit`},
-		"removed item":         {old: "pay/a wait", new: "wait", strict: true, want: `without having reached the step "pay [key a]"`},
-		"added key":            {old: "pay wait", new: "pay/a wait", want: `without having reached the step "pay"`},
+		"removed item":         {old: "pay/a wait", new: "wait", want: `without having reached the step "pay [key a]"`},
+		"added key":            {old: "pay wait", new: "pay/a wait", want: `the step "pay" is stored without a key`},
 		"renamed handler":      {old: "wait", suffix: "2", want: "skipped [this code has no handler"},
 		"error":                {old: "wait", new: "panic wait", want: "The handler's error: panic: broken"},
 		"new item first":       {old: "pay/a wait", new: "pay/b pay/a wait", want: "skipped [its replay stopped before"},
@@ -34,15 +33,14 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 		"new items at the end": {old: "wait", new: "start each wait", want: fits},
 		"new limited fan-out":  {old: "wait", new: "start limited wait", want: fits},
 		"new detached child":   {old: "wait", new: "start detached", want: fits},
-		"guess":                {old: "catch wait", new: "catch wait", want: "replayed 1, strays [], skipped [], warnings [ReplayWarning: errors.Is took"},
-		"checkpoint":           {old: "checkpoint wait", new: "panic", want: "skipped [it has a checkpoint"},
-		"new checkpoint":       {old: "wait", new: "checkpoint wait", strict: true, want: fits},
+		"warning":              {old: "catch wait", new: "catch wait", want: "replayed 1, strays [], skipped [], warnings [ReplayWarning: errors.Is took"},
+		"checkpoint":           {old: "checkpoint wait", new: "checkpoint wait", want: fits},
+		"new checkpoint":       {old: "wait", new: "checkpoint wait", want: fits},
 		"other queue":          {old: "wait", new: "panic", queues: []string{"other"}, want: "replayed 0, strays [], skipped []"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
 			child := s.child("child")
-			s.options.Strict = c.strict
 			s.startWith("", s.program(c.old, child))
 			s.awaitSuspension("go", 1)
 			state := func() string {
@@ -50,7 +48,7 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 			}
 			before := state()
 			handler := orrery.JobType[string, string]{Name: "main-" + s.id + c.suffix}.Handle(s.program(c.new, child))
-			r := must(orrery.TrialReplay(t.Context(), s.client, orrery.WorkerOptions{Handlers: []orrery.Handler{handler}, Strict: c.strict, Queues: c.queues}))
+			r := must(orrery.TrialReplay(t.Context(), s.client, orrery.WorkerOptions{Handlers: []orrery.Handler{handler}, Queues: c.queues}))
 			r.Skipped = slices.DeleteFunc(r.Skipped, func(job orrery.TrialJob) bool { return job.ID != s.job.ID }) // those of other tests
 			summary := fmt.Sprintf("replayed %d, strays %v, skipped %v, warnings %v", r.Replayed, r.Strayed, r.Skipped, r.Warned)
 			contains(t, strings.ReplaceAll(summary, "job "+s.job.ID+" of main-"+s.id+": ", ""), c.want)

@@ -105,7 +105,6 @@ func TestStepWhoseUndoPanicsRunsOnceAndIsNamed(t *testing.T) {
 
 func TestCallIsUndoneInLineWithStepsAndARetryRunsItAgain(t *testing.T) {
 	s := newScene(t)
-	s.options.Strict = true
 	undo, flight := s.child("undo").Undo(nil), s.child("flight")
 	s.start(func(ctx context.Context) (string, error) {
 		must(orrery.StepWith(ctx, "hotel", s.effect("hotel"), &options{Undo: undo}))

@@ -31,7 +31,8 @@ interface Settings {
   readonly concurrency: number;
   readonly leaseMs: number;
   readonly stopMs: number;
-  readonly defaults?: "0.9" | "0.10";
+  readonly defaults?: "0.10";
+  readonly notStrict?: boolean;
   readonly dropLateResults?: boolean;
   readonly options?: boolean;
   readonly collect?: boolean;
@@ -129,9 +130,9 @@ function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
 }
 
 function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unknown[]> {
-  const isResumed = !ctx.name.endsWith("strict") && ctx.lastCheckpoint !== null;
   const all = async (actions: readonly Action[], signal: AbortSignal): Promise<unknown[]> => {
     const values = [];
+    const isResumed = actions.some(({ fresh }) => fresh) && ctx.lastCheckpoint !== null;
     for (const action of actions) {
       if ((action.attempt ?? ctx.attempt) !== ctx.attempt || action.fresh && isResumed) continue;
       const value = await perform(ctx, action, {
@@ -344,10 +345,10 @@ async function work(settings: Settings): Promise<void> {
   const handlers: JobDefinition<never>[] = [
     defineJob({ name: `${prefix}echo`, bigint: true, run: echo }),
     defineJob({ name: `${prefix}script`, bigint: true, grace: "1s", run: runScript }),
-    defineJob({ name: `${prefix}strict`, bigint: true, strict: true, run: runScript }),
     defineJob({
       name: `${prefix}declared`,
       bigint: true,
+      strict: !settings.notStrict as true,
       queue,
       timeout: "1s",
       retry: { attempts: 2, backoff: "fixed", base: 100 },

@@ -7,8 +7,6 @@ import { type Action, FAIL, FAIL_FIRST, say, step } from "../scene.ts";
 export interface Rule {
   /** The code of each attempt. The last is also that of later ones. A wait or a hold uses no attempt. */
   readonly code: readonly (readonly Action[])[];
-  /** Absent: only the strict one. */
-  readonly handlers?: readonly ("strict" | "script")[];
   /** The changes for which the job is held, one after another. Each is accepted, except the last of a job that ends held. */
   readonly holds?: readonly string[];
   /** `not retried`: it fails in its first attempt, says why, and completes when it is retried by hand. Absent: it completes. */
@@ -29,7 +27,6 @@ export type Rules = Readonly<Record<string, Rule>>;
 /** Stands for the prefix of the program's handlers. */
 export const PREFIX = "@";
 
-export const BOTH = ["strict", "script"] as const;
 export const FATAL: Action = { ...FAIL, retryable: false };
 /** Lets the other branches get ahead. If they are slower still, a row shows less, but expects the same. */
 export const A_WHILE: Action = { op: "ignore", ms: 200 };

@@ -36,7 +36,7 @@ async function follow(scene: Scene, id: string, { holds = [], ends }: Rule) {
   }
 }
 
-async function check(row: Rule, handler: string, scene: Scene, worker: Program): Promise<void> {
+async function check(row: Rule, scene: Scene, worker: Program): Promise<void> {
   const named = <Data>(data: Data): Data =>
     JSON.parse(JSON.stringify(data).replaceAll(PREFIX, scene.name("")));
   const { code, ends = "completed", answers, result, notices = [] } = row;
@@ -46,7 +46,7 @@ async function check(row: Rule, handler: string, scene: Scene, worker: Program):
       (code[at] ?? code.at(-1)!).filter(({ attempt = at + 1 }) => attempt === at + 1)
         .map((action) => ({ ...action, attempt: at + 1 })),
   );
-  const id = await scene.submit(handler, { do: named(actions.flat()) }, { retry: RETRY });
+  const id = await scene.script(named(actions.flat()), { retry: RETRY });
   if (ends === "not retried") {
     const { attempt, error } = await scene.ends(id, "failed");
     assert.deepEqual([attempt, /not retried/.test(error!.message)], [1, true], error!.message);
@@ -85,11 +85,9 @@ async function check(row: Rule, handler: string, scene: Scene, worker: Program):
 export const RULE_CASES: Record<string, (scene: Scene, worker: Program) => Promise<void>> = Object
   .fromEntries(
     Object.entries(TABLE).flatMap(([topic, rules]) =>
-      Object.entries(rules).flatMap(([title, rule]) =>
-        (rule.handlers ?? ["strict"]).map((handler) => [
-          `rule: ${topic}: ${title}${handler === "strict" ? "" : " (not strict)"}`,
-          (scene: Scene, worker: Program) => check(rule, handler, scene, worker),
-        ])
-      )
+      Object.entries(rules).map(([title, rule]) => [
+        `rule: ${topic}: ${title}`,
+        (scene: Scene, worker: Program) => check(rule, scene, worker),
+      ])
     ),
   );

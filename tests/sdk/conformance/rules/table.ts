@@ -2,7 +2,6 @@
  * The rules of a replay, as one table that every library must pass. rule.ts explains its columns.
  * @module
  */
-import { fresh } from "../guess_cases.ts";
 import {
   type Action,
   caught,
@@ -12,6 +11,7 @@ import {
   cursor,
   FAIL,
   FAIL_FIRST,
+  say,
   step,
   value,
   work,
@@ -19,7 +19,6 @@ import {
 import { signal, sleep } from "../wait_cases.ts";
 import {
   A_WHILE,
-  BOTH,
   broken,
   doing,
   echo,
@@ -113,15 +112,6 @@ const FAILED_STEPS: Rules = {
     ],
     ran: "ship giftAnn billBob",
   },
-  "so it may when the failed step runs again": {
-    code: [
-      [caught(broken("ship")), work("gift", "Ann"), FAIL],
-      [caught(broken("ship")), work("bill", "Bob"), work("gift", "Ann")],
-    ],
-    handlers: ["script"],
-    ran: "ship giftAnn ship billBob",
-    notices: [/A retry runs "ship" again/],
-  },
   "an item's error may end a loop before an item that is stored": {
     code: [[work("pay", "Bob"), FAIL], [doing("pay", "Ann", FATAL)]],
     ends: "failed",
@@ -141,13 +131,11 @@ const FAILED_STEPS: Rules = {
 const BRANCHES: Rules = {
   "steps that are running when another fails are stored": {
     code: [[parallel([slow("mail", "A")], [flaky("mail", "B")], [slow("mail", "C")])]],
-    handlers: BOTH,
     attempts: 2,
     ran: "mailA mailB mailB mailC",
   },
   "so are those without keys": {
     code: [[parallel([slow("a")], [doing("b", _, { op: "hear", text: "a" }, FAIL_FIRST)])]],
-    handlers: BOTH,
     attempts: 2,
     ran: "a b b",
   },
@@ -158,7 +146,6 @@ const BRANCHES: Rules = {
   },
   "a step that fails after another runs again with it": {
     code: [[parallel([flaky("mail", "A")], [doing("mail", "B", A_WHILE, FAIL_FIRST)])]],
-    handlers: BOTH,
     attempts: 2,
     ran: "mailA mailA mailB mailB",
   },
@@ -258,7 +245,6 @@ const PATCHED: Rules = {
       work("b"),
       WAIT,
     ]],
-    handlers: BOTH,
     ran: "a b",
     answers: [false, true],
   },
@@ -269,7 +255,6 @@ const PATCHED: Rules = {
   },
   "it is false before a step that has a cursor": {
     code: [[doing("import", _, cursor(3), FAIL)], [patched([work("clear")]), work("import")]],
-    handlers: BOTH,
     ran: "import import",
     answers: [false],
   },
@@ -291,7 +276,6 @@ const PATCHED: Rules = {
         [step("transfer", work("debit"), work("credit"))],
       )],
     ],
-    handlers: BOTH,
     ran: "debit credit",
     answers: [false],
   },
@@ -325,14 +309,12 @@ const PATCHED: Rules = {
   },
   "a step that has only failed is replaced, with a notice": {
     code: [[broken("charge")], [patched([work("pay")], [work("charge")]), WAIT]],
-    handlers: BOTH,
     ran: "charge pay",
     answers: [true],
     notices: [keyHasChanged("charge")],
   },
   "so it is without a guard": {
     code: [[broken("charge")], [work("pay")]],
-    handlers: BOTH,
     ran: "charge pay",
     notices: [
       /the step "charge" had begun in an earlier attempt.* the idempotency key has changed/,
@@ -344,7 +326,6 @@ const PATCHED: Rules = {
       [work("charge"), WAIT, FAIL],
       [patched([work("pay")], [work("charge")]), WAIT, work("ship")],
     ],
-    handlers: BOTH,
     ran: "pay charge ship",
     answers: [false],
   },
@@ -368,7 +349,6 @@ const PATCHED: Rules = {
       [RACE, work("charge"), FAIL],
       [RACE, patched([work("pay")], [work("charge")])],
     ],
-    handlers: BOTH,
     ran: "pay charge",
     answers: [false],
   },
@@ -406,7 +386,6 @@ const PATCHED: Rules = {
       [work("pay", "A"), work("pay", "B"), FAIL],
       [work("pay", "B"), patched([work("gift", "B")]), work("pay", "A")],
     ],
-    handlers: BOTH,
     ran: "payA payB giftB",
     answers: [true],
   },
@@ -417,19 +396,6 @@ const PATCHED: Rules = {
     ],
     ran: "payA payB",
     answers: [false],
-  },
-  "it is true although a checkpoint has skipped an item": {
-    code: [[
-      fresh(work("pay", "A")),
-      CHECKPOINT,
-      work("pay", "B"),
-      FAIL_FIRST,
-      patched([work("sum")]),
-    ]],
-    handlers: ["script"],
-    attempts: 2,
-    ran: "payA payB sum",
-    answers: [true],
   },
 };
 
@@ -466,17 +432,11 @@ const CHANGES: Rules = {
     ran: "pay ask cancel",
   },
   "so does another way of an item": { ...afterError("7"), ran: "pay7 ask7 cancel7" },
-  "another way holds any handler": {
-    ...afterError(),
-    handlers: ["script"],
-    ran: "pay ask cancel",
-    notices: [/the step "cancel" is new/],
-  },
-  "so does that of an item": {
-    ...afterError("7"),
-    handlers: ["script"],
-    ran: "pay7 ask7 cancel7",
-    notices: [/the sleep "sleep" comes later/],
+  "a repeated name needs one, and each use then gets its own result": {
+    code: [[...["a", "b"].map((to) => step("send", say(to), value(to))), WAIT, work("send")]],
+    holds: ["repeated:send"],
+    ran: "a b send",
+    result: [["a"], ["b"], "slept", ["send"]],
   },
   "a renamed step needs one, whatever follows it": {
     code: [
@@ -550,20 +510,17 @@ const CALLS: Rules = {
   },
   "one that takes another's result gets a warning": {
     code: [[...doubles(1, 2), FAIL], doubles(1, 3)],
-    handlers: BOTH,
     ran: "",
     result: [1, 2],
     notices: [ANOTHER_PAYLOAD],
   },
   "the only call of a name may change its payload": {
     code: [[...doubles(1), FAIL], doubles(2)],
-    handlers: BOTH,
     ran: "",
     result: [1],
   },
   "without a name, a changed payload holds the job, even if that is caught": {
     code: [[caught(echo("old")), FAIL], [caught(echo("new")), work("after")]],
-    handlers: BOTH,
     holds: [`call:${PREFIX}echo`],
     ran: "after",
     result: [["old"], ["after"]],
@@ -575,11 +532,10 @@ const SUBMIT: Action = { op: "submit", name: `${PREFIX}echo`, payload: 1 };
 const SUBMISSIONS: Rules = {
   "a wait after one gets a notice, once": {
     code: [[SUBMIT, WAIT, WAIT]],
-    handlers: BOTH,
     ran: "",
     notices: [/the job waits, but "[^"]*echo" from .* is only created when the job completes/],
   },
-  "a wait before one gets none": { code: [[WAIT, SUBMIT]], handlers: BOTH, ran: "" },
+  "a wait before one gets none": { code: [[WAIT, SUBMIT]], ran: "" },
 };
 
 export const TABLE: Readonly<Record<string, Rules>> = {

@@ -29,11 +29,8 @@ type payload struct {
 // functions is filled by the generated file.
 var functions = map[string]func(ctx context.Context, at any, seen *list) error{}
 
-var runJob = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
-
-// These are made strict by the generated file, because older libraries lack that field.
 var (
-	strictJob  = orrery.JobType[payload, any]{Name: "strict", Retry: runJob.Retry}
+	runJob     = orrery.JobType[payload, any]{Name: "run", Retry: &orrery.Retry{Attempts: 2, Base: ms(2)}}
 	limitedJob = orrery.JobType[payload, any]{Name: "limited", Retry: runJob.Retry}
 )
 
@@ -183,7 +180,7 @@ func acting(place string, key ...any) func(context.Context) (any, error) {
 
 const refused = 429.0
 
-// The generated file replaces these, because older libraries lack the functions.
+// The generated file replaces these, because the interpreter is also built with libraries that lack them.
 var (
 	postponeQueue = orrery.Postpone
 	finishSteps   = func(err error) error { return err }
@@ -219,7 +216,7 @@ func factsOf(place string) []any {
 	return facts
 }
 
-// isBusy is true for the first attempt that asks. Without facts, it is always true.
+// isBusy is true for the first attempt that asks.
 func isBusy(facts []any, place string, key ...any) bool {
 	value := joined(place, key...)
 	if slices.Contains(facts, any(value)) {

@@ -140,15 +140,6 @@ function statement(one: Statement, scope: Scope): Lines {
     }
     case "every":
       return [`if ${one.loop}%${one.every} == 0 {`, block(one.body, scope), "}"];
-    case "stages":
-      return [...READ.checkpoint, ...block(one.body, scope)];
-    case "stage":
-      return [
-        `if first < ${one.number} {`,
-        ["seen := &list{}", "seen.note(first)", ...block(one.body, scope)],
-        checked(`orrery.Checkpoint(ctx, ${one.number})`),
-        "}",
-      ];
     case "submit": {
       const payload = `payload{Run: "${scope.program}_${one.name}", At: []any{${keyOf(scope)}}}`;
       return [
@@ -156,11 +147,9 @@ function statement(one: Statement, scope: Scope): Lines {
         ...RETURN_ERROR,
       ];
     }
-    case "collect":
-      throw new TypeError("Go can't race a function, so none can collect a signal");
     case "postpone":
       return [
-        `if isBusy(${one.isAlways ? "nil" : "facts"}, ${placeOf(one.name, scope)}) {`,
+        `if isBusy(facts, ${placeOf(one.name, scope)}) {`,
         checked("orrery.Postpone(time.Second)"),
         "}",
       ];

@@ -7,7 +7,6 @@ import "orrery"
 func main() {
 	go readAnswers()
 	runJob.Handle(run)
-	strictJob.Handle(run)
 	limitedJob.Handle(run)
 	for {
 		next, _ := ask(question{"op": "next"})

@@ -27,7 +27,7 @@ func work() error {
 	}
 	worker, err := orrery.NewWorker(client, orrery.WorkerOptions{
 		Concurrency: 50, Lease: 3 * time.Second,
-		Handlers: []orrery.Handler{runJob.Handle(run), strictJob.Handle(run), limitedJob.Handle(run), undoJob.Handle(undo)},
+		Handlers: []orrery.Handler{runJob.Handle(run), limitedJob.Handle(run), undoJob.Handle(undo)},
 	})
 	if err != nil {
 		return err

@@ -30,11 +30,8 @@ def undo(ctx: Any, done: Any) -> None:
 def work() -> None:
     function = async_run if programs.IS_ASYNC else run
     retry: Any = {"attempts": 2, "base": "2ms"}
-    handlers = [orrery.handler("run", retry=retry)(function), orrery.handler(undo)]
-    if programs.HAS_STRICT:
-        for name in ("strict", "limited"):
-            handlers.append(orrery.handler(name, retry=retry, strict=True)(function))
-    orrery.Worker(handlers, concurrency=50, lease="3s").run()
+    handlers = [orrery.handler(name, retry=retry)(function) for name in ("run", "limited")]
+    orrery.Worker([*handlers, orrery.handler(undo)], concurrency=50, lease="3s").run()
 
 
 def run_plainly(program: str) -> None:

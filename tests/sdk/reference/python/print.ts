@@ -139,23 +139,12 @@ class Printer {
       }
       case "every":
         return [`if ${one.loop} % ${one.every} == 0:`, this.#block(one.body, scope)];
-      case "stages":
-        return ["first = ctx.last_checkpoint", ...this.#block(one.body, scope)];
-      case "stage":
-        return [
-          `if (first or 0) < ${one.number}:`,
-          [...this.#into("got", one.body, scope), `${wait}ctx.checkpoint(${one.number})`],
-        ];
-      case "postpone": {
-        const facts = one.isAlways ? "[]" : "facts";
-        return [`if is_busy(${facts}, ${placeOf(one.name, scope)}):`, ['ctx.postpone("1s")']];
-      }
+      case "postpone":
+        return [`if is_busy(facts, ${placeOf(one.name, scope)}):`, ['ctx.postpone("1s")']];
       case "submit": {
         const payload = `{"run": "${scope.program}_${one.name}", "at": [${keyOf(scope)}]}`;
         return [`${wait}ctx.submit("run", ${payload})`];
       }
-      case "collect":
-        throw new TypeError("a race in Python cancels its losers, so none can collect a signal");
       case "decide":
         return this.#either(IS_DECLINED[one.by], one, scope);
       case "edit": {

@@ -3,7 +3,7 @@
  * @module
  */
 import process from "node:process";
-import type { createWorker } from "../../../../sdk/typescript/worker.ts";
+import { createWorker } from "../../../../sdk/typescript/worker.ts";
 import { CHILD_ATTEMPTS } from "../program.ts";
 import { CONCURRENCY, type Key, LEASE_MS, type Payload } from "../questions.ts";
 import { ask, reasonOf, undo } from "./outside.ts";
@@ -12,27 +12,18 @@ import { PlainContext } from "./plain.ts";
 type Functions = Readonly<Record<string, (ctx: unknown, at: Key) => Promise<unknown>>>;
 type Run = (ctx: unknown, payload: Payload) => Promise<unknown>;
 
-/** `create` is that of the tree under test. */
-export async function main(
-  functions: Functions,
-  create: typeof createWorker,
-  { hasStrict, mayUnwind }: { readonly hasStrict: boolean; readonly mayUnwind: boolean },
-): Promise<void> {
+export async function main(functions: Functions): Promise<void> {
   const run: Run = (ctx, { run, at, tags = [] }) => functions[run]!(ctx, [at, tags.toSorted()]);
   const url = process.env.ORRERY_URL;
   if (url === undefined) return await runPlainly(run);
   const retry = { attempts: CHILD_ATTEMPTS, base: "2ms" };
-  const strict = { retry, run, strict: true };
-  const unwinding = mayUnwind && { unwind: "always" } as const;
-  const worker = create({
+  const worker = createWorker({
     url,
     concurrency: CONCURRENCY,
     lease: LEASE_MS,
     handlers: [
       { name: "run", retry, run },
-      ...hasStrict
-        ? [{ name: "strict", ...strict }, { name: "limited", ...strict, ...unwinding }]
-        : [],
+      { name: "limited", retry, run, unwind: "always" },
       { name: "undo", run: (_: unknown, done: unknown) => undo(done) },
     ],
   });

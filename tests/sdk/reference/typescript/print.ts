@@ -107,37 +107,11 @@ function statement(one: Statement, scope: Scope): Lines {
     }
     case "every":
       return [`if (${one.loop} % ${one.every} === 0) {`, block(one.body, scope), "}"];
-    case "stages":
-      return ["const first = ctx.lastCheckpoint;", ...block(one.body, scope)];
-    case "stage":
-      return [
-        `if ((first ?? 0) < ${one.number}) {`,
-        [
-          "const seen: unknown[] = [];",
-          ...block(one.body, scope),
-          `await ctx.checkpoint(${one.number});`,
-        ],
-        "}",
-      ];
-    case "postpone": {
-      const facts = one.isAlways ? "[]" : "facts";
-      return [`if (isBusy(${facts}, ${placeOf(one.name, scope)})) ctx.postpone("1s");`];
-    }
+    case "postpone":
+      return [`if (isBusy(facts, ${placeOf(one.name, scope)})) ctx.postpone("1s");`];
     case "submit": {
       const payload = `{ run: "${scope.program}_${one.name}", at: [${keyOf(scope)}] }`;
       return [`await ctx.submit("run", ${payload});`];
-    }
-    case "collect": {
-      const push = `${one.name}.push(await ctx.waitFor("${one.name}"))`;
-      const race = "await Promise.race([collect(), ctx.sleep(5)]);";
-      return [
-        `const ${one.name}: unknown[] = [];`,
-        `const collect = async () => ${one.hasValue ? push : `{ ${push}; }`};`,
-        race,
-        ...block(one.body, scope),
-        race,
-        `seen.push(...${one.name});`,
-      ];
     }
     case "decide":
       return either(IS_DECLINED[one.by], one, scope);

@@ -156,9 +156,8 @@ func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOption
 }
 
 type JobType[P, R any] struct {
-	Name   string
-	Retry  *Retry
-	Strict bool
+	Name  string
+	Retry *Retry
 }
 
 var handlers = map[string]any{}

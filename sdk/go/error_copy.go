@@ -11,6 +11,8 @@ import (
 
 // This file has the copies of stored errors, which warn where they may answer otherwise than the original.
 
+const decideByName = "Decide by orrery.ErrorName, which orrery.Named sets, or handle the error inside the step"
+
 // A node keeps all parts of an error within these bounds.
 const (
 	wholeErrorPartsMax = 6
@@ -95,9 +97,9 @@ func (e *errorCopy) Is(target error) bool {
 	switch {
 	case strings.HasPrefix(text, "orrery: "): // no other error has the text of ErrStepTimeout and the like
 	case isFound:
-		e.warn(matchedByText(e.step))
+		e.warn("errors.Is took the stored error of " + the(e.step) + " for its target, because they have the same text. " + decideByName)
 	case lossesOf(e.report).hasTargets:
-		e.warn(targetNotStored(e.step))
+		e.warn("errors.Is didn't find its target in the stored error of " + the(e.step) + ", but might have in the original. " + decideByName)
 	}
 	return isFound
 }
@@ -108,7 +110,8 @@ func (e *errorCopy) As(target any) bool {
 	kind, lost := withoutPointer(wanted), lossesOf(e.report)
 	mayHaveHad := lost.hasOwnAs || slices.Contains(lost.types, kind.String()) || kind.Kind() == reflect.Interface && len(lost.types) > 0
 	if mayHaveHad && !isPrivate(kind) {
-		e.warn(typeNotStored(e.step, wanted.String()))
+		e.warn(fmt.Sprintf("errors.As looked for a %s in the error of %s, but a replay gets a copy without the original's types. %s",
+			wanted, the(e.step), decideByName))
 	}
 	return false
 }
@@ -116,22 +119,4 @@ func (e *errorCopy) As(target any) bool {
 func (r *ErrorReport) contains(message string) bool {
 	return r != nil && (r.Message == message || r.Cause.contains(message) ||
 		slices.ContainsFunc(r.Errors, func(part *ErrorReport) bool { return part.contains(message) }))
-}
-
-// escapedByText finds the step whose error the handler has returned with the verb %v, which keeps only the
-// text. The error of another goroutine would otherwise count as handled.
-func (a *attempt) escapedByText(failed []*failedStep, err error) []*failedStep {
-	for _, f := range slices.Backward(failed) {
-		if f.from.onHandler || !strings.Contains(fmt.Sprint(err), fmt.Sprint(f.err)) {
-			continue
-		}
-		a.mu.Lock()
-		runsAgainAnyway := f.isUnanswered() && f.retry == nil
-		a.mu.Unlock()
-		if !runsAgainAnyway {
-			a.warn(returnedByText(f.use()))
-		}
-		return []*failedStep{f}
-	}
-	return nil
 }

@@ -1,0 +1,104 @@
+package orrery
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"time"
+)
+
+// NoTimeout is the Timeout of a [JobType] or a worker that declines the default one. A single job can't have it.
+const NoTimeout = -time.Millisecond
+
+// WorkerOptions configure a [Worker]. Only Handlers is required.
+type WorkerOptions struct {
+	Handlers    []Handler
+	Concurrency int           // how many jobs run at once: up to 5,000; default: 10
+	Queues      []string      // takes jobs only from these; default: from all that the key allows
+	Lease       time.Duration // a job runs elsewhere after this long without a heartbeat; default: 15 s
+	Name        string        // shown in the dashboard; default: the program's name
+	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
+	Timeout     time.Duration // for its handlers without their own, or [NoTimeout]
+
+	// StepsRestartTimeout lets each stored step restart that Timeout, so that it ends only the attempts that hang.
+	// The context of such an attempt has no deadline: it is cancelled with the cause [ErrTimeout].
+	StepsRestartTimeout   bool
+	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
+
+	// URLs are those of several nodes, in place of the client's URL. A random one is used, and the next when it fails.
+	URLs []string
+
+	// Middleware runs around every handler, for example to start a span. It must call next.
+	Middleware func(ctx context.Context, next func(context.Context) error) error
+
+	// OnCompleted, OnRetry and OnFailed are called once the node has stored the end of an attempt: its job has
+	// completed, will be retried, or has failed for good. Each call has a goroutine of its own. ctx has the
+	// values of the handler's context, so [AttemptOf] works. After a time-out, err is [ErrTimeout].
+	OnCompleted func(ctx context.Context, result json.RawMessage)
+	OnRetry     func(ctx context.Context, err error)
+	OnFailed    func(ctx context.Context, err error)
+
+	// DropLateResults drops what a step that has emitted returns after its context has ended, so that a retry runs
+	// the step again. Without it, that result is stored, and the job's log warns that it may be half an answer.
+	DropLateResults   bool
+	NoDropLateResults bool // stores it without the warning
+
+	Defaults  string // "0.10" stands for a Timeout of ten minutes with StepsRestartTimeout, unless you set these
+	Strict    bool   // has no effect: every handler follows the rules of replays
+	NotStrict bool   // is refused by [NewWorker]
+}
+
+// checked refuses options that are invalid or contradict each other, and fills in what Defaults stands for.
+func (o WorkerOptions) checked() (WorkerOptions, error) {
+	if o.Defaults != "" && o.Defaults != "0.10" {
+		return o, fmt.Errorf(`orrery: Defaults must be "0.10" or empty, but is %q: see %s`, o.Defaults, upgradesPage)
+	}
+	if o.NotStrict {
+		return o, notStrictError("the worker")
+	}
+	if o.StepsRestartTimeout && o.NoStepsRestartTimeout {
+		return o, errors.New("orrery: the worker has both StepsRestartTimeout and NoStepsRestartTimeout; set only one")
+	}
+	if o.DropLateResults && o.NoDropLateResults {
+		return o, errors.New("orrery: the worker has both DropLateResults and NoDropLateResults; set only one")
+	}
+	if o.Timeout < 0 && o.Timeout != NoTimeout {
+		return o, fmt.Errorf("orrery: the worker's Timeout must be above zero or NoTimeout, but is %v", o.Timeout)
+	}
+	if o.Defaults != "" {
+		o.Timeout, o.StepsRestartTimeout = cmp.Or(o.Timeout, 10*time.Minute), !o.NoStepsRestartTimeout
+	}
+	return o, nil
+}
+
+func notStrictError(what string) error {
+	return fmt.Errorf("orrery: %s has NotStrict, but every handler is strict. Remove that option: see %s", what, storedWorkflowsPage)
+}
+
+// sdk names the library, and tells the nodes of the worker's Defaults and StepsRestartTimeout.
+func (o WorkerOptions) sdk() string {
+	sdk := "orrery-go/" + Version
+	if o.Defaults != "" {
+		sdk += " defaults/" + o.Defaults
+	}
+	if o.StepsRestartTimeout {
+		sdk += " timeout/steps"
+	}
+	return sdk
+}
+
+// declaredWith returns the handler's declaration for a worker that has this Timeout.
+func (h Handler) declaredWith(timeout time.Duration) object {
+	declaration := maps.Clone(h.declaration)
+	if _, hasOwn := declaration["timeout"]; !hasOwn {
+		set(declaration, "timeout", millis(timeout))
+	}
+	if declaration["timeout"] == millis(NoTimeout) {
+		delete(declaration, "timeout")
+	}
+	return declaration
+}
