@@ -3,9 +3,9 @@
 #   docker build -t orrery deploy/container
 
 # Not Alpine: npm has no Deno for it.
-ARG BASE=docker.io/library/debian:bookworm-slim
+ARG BASE=docker.io/library/debian:trixie-slim
 # Only installs the package: the image has neither Node.js nor npm.
-ARG BUILDER=docker.io/library/node:26-bookworm-slim
+ARG BUILDER=docker.io/library/node:26-trixie-slim
 
 FROM ${BUILDER} AS install
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends tini

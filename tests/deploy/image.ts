@@ -11,7 +11,7 @@ import type { TestMachine } from "../support/test_network.ts";
 import { ROOT, run } from "./shipped.ts";
 
 /** Kept between runs, because it takes a minute. */
-const BASE = `${ROOT}.cache/bookworm.tar`;
+const BASE = `${ROOT}.cache/trixie.tar`;
 const CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt";
 
 /** A built image. */
@@ -30,7 +30,7 @@ export async function buildImage(dir: string): Promise<Image> {
   const buildah = async (...args: string[]) => (await run(["buildah", ...storage, ...args])).trim();
   const bytesOf = async (root: string) => parseInt(await run(["du", "-sb", root]));
   if (!existsSync(BASE)) {
-    await run(["mmdebstrap", "--variant=minbase", "bookworm", `${dir}/base.tar`]);
+    await run(["mmdebstrap", "--variant=minbase", "trixie", `${dir}/base.tar`]);
     await run(["install", "-D", `${dir}/base.tar`, BASE]);
   }
   const base = await buildah("from", "scratch");
