@@ -58,7 +58,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** The part after the `@` of the id of a unique job. */
 const UNIQUE_NAME = /@(s[0-9a-f]{27})$/;
 
-/** See runtime/store/postgres/sql/cancel_after.sql. */
+/** The trigger of a store that was last migrated by 0.10.0 or earlier adds these to requests. */
 const VERSION_MARKS = [
   "queue-one needs 0.7.0",
   "collect needs 0.9.0",
@@ -189,7 +189,7 @@ function keptPayload(text: string): string {
   return exceedsBytes(kept, SMALL_VALUE_BYTES_MAX) ? "null" : kept;
 }
 
-/** See runtime/store/postgres/sql/metadata.sql. A trace context that can't be read costs no job. */
+/** See runtime/store/postgres/sql/submit_checks.sql. A trace context that can't be read costs no job. */
 function traceIn({ payload: text }: Fields): Partial<JobSpec> {
   if (typeof text !== "string") return {};
   const parsed = parseJson(text, JSON_DEPTH_MAX);

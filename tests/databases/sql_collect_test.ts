@@ -1,5 +1,6 @@
 /** Items for lists from `orrery.submit`, on a real PostgreSQL. copy_store_test.ts has those that are carried. */
 import assert from "node:assert/strict";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import type { Client } from "../support/client.ts";
 import { eventually } from "../support/eventually.ts";
@@ -144,19 +145,20 @@ Deno.test("items from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
 });
 
 Deno.test(
-  "a node of 0.8.0 makes a failed job of an item, and says which version it needs",
-  { ignore: !HAS_POSTGRES || !await hasRelease("0.8.0") },
+  "a node of the previous release runs an item from a store that this version has made",
+  { ignore: !HAS_POSTGRES || !await hasRelease(PREVIOUS_RELEASE) },
   async () => {
     await using server = await PostgresProcess.start();
     await using workspace = await Workspace.create();
     await workspace.writeHandler("payload", PAYLOAD_HANDLER);
     await (await workspace.start({ store: server.url })).end();
-    const source = await folderOfRelease("0.8.0");
+    const source = await folderOfRelease(PREVIOUS_RELEASE);
     const { client } = await workspace.serve({ store: server.url, source });
     await using app = await Application.connect(server.url);
-    const id = await app.submit(`'payload', '1', options => '{"collect": {"wait": 0}}'`);
-    const { state, attempts, error } = await client.finish(id);
-    assert.deepEqual([state, attempts], ["failed", []]);
-    assert.match(`${error?.message}`, /collect needs 0\.9\.0/);
+    await app.submit(`'payload', '1', options => '{"collect": {"wait": 0}}'`);
+    const { id } = await eventually(async () => (await client.list("name=payload"))[0], {
+      what: "the item's list",
+    });
+    assert.deepEqual((await client.finish(id)).result, [1]);
   },
 );

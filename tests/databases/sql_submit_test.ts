@@ -103,7 +103,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
       assert.deepEqual(job[name], same[name], name);
     }
     assert.equal(id, "own-1");
-    // A field that is added to the API must be added to sql/submit.sql, or refused there by name.
+    // A field that is added to the API must be added to sql/submit_checks.sql, or refused there by name.
     for (const field of Object.keys(jobRequestSchema.shape).filter((name) => name !== "payload")) {
       const error = await app.run("select orrery.submit_check($1, '{}')", field).catch(String);
       assert.doesNotMatch(String(error), /is not an option/);

@@ -195,7 +195,7 @@ Deno.test("the other places have every option, or a reason", async () => {
   const knownToAll: Record<string, Name[]> = { "every node knows it": ["queue"] };
   const places: Record<string, { has: readonly string[]; lacks?: Record<string, Name[]> }> = {
     "GraphQL": { has: await inputFields("JobInput") },
-    "SQL": { has: namesIn(`${sql}/submit.sql`, `${sql}/postponements.sql`, `${sql}/collect.sql`) },
+    "SQL": { has: namesIn(`${sql}/submit_checks.sql`) },
     "Go": { has: namesIn("sdk/go/options.go") },
     "Go's versions of nodes": { has: namesIn("sdk/go/field_versions.go"), lacks: knownToAll },
     "the command line": {

@@ -12,8 +12,6 @@ import { Fault } from "../../fault.ts";
 import { MIGRATION_MS } from "./limits.ts";
 import type { Link } from "./link/link.ts";
 import type { Server, ServerFacts } from "./link/server.ts";
-import CANCEL_AFTER from "./sql/cancel_after.sql" with { type: "text" };
-import COLLECT from "./sql/collect.sql" with { type: "text" };
 import CONTACTS from "./sql/contacts.sql" with { type: "text" };
 import CREATE from "./sql/create.sql" with { type: "text" };
 import DUE from "./sql/due.sql" with { type: "text" };
@@ -25,18 +23,16 @@ import INBOX from "./sql/inbox.sql" with { type: "text" };
 import KEYED from "./sql/keyed.sql" with { type: "text" };
 import LOAD_SMALL from "./sql/load_small.sql" with { type: "text" };
 import LOCKS from "./sql/locks.sql" with { type: "text" };
-import METADATA from "./sql/metadata.sql" with { type: "text" };
 import MIGRATION_BEGIN from "./sql/migration_begin.sql" with { type: "text" };
 import MIGRATION_STATE from "./sql/migration_state.sql" with { type: "text" };
 import MOVES from "./sql/moves.sql" with { type: "text" };
-import POSTPONEMENTS from "./sql/postponements.sql" with { type: "text" };
-import QUEUE_ONE from "./sql/queue_one.sql" with { type: "text" };
 import READ from "./sql/read.sql" with { type: "text" };
 import RIGHTS from "./sql/rights.sql" with { type: "text" };
 import SESSION_NOTES from "./sql/session_notes.sql" with { type: "text" };
 import SESSIONS from "./sql/sessions.sql" with { type: "text" };
 import SETTINGS from "./sql/settings.sql" with { type: "text" };
 import SUBMIT from "./sql/submit.sql" with { type: "text" };
+import SUBMIT_CHECKS from "./sql/submit_checks.sql" with { type: "text" };
 import TABLES from "./sql/tables.sql" with { type: "text" };
 import TAKEN_ROWS from "./sql/taken_rows.sql" with { type: "text" };
 import VERSIONS from "./sql/versions.sql" with { type: "text" };
@@ -49,21 +45,22 @@ export interface Migration {
 }
 
 /**
- * The migrations in their order. One that was released never changes. They don't name the schema: it is their search
- * path, and sql/settings.sql makes it that of every function whose name begins with `store_`.
+ * The migrations in their order. One that was released never changes its effect, and one without parts only brings
+ * sql/submit_checks.sql up to date. They don't name the schema: it is their search path, and sql/settings.sql makes it
+ * that of every function whose name begins with `store_`.
  */
 export const MIGRATIONS: readonly Migration[] = [
   { parts: [TABLES, SESSIONS, WRITE, FOLD, READ, FIND, DUE], isRequired: true },
   { parts: [INBOX, SUBMIT], isRequired: true },
   { parts: [LOCKS, RIGHTS, MOVES], isRequired: false },
   { parts: [FIND_IDS], isRequired: false },
-  { parts: [CONTACTS, METADATA], isRequired: false },
+  { parts: [CONTACTS], isRequired: false },
   { parts: [SESSION_NOTES, VERSIONS, FREE_IDS], isRequired: false },
-  { parts: [QUEUE_ONE], isRequired: false },
+  { parts: [], isRequired: false },
   { parts: [KEYED, LOAD_SMALL], isRequired: false },
-  { parts: [POSTPONEMENTS, TAKEN_ROWS], isRequired: false },
-  { parts: [COLLECT], isRequired: false },
-  { parts: [CANCEL_AFTER], isRequired: false },
+  { parts: [TAKEN_ROWS], isRequired: false },
+  { parts: [], isRequired: false },
+  { parts: [], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];
@@ -180,6 +177,8 @@ function migrationText({ done, owner }: SchemaState, request: SchemaRequest): st
     `set local orrery.migrations = ${done};`,
     MIGRATION_BEGIN,
     ...done >= migrations.length ? [] : [
+      // It comes first, because a migration makes a trigger of one of its functions.
+      SUBMIT_CHECKS,
       ...migrations.slice(done).flatMap(({ parts }) => parts),
       SETTINGS,
       `create or replace view store_format (migrations, required) as

@@ -96,16 +96,6 @@ end $$;
 
 revoke all on function submit_drop_list, submit_set_list from public;
 
--- A role that inserts rows without `submit` can't claim other namespaces, and the node checks the rest again. The owner
--- inserts the rows of all roles when it restores them.
-create function submit_check_row() returns trigger
-language plpgsql set search_path from current as $$
-begin
-  if (select pg_has_role(relowner, 'usage') from pg_class where oid = tg_relid) then return new; end if;
-  if exists (select from submit_right r where r.namespaces is not distinct from new.namespaces) then return new; end if;
-  raise 'permission denied: the role % was not granted these namespaces; call submit instead', current_user
-    using errcode = 'insufficient_privilege';
-end $$;
 create trigger own_namespaces before insert on inbox for each row execute function submit_check_row();
 alter table inbox enable always trigger own_namespaces;
 drop policy own_namespaces on inbox;
