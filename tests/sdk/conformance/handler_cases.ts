@@ -91,54 +91,14 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     }
   },
 
-  async "steps run once, also when a name is repeated"(scene, worker) {
+  async "steps run once, also when their keys share a name"(scene, worker) {
     const id = await scene.script([
-      step("send", say("one"), value(AWKWARD)),
-      step("send", say("two"), value(2)),
-      step("send", say("three"), FAIL_FIRST, value(3)),
+      { ...step("send", say("one"), value(AWKWARD)), key: "1" },
+      { ...step("send", say("two"), value(2)), key: "2" },
+      { ...step("send", say("three"), FAIL_FIRST, value(3)), key: "3" },
     ]);
     assert.deepEqual((await scene.ends(id)).result, [[AWKWARD], [2], [3]]);
     assert.deepEqual(texts(worker, id), ["one", "two", "three", "three"]);
-  },
-
-  async "nested steps keep their turns"(scene, worker) {
-    const id = await scene.script([
-      step("outer", step("inner", say("a"), value("a"))),
-      step("inner", say("b"), value("b")),
-      step("outer", step("inner", say("c"), value("c")), say("d"), FAIL_FIRST),
-    ]);
-    assert.deepEqual((await scene.ends(id)).result, [[["a"]], ["b"], [["c"]]]);
-    assert.deepEqual(texts(worker, id), ["a", "b", "c", "d", "d"]);
-  },
-
-  async "a step that the handler retried itself isn't run again"(scene, worker) {
-    const id = await scene.script([
-      caught(step("pay", say("declined"), FAIL)),
-      step("pay", say("paid"), value("receipt")),
-      FAIL_FIRST,
-    ]);
-    assert.deepEqual((await scene.ends(id)).result, ["caught", ["receipt"]]);
-    assert.deepEqual(texts(worker, id), ["declined", "paid"]);
-  },
-
-  async "a retry that leaves out a use of a step's name is held, and repeats no step"(
-    scene,
-    worker,
-  ) {
-    const id = await scene.script([
-      step("send", say("one")),
-      { ...caught(step("send", FAIL)), attempt: 1 },
-      step("send", say("three")),
-      FAIL_FIRST,
-    ]);
-    await scene.reach(id, ({ error }) => error?.name === "ReplayMismatchError");
-    assert.deepEqual(texts(worker, id), ["one", "three"]);
-    await scene.api("DELETE", `/job/${id}`);
-  },
-
-  async "two steps of one name at once fail the job, even if that is caught"(scene) {
-    const job = await scene.ends(await scene.script([caught(step("a", step("a")))]), "failed");
-    assert.deepEqual([job.error?.name, job.attempts.length], ["StepRefusedError", 1]);
   },
 
   async "a step that is too large throws in the handler"(scene) {
@@ -265,7 +225,7 @@ export const HANDLER_CASES: Record<string, (scene: Scene, worker: Program) => Pr
     }, () => "the worker in the list");
     assert.match(listed.sdk, /^orrery-\w+\/\d/);
     const declared = listed.handlers.find(({ name }) => name === scene.name("declared"));
-    assert.deepEqual([listed.handlers.length, declared?.queue], [5, scene.queue]);
+    assert.deepEqual([listed.handlers.length, declared?.queue], [4, scene.queue]);
   },
 };
 

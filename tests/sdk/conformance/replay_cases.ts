@@ -66,6 +66,7 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     await Promise.all([
       scene.script([work("a", "1"), caught(work("a", "1")), work("b")]),
       scene.script([work("a1"), sleep(1, { key: "1" }), sleep(1, { key: "1" }), work("b")]),
+      scene.script([work("a1"), caught(step("a", step("a", say("b"))))]),
       scene.script([work("a1"), step("outer", CURRENT, work("b"))]),
       // The turn of a step inside one with a key would depend on the order of the keys.
       scene.script([work("a1"), { ...step("outer", work("b")), key: "1" }]),
@@ -100,7 +101,7 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
       CHECKPOINT,
       FAIL_FIRST,
     ]);
-    await scene.api("POST", `/job/${id}/signal/go`, 1);
+    await scene.api("POST", `/job/${id}/signal/go?key=1`, 1);
     await scene.ends(id);
     assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
   },

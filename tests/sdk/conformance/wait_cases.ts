@@ -267,7 +267,7 @@ export const WAIT_CASES: Record<string, (scene: Scene, worker: Program) => Promi
   async "a step's error that was caught before a wait is replayed, also in a retry"(scene, worker) {
     const id = await scene.script([
       rescued(step("pay", say("pay"), FAIL)),
-      step("pay", value("second")),
+      step("remind", value("second")),
       sleep(10),
       FAIL_FIRST,
       sleep(10),

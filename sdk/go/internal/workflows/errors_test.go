@@ -51,7 +51,6 @@ func TestErrorOfAGoroutineThatIsJoinedAfterAWaitIsRetried(t *testing.T) {
 func TestStepsOfAGroupThatFailedTogetherAreRetriedTogether(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
-		defer nap(ctx)
 		g, groupCtx := newGroup(ctx)
 		g.start(func() (string, error) { return orrery.Step(groupCtx, "pay", s.failing("pay", 1)) })
 		for _, name := range []string{"a", "b", "c"} {
@@ -165,18 +164,16 @@ func TestStepWhoseErrorPostponesTheJobRunsAgain(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		if _, err := orrery.Step(ctx, "check", s.failing("check", 1)); err != nil {
-			s.step(ctx, "note")
 			return "", orrery.Postpone(0)
 		}
 		return "", nil
 	})
-	s.completes("check, note, check")
+	s.completes("check, check")
 }
 
 func TestStepThatPostponesTheJobRunsAgain(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
-		defer s.step(ctx, "unlock")
 		return orrery.Step(ctx, "poll", func(context.Context) (string, error) {
 			if s.note("poll") == 1 {
 				return "", orrery.Postpone(0)
@@ -184,7 +181,7 @@ func TestStepThatPostponesTheJobRunsAgain(t *testing.T) {
 			return "", nil
 		})
 	})
-	s.completes("poll, unlock, poll")
+	s.completes("poll, poll")
 }
 
 func TestPermanentErrorCountsWhereverItIsJoined(t *testing.T) {

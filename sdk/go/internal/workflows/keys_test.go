@@ -73,7 +73,7 @@ func TestCheckpointLoopWithKeysSkipsNothing(t *testing.T) {
 	})
 	for i, body := range []string{"a", "b", "c"} {
 		s.awaitSuspension(fmt.Sprintf("item [key %d]", i), 1)
-		s.signal("item", body)
+		check(s.job.Signal(t.Context(), "item", body, &orrery.SignalOptions{Key: i}))
 	}
 	s.completes("a, b, b, c")
 }

@@ -20,7 +20,7 @@ func TestEachStepHasItsOwnTries(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
 		for _, item := range []string{"a", "b"} {
-			if _, err := orrery.StepWith(ctx, "send", s.failing(item, 2), &options{Retry: quickly(3)}); err != nil {
+			if _, err := orrery.StepWith(ctx, "send", s.failing(item, 2), &options{Key: item, Retry: quickly(3)}); err != nil {
 				return "", err
 			}
 		}

@@ -28,7 +28,7 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 		"added key":            {old: "pay wait", new: "pay/a wait", want: `the step "pay" is stored without a key`},
 		"renamed handler":      {old: "wait", suffix: "2", want: "skipped [this code has no handler"},
 		"error":                {old: "wait", new: "panic wait", want: "The handler's error: panic: broken"},
-		"new item first":       {old: "pay/a wait", new: "pay/b pay/a wait", want: "skipped [its replay stopped before"},
+		"new item first":       {old: "pay/a wait/a", new: "pay/b pay/a wait/a", want: "skipped [its replay stopped before"},
 		"new step at the end":  {old: "wait", new: "start a wait", want: fits},
 		"new items at the end": {old: "wait", new: "start each wait", want: fits},
 		"new limited fan-out":  {old: "wait", new: "start limited wait", want: fits},
@@ -42,7 +42,11 @@ func TestTrialReplayJudgesNewCodeAndChangesNothing(t *testing.T) {
 			s := newScene(t)
 			child := s.child("child")
 			s.startWith("", s.program(c.old, child))
-			s.awaitSuspension("go", 1)
+			if strings.HasSuffix(c.old, "wait/a") {
+				s.awaitSuspension("go [key a]", 1)
+			} else {
+				s.awaitSuspension("go", 1)
+			}
 			state := func() string {
 				return s.describe() + string(must(json.Marshal([]any{must(s.job.Get(t.Context())), must(s.job.Timeline(t.Context()))})))
 			}
@@ -64,6 +68,8 @@ func (s *scene) program(words string, child orrery.JobType[string, string]) func
 			switch name, key, hasKey := strings.Cut(word, "/"); {
 			case word == "wait":
 				must(orrery.WaitFor[string](ctx, "go", nil))
+			case word == "wait/a":
+				must(orrery.WaitFor[string](ctx, "go", &orrery.WaitOptions{Key: key}))
 			case word == "start":
 				orrery.StartWaitFor[string](ctx, "go", nil)
 			case word == "detached":

@@ -438,6 +438,30 @@ const CHANGES: Rules = {
     ran: "a b send",
     result: [["a"], ["b"], "slept", ["send"]],
   },
+  "so does each name, and nested steps then keep their turns": {
+    code: [[
+      step("outer", step("inner", say("a"), value("a"))),
+      step("inner", say("b"), value("b")),
+      step("outer", step("inner", say("c"), value("c")), say("d"), FAIL_FIRST),
+    ]],
+    holds: ["repeated:inner", "repeated:outer"],
+    attempts: 2,
+    ran: "a b c d d",
+    result: [[["a"]], ["b"], [["c"]]],
+  },
+  "a step that the handler has retried itself then isn't run again": {
+    code: [[caught(broken("pay")), work("pay"), FAIL_FIRST]],
+    holds: ["repeated:pay"],
+    attempts: 2,
+    ran: "pay pay",
+    result: ["caught", ["pay"]],
+  },
+  "a replay must still reach each use of a repeated name": {
+    code: [[work("send"), work("send"), FAIL], [work("send"), work("next")]],
+    holds: ["repeated:send", "step:send"],
+    ends: "held",
+    ran: "send send",
+  },
   "a renamed step needs one, whatever follows it": {
     code: [
       [work("a"), work("old"), work("b"), WAIT, work("c"), FAIL],

@@ -321,7 +321,11 @@ function wait(one: Sleep | Call | Signal, scope: Scope, start = ""): string {
     case "sleep":
       return sleepCall({ Name: `"${one.name ?? "sleep"}"`, For: `ms(${one.ms})`, Key }, start);
     case "signal": {
-      const rest = options("WaitOptions", { Timeout: one.hasTimeout && "time.Hour", Key });
+      const rest = options("WaitOptions", {
+        Timeout: one.hasTimeout && "time.Hour",
+        Key,
+        KeylessSignals: Key && "true",
+      });
       return `orrery.${start}WaitFor[any](ctx, "${one.name}", ${rest})`;
     }
     case "call": {

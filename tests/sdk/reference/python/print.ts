@@ -257,8 +257,10 @@ class Printer {
         return `ctx.step(${this.#step(one, scope)})`;
       case "sleep":
         return `ctx.${start}sleep(ms(${one.ms})${rest({ name: one.name && `"${one.name}"` })})`;
-      case "signal":
-        return `ctx.${start}wait_for("${one.name}"${rest({ timeout: one.hasTimeout && '"1h"' })})`;
+      case "signal": {
+        const given = { timeout: one.hasTimeout && '"1h"', keyless_signals: one.key && "True" };
+        return `ctx.${start}wait_for("${one.name}"${rest(given)})`;
+      }
       case "call": {
         const tags = one.tags.length > 0 ? `, "tags": {${quoted(one.tags)}}` : "";
         const payload = `{"run": "${scope.program}_${one.name}", "at": [${keyOf(scope)}]${tags}}`;

@@ -235,7 +235,10 @@ function task(one: Task, scope: Scope): string {
       return `ctx.sleep(${one.ms}${options(one, scope, { name: one.name && `"${one.name}"` })})`;
     case "signal":
       return `ctx.waitFor("${one.name}"${
-        options(one, scope, { timeout: one.hasTimeout && '"1h"' })
+        options(one, scope, {
+          timeout: one.hasTimeout && '"1h"',
+          keylessSignals: one.key && "true",
+        })
       })`;
     case "call": {
       const tags = one.tags.length > 0 ? `, tags: new Set([${quoted(one.tags)}])` : "";

@@ -21,8 +21,9 @@ type (
 		Base     time.Duration
 	}
 	WaitOptions struct {
-		Timeout time.Duration
-		Key     any
+		Timeout        time.Duration
+		Key            any
+		KeylessSignals bool
 	}
 	SleepOptions struct {
 		Name string

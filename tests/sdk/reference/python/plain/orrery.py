@@ -111,7 +111,7 @@ class Context(_Base):
         time.sleep(max(0, when.total_seconds()))
         self._slept(when).result()
 
-    def wait_for(self, signal: str, timeout: Duration = "for ever", key: str = "") -> Any:
+    def wait_for(self, signal: str, timeout: Duration = "for ever", **_: object) -> Any:
         return self.start_wait_for(signal, timeout).result()
 
     def call(self, handler: str, payload: object, **options: Any) -> Any:
@@ -141,7 +141,7 @@ class Context(_Base):
         return futures.Future() if isinstance(when, str) else _THREADS.submit(self.sleep, when)
 
     def start_wait_for(
-        self, signal: str, timeout: Duration = "for ever", key: str = ""
+        self, signal: str, timeout: Duration = "for ever", **_: object
     ) -> futures.Future[Any]:
         future: futures.Future[Any] = futures.Future()
         if (body := self._take(signal).result()) is not None:
@@ -177,7 +177,7 @@ class AsyncContext(_Base):
             await asyncio.sleep(when.total_seconds())
             await asyncio.wrap_future(self._slept(when))
 
-    async def wait_for(self, signal: str, timeout: Duration = "for ever", key: str = "") -> Any:
+    async def wait_for(self, signal: str, timeout: Duration = "for ever", **_: object) -> Any:
         if (body := await asyncio.wrap_future(self._take(signal))) is not None:
             return body
         if isinstance(timeout, str):
