@@ -172,6 +172,14 @@ export class Scene implements AsyncDisposable {
     );
   }
 
+  /** Accepts the change for which the job is held. That is refused while the job's next try runs. */
+  async acceptChange(id: string): Promise<void> {
+    const accept = () =>
+      this.api("POST", `/job/${id}/retry`, { acceptChange: true })
+        .catch((error) => /: 409 /.test(error.message) ? false : Promise.reject(error));
+    await until(accept, () => "the change to be accepted");
+  }
+
   /** Waits until the job has finished, and checks how. */
   async ends(id: string, state = "completed"): Promise<Job> {
     const job = await this.reach(id, (job) => FINAL_STATES.has(job.state));

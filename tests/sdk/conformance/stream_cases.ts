@@ -129,6 +129,8 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     ];
     const again = [step("again", emit(5)), caught(step("again", emit(6), FAIL))];
     const id = await scene.script([{ op: "settled", branches }, ...again, step("last", emit(7))]);
+    await scene.reach(id, ({ error }) => error?.name === "ReplayMismatchError");
+    await scene.acceptChange(id);
     assert.deepEqual(await read(scene, id), [
       ["write [key kept]", 1],
       ["write [key lost]", 2],

@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { type Program, until } from "../program.ts";
+import type { Program } from "../program.ts";
 import { type Job, say, type Scene } from "../scene.ts";
 import { PREFIX, type Rule } from "./rule.ts";
 import { TABLE } from "./table.ts";
@@ -28,11 +28,7 @@ async function follow(scene: Scene, id: string, { holds = [], ends }: Rule) {
       await scene.api("DELETE", `/job/${id}`);
       return { job, changes };
     }
-    // That is refused while the job's next try runs.
-    const accept = () =>
-      scene.api("POST", `/job/${id}/retry`, { acceptChange: true })
-        .catch((error) => /: 409 /.test(error.message) ? false : Promise.reject(error));
-    await until(accept, () => "the change to be accepted");
+    await scene.acceptChange(id);
   }
 }
 

@@ -450,11 +450,11 @@ const CHANGES: Rules = {
     result: [[["a"]], ["b"], [["c"]]],
   },
   "a step that the handler has retried itself then isn't run again": {
-    code: [[caught(broken("pay")), work("pay"), FAIL_FIRST]],
+    code: [[caught(broken("pay")), WAIT, work("pay"), FAIL_FIRST]],
     holds: ["repeated:pay"],
     attempts: 2,
     ran: "pay pay",
-    result: ["caught", ["pay"]],
+    result: ["caught", "slept", ["pay"]],
   },
   "a replay must still reach each use of a repeated name": {
     code: [[work("send"), work("send"), FAIL], [work("send"), work("next")]],
