@@ -373,7 +373,11 @@ export interface WaitOptions<Key = OpenKey> {
 export interface WaitForOptions extends WaitOptions {
   /** How long to wait at most: a duration, or until a Date. */
   readonly timeout?: DurationLike | Date;
+  /** The wait also takes signals without a key, as a loop with checkpoints may need. It needs `key`. Default: false. */
+  readonly keylessSignals?: boolean;
 }
+
+type UntimedWaitOptions = WaitOptions<StepKey> & Pick<WaitForOptions, "keylessSignals">;
 
 type TimedWaitOptions = WaitForOptions & WaitOptions<StepKey> & {
   readonly timeout: DurationLike | Date;
@@ -527,10 +531,10 @@ export interface HandlerContext extends Submit {
   ): Promise<BodyOf<Declared> | undefined>;
   waitFor<Declared extends unknown = unknown>(
     signal: InPlaceOfName<Declared, Signal>,
-    options?: WaitOptions<StepKey>,
+    options?: UntimedWaitOptions,
   ): Promise<BodyOf<Declared>>;
   waitFor<Body = unknown>(signal: string, options: TimedWaitOptions): Promise<Body | undefined>;
-  waitFor<Body = unknown>(signal: string, options?: WaitOptions<StepKey>): Promise<Body>;
+  waitFor<Body = unknown>(signal: string, options?: UntimedWaitOptions): Promise<Body>;
   /** Creates a child job, once, and waits for its result. If it fails or is cancelled, its error is thrown. */
   call<
     Handler extends Left<Named, unknown> = unknown,

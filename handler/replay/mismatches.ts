@@ -110,7 +110,9 @@ export function repeatedSubmission(job: string): ReplayMismatchError {
 export function keyAfterCheckpoint(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${titleOf(use)} comes after the handler has read its checkpoint (as { ...ctx } does too), ` +
-      `so a replay may take it for one that it has skipped: ${USE_KEY}. ${WITHOUT_CHECKPOINT}`,
+      `so a replay may take it for one that it has skipped: ${USE_KEY}` +
+      (use.kind === "signal" ? ", and `keylessSignals: true` if its senders use no keys" : "") +
+      `. ${WITHOUT_CHECKPOINT}`,
   );
 }
 

@@ -10,6 +10,7 @@ import type { Listeners } from "./watched.ts";
 /** One `waitFor`. */
 export interface Receiver {
   readonly signal: string;
+  /** It takes only signals with its key. */
   readonly hasKey: boolean;
   readonly listeners: Listeners;
 }

@@ -79,11 +79,27 @@ export class WaitFunctions {
     return this.#waits.use({ kind: "sleep", name, backoff, terms, valueOf: () => {} });
   }
 
-  waitFor(signal: string, options?: WaitOptions & { timeout?: unknown }): Promise<unknown> {
+  waitFor(
+    signal: string,
+    options?: WaitOptions & { timeout?: unknown; keylessSignals?: unknown },
+  ): Promise<unknown> {
     return this.#use("ctx.waitFor", () => {
-      const { timeout, ...given } = optionsOf(options, ["name", "key", "timeout"]);
+      const { timeout, keylessSignals = false, ...given } = optionsOf(options, [
+        "name",
+        "key",
+        "timeout",
+        "keylessSignals",
+      ]);
       if (typeof signal !== "string" || !SIGNAL_NAME.test(signal)) {
         throw new TypeError(`the name of a signal ${SIGNAL_NAME_RULE}`);
+      }
+      if (typeof keylessSignals !== "boolean") {
+        throw new TypeError("keylessSignals must be true or false");
+      }
+      if (keylessSignals && given.key === undefined) {
+        throw new TypeError(
+          "keylessSignals needs the option `key`: a wait without a key takes such signals anyway",
+        );
       }
       const time = timeout === undefined ? {} : timeOf(timeout, "timeout");
       this.#parts.warnOfUnit("the timeout of ctx.waitFor", timeout);
@@ -91,6 +107,7 @@ export class WaitFunctions {
         kind: "signal",
         name: nameOf(given, signal),
         check: signal,
+        takesKeyless: keylessSignals,
         terms: () => ({ kind: "signal", signal, ...time }),
         valueOf: (outcome) => this.#valueOf(outcome, "the signal's body"),
       };

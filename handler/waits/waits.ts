@@ -38,7 +38,7 @@ import type { Steps } from "../steps/steps.ts";
 import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
 import { StraySignals } from "./stray_signals.ts";
-import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
+import { keylessMarkOf, keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -71,6 +71,8 @@ export interface WaitCall<Value> extends Omit<WaitKey, "turn"> {
   readonly payloadCheck?: (() => string) | undefined;
   /** Another check that fits. Called only if the stored one differs. */
   readonly formerCheck?: () => string | undefined;
+  /** For a signal: the option `keylessSignals`. */
+  readonly takesKeyless?: boolean;
   /** Set for a step's backoff, which goes on whether or not anyone listens to the step. */
   readonly backoff?: Pick<Backoff, "turn" | "listeners" | "isInPlace">;
   /** Called only if the wait is new. Null: it ends at once, without a result, and is not stored. */
@@ -86,6 +88,7 @@ interface PendingWait {
   readonly isBackoff: boolean;
   /** The job isn't suspended meanwhile. */
   readonly isInPlace: boolean;
+  readonly takesKeyless: boolean;
   readonly settle: (outcome: PlacedOutcome) => void;
   /** `DeliveryQueue.appended` when the handler began it. */
   readonly appended: number;
@@ -142,7 +145,7 @@ export class Waits {
     const { deliveries, guard, hold } = this.#parts;
     deliveries.onLateCall?.(withoutKey(call.name));
     if (deliveries.isHalted || deliveries.isClosed) return never();
-    const { kind, name, check, backoff } = call;
+    const { kind, name, check, backoff, takesKeyless = false } = call;
     const key = backoff === undefined
       ? { kind, name, turn: this.#nextTurn(call) }
       : { kind, name: name + BACKOFF, turn: backoff.turn };
@@ -164,7 +167,7 @@ export class Waits {
       : undefined;
     const receiver = signalWait
       ? (this.#strays ??= new StraySignals(deliveries, this.#parts.log))
-        .begin({ signal: check!, hasKey: keyOf(name) !== undefined, listeners })
+        .begin({ signal: check!, hasKey: keyOf(name) !== undefined && !takesKeyless, listeners })
       : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
@@ -185,6 +188,7 @@ export class Waits {
         work: isNew ? { kind, name } : { kind: "waiting" } as const,
         isBackoff,
         isInPlace: backoff?.isInPlace === true,
+        takesKeyless,
         settle,
         appended: deliveries.appended,
         unsent: undefined,
@@ -370,7 +374,9 @@ export class Waits {
     return {
       known: this.#known,
       begin: begin.map((wait) => this.#withStepsSince(wait)),
-      awaited,
+      awaited: awaited.flatMap((id) =>
+        this.#pending.get(id)!.takesKeyless ? [id, keylessMarkOf(id)] : id
+      ),
       revision: REVISION,
     };
   }

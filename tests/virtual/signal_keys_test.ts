@@ -59,7 +59,7 @@ Deno.test("a signal isn't passed on from a wait that has lost its race to anothe
 Deno.test("an unread signal keeps its key when its job continues as new", async () => {
   const { job, signal, pass } = await start(async (ctx, isNext) => {
     if (isNext) return await approvals(ctx, isNext);
-    await Promise.race([(async () => await ctx.waitFor("ok", { key: "b" }))(), ctx.sleep("10s")]);
+    void ctx.waitFor("ok", { key: "b" });
     await ctx.sleep("1h");
     return ctx.continueAsNew(true);
   });

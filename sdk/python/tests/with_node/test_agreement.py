@@ -103,6 +103,37 @@ def test_signals(rig: Rig) -> None:
     assert entries[1:] == [("signal", "b", 1), ("signal", "a", 1), ("signal", "a", 2)]
 
 
+def test_a_waiting_loop_that_gets_keyless_signals_loses_none(rig: Rig) -> None:
+    has_option = False
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> list[int]:
+        got = list(ctx.last_checkpoint or [])
+        while len(got) < 3:
+            got.append(await ctx.wait_for("add", key=len(got), keyless_signals=has_option))
+            await ctx.checkpoint(got)
+        return got
+
+    job = rig.start(run)
+    until_waiting(job, "add [key 0]")
+    assert status_of(job.run_now) == 409
+    job.signal("add", 1)
+    until_waiting(job, "add [key 0]")
+    assert "keyless_signals=True" in "".join(job.logs())
+    has_option = True
+    job.run_now()
+    until_waiting(job, "add [key 1]")
+    job.signal("add", 3, key=2)
+    job.signal("add", 2)
+    assert result_of(job) == [1, 2, 3]
+
+
+def test_keyless_signals_needs_a_key(shared_rig: Rig) -> None:
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        await ctx.wait_for("add", keyless_signals=True)
+
+    assert "keyless_signals needs key=" in str(failure_of(shared_rig.start(run)))
+
+
 def test_children_and_fan_outs(rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         try:

@@ -38,6 +38,8 @@ class Wait:
     """What it waits for, until the node has that."""
     is_awaited: bool = False
     """Only then does it take a signal or wake the job."""
+    takes_keyless: bool = False
+    """It has a key, but also takes signals without one."""
     is_in_place: bool = False
     """A short backoff, for which the job isn't suspended."""
     given_before: int = 0

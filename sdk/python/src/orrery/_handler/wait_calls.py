@@ -55,6 +55,8 @@ class WaitCall:
     """Why it can't be begun. One that an older library has begun goes on."""
     payload: PayloadCheck | None = None
     """Tells a call without a key from the others of its name."""
+    takes_keyless: bool = False
+    """The option `keyless_signals` of a wait for a signal."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.name, str) or not 0 < chars(self.name) <= NAME_MAX:
@@ -65,7 +67,14 @@ def sleep(when: Duration | datetime, name: str) -> WaitCall:
     return WaitCall("sleep", name, None, _time(when, "the time"), lambda _: None)
 
 
-def wait_for(signal: str, timeout: Duration | datetime | None, name: str | None) -> WaitCall:
+def wait_for(
+    signal: str,
+    timeout: Duration | datetime | None,
+    name: str | None,
+    *,
+    has_key: bool,
+    keyless_signals: bool,
+) -> WaitCall:
     def body(outcome: Mapping[str, Any]) -> Any:
         if "result" not in outcome:
             raise SignalTimeoutError(f'the signal "{signal}" did not come in time', retryable=False)
@@ -76,8 +85,15 @@ def wait_for(signal: str, timeout: Duration | datetime | None, name: str | None)
             "the name of a signal must be 1 to 200 characters from A-Z a-z 0-9 . _ : @ ~ + = -,"
             " and begin with a letter or digit"
         )
+    if not isinstance(keyless_signals, bool):
+        raise ValueError("keyless_signals must be True or False")
+    if keyless_signals and not has_key:
+        raise ValueError(
+            "keyless_signals needs key=, because a wait without a key takes such signals anyway"
+        )
     terms = {"signal": signal} | ({} if timeout is None else _time(timeout, "timeout"))
-    return WaitCall("signal", signal if name is None else name, Check(signal), terms, body)
+    name = signal if name is None else name
+    return WaitCall("signal", name, Check(signal), terms, body, takes_keyless=keyless_signals)
 
 
 def call(

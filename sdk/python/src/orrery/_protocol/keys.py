@@ -60,3 +60,8 @@ def change_of(kind: str, stored: str) -> str:
 def title_of(kind: str, stored: str) -> str:
     """For messages."""
     return f'the {"fan-out" if kind == "each" else kind} "{stored}"'
+
+
+def keyless_mark_of(wait_id: str) -> str:
+    """What a report's `awaited` has beside the id of a wait with `keyless_signals`."""
+    return f"keyless:{wait_id}"

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._protocol.checks import hash_of
-from .._protocol.keys import BACKOFF_SUFFIX
+from .._protocol.keys import BACKOFF_SUFFIX, keyless_mark_of
 from ._signals import Signal
 
 """A child job."""
@@ -23,6 +23,7 @@ class OpenWait[J]:
     """How many waits had begun before its report."""
     until_ms: float
     is_awaited: bool = True
+    takes_keyless: bool = False
     children: list[J] = field(default_factory=list)
     unfinished: int = 0
     """How many of its children have yet to end."""
@@ -170,6 +171,7 @@ class History[J]:
         self.begun += len(new)
         for wait in self.open.values():
             wait.is_awaited = wait.id in report["awaited"]
+            wait.takes_keyless = keyless_mark_of(wait.id) in report["awaited"]
         self.has_news = False
         return new
 
@@ -191,8 +193,18 @@ class History[J]:
         return before - len(self.mailbox)
 
     def warning_of(self, signal: Signal) -> str | None:
-        waits = (wait.terms for wait in self.awaited)
-        return signal.warning([one["name"] for one in waits if one.get("signal") == signal.name])
+        waits = self.waits_for(signal)
+        if any(signal.fits(wait.terms["name"], wait.takes_keyless) for wait in waits):
+            return None
+        return signal.warning([wait.terms["name"] for wait in waits])
+
+    def waits_for(self, signal: Signal) -> list[OpenWait[J]]:
+        """The awaited waits for the signal's name, whatever their keys."""
+        return [wait for wait in self.awaited if wait.terms.get("signal") == signal.name]
+
+    def may_want(self, signal: Signal) -> bool:
+        """Whether a replay would take it if the handler's code now has `keyless_signals`."""
+        return signal.key is None and bool(self.waits_for(signal))
 
     def settle(self, now_ms: int, takes_signals: bool) -> None:
         """Ends the waits whose time or signal has come, in the order in which they came.
@@ -207,7 +219,7 @@ class History[J]:
                 for signal in self.mailbox
                 for wait in latest_first
                 if wait.terms.get("signal") == signal.name
-                if signal.fits(wait.terms["name"])
+                if signal.fits(wait.terms["name"], wait.takes_keyless)
             )
             is_due = first.until_ms <= now_ms
             if (match := next(matches, None)) and not (is_due and first.until_ms < match[0].at_ms):

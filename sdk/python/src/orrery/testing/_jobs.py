@@ -113,11 +113,11 @@ class Jobs:
                 self._call_children(job, wait)
         return True
 
-    def wake(self, job: StoredJob) -> None:
-        """Makes a suspended job due if it has news."""
+    def wake(self, job: StoredJob, replays: bool = False) -> None:
+        """Makes a suspended job due if it has news, or in any case if it `replays`."""
         if job.is_suspended:
             job.history.settle(job.agenda.now_ms, takes_signals=True)
-            job.is_suspended = not job.history.has_news
+            job.is_suspended = not (replays or job.history.has_news)
             job.schedule(job.history.next_ms if job.is_suspended else job.agenda.now_ms)
 
     def signal(
@@ -138,7 +138,7 @@ class Jobs:
         warning = job.history.warning_of(signal)
         job.history.mailbox.append(signal)
         _log_missing_key(job)
-        self.wake(job)
+        self.wake(job, replays=job.history.may_want(signal))
         return warning
 
     def cancel(self, job: StoredJob) -> None:
@@ -156,6 +156,8 @@ class Jobs:
         if not job.is_suspended:
             return job.schedule(min(job.due_ms, job.agenda.now_ms))
         sleeps = [wait for wait in job.awaited if wait.terms["kind"] == "sleep"]
+        if not sleeps and any(map(job.history.may_want, job.history.mailbox)):
+            return self.wake(job, replays=True)
         if not sleeps:
             raise Refusal(409, "the job waits for a signal or a child job, so it can't be run now")
         job.history.end(min(sleeps, key=lambda wait: wait.until_ms))

@@ -226,9 +226,19 @@ class AsyncContext(BaseContext):
         timeout: Duration | datetime | None = None,
         name: str | None = None,
         key: Key | None = None,
+        keyless_signals: bool = False,
     ) -> Coroutine[Any, Any, Any]:
-        """Returns the body of the next signal of this name, or raises `SignalTimeoutError`."""
-        begun = self._begin_wait("ctx.wait_for", key, lambda: calls.wait_for(signal, timeout, name))
+        """Returns the body of the next signal of this name, or raises `SignalTimeoutError`.
+
+        With `keyless_signals`, a wait that has a `key` also takes signals without one.
+        """
+        begun = self._begin_wait(
+            "ctx.wait_for",
+            key,
+            lambda: calls.wait_for(
+                signal, timeout, name, has_key=key is not None, keyless_signals=keyless_signals
+            ),
+        )
         return self._value_of(*begun)
 
     @overload

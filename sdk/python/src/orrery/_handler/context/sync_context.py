@@ -225,9 +225,15 @@ class Context(BaseContext):
         timeout: Duration | datetime | None = None,
         name: str | None = None,
         key: Key | None = None,
+        keyless_signals: bool = False,
     ) -> Any:
-        """Returns the body of the next signal of this name, or raises `SignalTimeoutError`."""
-        return self.start_wait_for(signal, timeout=timeout, name=name, key=key).result()
+        """Returns the body of the next signal of this name, or raises `SignalTimeoutError`.
+
+        With `keyless_signals`, a wait that has a `key` also takes signals without one.
+        """
+        return self.start_wait_for(
+            signal, timeout=timeout, name=name, key=key, keyless_signals=keyless_signals
+        ).result()
 
     @overload
     def call(
@@ -332,9 +338,16 @@ class Context(BaseContext):
         timeout: Duration | datetime | None = None,
         name: str | None = None,
         key: Key | None = None,
+        keyless_signals: bool = False,
     ) -> Pending[Any]:
         """Starts a `wait_for` without waiting for it."""
-        return self._start("ctx.wait_for", key, lambda: calls.wait_for(signal, timeout, name))
+        return self._start(
+            "ctx.wait_for",
+            key,
+            lambda: calls.wait_for(
+                signal, timeout, name, has_key=key is not None, keyless_signals=keyless_signals
+            ),
+        )
 
     @overload
     def start_call(

@@ -45,6 +45,8 @@ def broken_by_use(
             ". If its function takes key or **kwargs itself, wrap that in a lambda, or write"
             " orrery.StepWith(name, key=…) in place of the step's name"
         )
+    elif kind == "signal":
+        remedy += ", and keyless_signals=True if its senders use no keys"
     around = [] if outer is None else list(outer.outwards())
     # These come first, because accepting the name would give this use the result of another round.
     if why := _why_skippable(attempt, around):

@@ -14,7 +14,7 @@ from typing import Any, Protocol
 
 from ..._protocol.checks import chars
 from ..._protocol.failure import failure_report
-from ..._protocol.keys import BACKOFF_SUFFIX, key_of, title_of
+from ..._protocol.keys import BACKOFF_SUFFIX, key_of, keyless_mark_of, title_of
 from ..._protocol.outbox import Verdict, pending_verdict
 from ..._protocol.step_starts import StepTry
 from ..step_history import Step, Wait
@@ -124,6 +124,7 @@ class Waits:
         attempt, kind, name, check = self._attempt, call.kind, call.name, call.check
         turn = self._next_turn(call)
         wait = self._find(kind, name, turn)
+        wait.takes_keyless = call.takes_keyless
         self._called.add(wait.id)
         guard, entry = attempt.guard, Entry(kind, name, turn)
         if (broken := broken_by_use(attempt, guard, entry)) is not None:
@@ -275,6 +276,7 @@ class Waits:
             for wait in self._pending.values()
             if wait.is_awaited and (not wait.is_new or wait in begin)
         ]
+        awaited += [keyless_mark_of(one) for one in awaited if self._pending[one].takes_keyless]
         terms = [self._terms_of(wait) for wait in begin]
         report = {"known": self._known, "begin": terms, "awaited": awaited}
         report["revision"] = _REPORT_REVISION
