@@ -38,6 +38,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
     "POST /flow/{id}/revoke",
     ...["POST /jobs/wait", "POST /job metadata", "POST /job traceContext", "POST /job keepPlace"],
+    "POST /job keyInherited",
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
     ...[
       "GET /jobs queued",

@@ -37,6 +37,7 @@ const REQUEST_FIELDS = {
   signal: "left out",
   debounce: "left out",
   throttle: "left out",
+  keyInherited: "left out",
   traceContext: "left out",
 };
 const COPIED = new Set(

@@ -36,6 +36,7 @@ const NO_COLUMNS: readonly string[] = [
   "traceContext",
   "collect",
   "keepPlace",
+  "keyInherited",
 ];
 /** A table gives it within `retry`, and the command line has a flag for it. */
 const INHERIT = "retry.inherit";

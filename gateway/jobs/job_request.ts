@@ -109,6 +109,10 @@ export const jobRequestSchema = z.strictObject({
   keepPlace: z.boolean().optional().meta({
     description: "Once it is due, the job goes before those that were submitted after it.",
   }),
+  keyInherited: z.boolean().optional().meta({
+    description: "For imports: the job takes its place in its ordered key only when it is due, " +
+      "like one that has inherited that key.",
+  }),
   ...dedupShape,
   schedule: scheduleTimingSchema.optional()
     .meta({
@@ -126,6 +130,9 @@ export const jobRequestSchema = z.strictObject({
   }
   if (request.keepPlace && (runAt ?? delay) === undefined) {
     refuse("keepPlace", "needs runAt or delay");
+  }
+  if (request.keyInherited && (!request.concurrencyKey || (runAt ?? delay) === undefined)) {
+    refuse("keyInherited", "needs concurrencyKey, and runAt or delay");
   }
   checkExpires(request, refuse);
   checkDedup(request, refuse);
@@ -300,7 +307,7 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
     traceId: context.traceId,
     fingerprint: context.fingerprint,
   }, request.keepPlace ? { keepsPlace: true } as const : undefined);
-  return { ok: true, spec };
+  return { ok: true, spec: request.keyInherited ? { ...spec, keyOrigin: "submitter" } : spec };
 }
 
 /** Fills in every default but those of the time. The payload's nesting must be bounded. */

@@ -197,6 +197,9 @@ export const jobResponseSchema = z.strictObject({
     description:
       "Only ever true: once it is due, it goes before jobs that were submitted after it.",
   }),
+  keyInherited: z.boolean().optional().meta({
+    description: "Only ever true: it takes its place in its inherited ordered key when it is due.",
+  }),
   expiresAt: moment.nullable().meta({
     description: "The job is cancelled if it has not started by this time.",
   }),
@@ -399,6 +402,7 @@ function remainder(record: JobRecord) {
     createdAt: iso(job.createdAtMs),
     runAt: iso(isUntimed(job) ? job.startedAtMs ?? job.createdAtMs : job.runAtMs),
     keepPlace: spec.keepsPlace,
+    keyInherited: spec.keyOrigin === "submitter" || undefined,
     expiresAt: isoOrNull(expiresAtMsOf(job)),
     firstStartedAt: isoOrNull(firstStartOf(job)),
     firstRunStartedAt: isoOrNull(job.waits?.firstRunStartedAtMs ?? null) ?? undefined,

@@ -39,7 +39,7 @@ Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerpr
   // Warnings are of answers, not of jobs.
   const optional = ["warnings", "maxPostponements", "collect", "collected", "signals", "stream"];
   // tests/virtual/read_back_test.ts finds these in a job that has them.
-  optional.push("keepPlace", "expires", "traceContext");
+  optional.push("keepPlace", "keyInherited", "expires", "traceContext");
   // Only a job that has continued as new has this one.
   optional.push("firstRunStartedAt");
   const fields = [...Object.keys(view()), ...optional];

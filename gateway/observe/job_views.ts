@@ -51,7 +51,7 @@ const JOB: Fields = {
   retry: { ...RETRY, [MARKED]: true },
   ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
-  ...plain("firstRunStartedAt runAt keepPlace attempt latestAttempt maxAttempts"),
+  ...plain("firstRunStartedAt runAt keepPlace keyInherited attempt latestAttempt maxAttempts"),
   ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
   result: RESULT,
   status: VALUE_IF_SET,

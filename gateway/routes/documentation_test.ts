@@ -60,6 +60,7 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
       "expires",
       "id",
       "keepPlace",
+      "keyInherited",
       "maxPostponements",
       "metadata",
       "name",

@@ -44,6 +44,7 @@ const REQUEST_FIELDS: {
   priority: "copied",
   runAt: "copied",
   keepPlace: "copied",
+  keyInherited: "copied",
   traceContext: "copied",
   retry: "copied",
   delivery: "copied",

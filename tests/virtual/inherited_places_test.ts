@@ -1,5 +1,6 @@
 /** A job that has inherited its ordered key takes its place when it is due (order.T7). */
 import assert from "node:assert/strict";
+import { jobRequestOf } from "../../services/import/exported.ts";
 import { commandNode } from "../support/command_node.ts";
 import { fatal } from "../support/workflow_node.ts";
 
@@ -161,6 +162,20 @@ Deno.test("a reminder that a call with the key replaces takes its place then", a
   await run("note", "next");
   await pass("1h");
   assert.deepEqual(ran, ["named", "next"]);
+});
+
+Deno.test("an exported reminder blocks nothing where it is imported", async () => {
+  const exported = await (await setup().remind()).get();
+  const { send, pass, ran, run } = setup();
+  const { status } = await send("http://localhost/job", {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ ...jobRequestOf({ ...exported }) as object, id: undefined }),
+  });
+  assert.equal(status, 202);
+  await run("note", "next");
+  await pass("73h");
+  assert.deepEqual(ran, ["next", "reminder"]);
 });
 
 Deno.test("a list takes its place when it is full or due", async () => {

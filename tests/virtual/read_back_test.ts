@@ -21,6 +21,7 @@ const NOT_SHOWN: Readonly<Record<string, string>> = {
 const NOT_DUPLICATED: Readonly<Record<string, string>> = {
   "id": "it is taken",
   "runAt": "a duplicate is due now, unless it is given a time",
+  "keyInherited": "a duplicate names its key",
   "traceContext": "a duplicate isn't part of the trace of the original",
 };
 
@@ -33,6 +34,7 @@ const SENT: Json = {
   priority: 7,
   runAt: "2027-01-01T01:00:00.000Z",
   keepPlace: true,
+  keyInherited: true,
   retry: {
     attempts: 9,
     backoff: "fixed",

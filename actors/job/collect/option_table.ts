@@ -78,6 +78,7 @@ export const ITEM_OPTIONS = {
   "delay": refused(AFTER_WAIT),
   "runAt": refused(AFTER_WAIT),
   "keepPlace": refused(AFTER_WAIT),
+  "keyInherited": refused(AFTER_WAIT),
   "schedule": refused("schedule a handler that passes the item to ctx.submit"),
 } as const satisfies Record<string, ItemMeaning>;
 

@@ -19,7 +19,7 @@ const SEQUELIZE = "{ query: (text, bind) => sequelize.query(text, { bind, transa
 
 /** The options of a job that is submitted in a transaction. */
 export interface TransactionOptions
-  extends Omit<SubmitOptions, "signal" | "debounce" | "throttle" | "keepPlace"> {
+  extends Omit<SubmitOptions, "signal" | "debounce" | "throttle" | "keepPlace" | "keyInherited"> {
   /** The store's schema; default: `orrery`. */
   readonly schema?: string;
 }

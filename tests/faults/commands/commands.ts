@@ -147,7 +147,7 @@ const OTHERS: Record<string, Maker> = {
     const runAt = new Date(site.nowMs + HOUR_MS).toISOString();
     return {
       line: "POST /job",
-      body: jobFor("another", { concurrencyKey: KEY, runAt, keepPlace: true }),
+      body: jobFor("another", { concurrencyKey: KEY, runAt, keepPlace: true, keyInherited: true }),
       may: [],
       targets: [],
     };

@@ -12,7 +12,7 @@ JobState = Literal[
 
 _OPTIONS = (
     *("queue", "priority", "keepPlace", "retry", "timeout", "expires", "sla", "delivery", "tags"),
-    *("retention", "concurrencyKey", "metadata", "maxPostponements", "collect"),
+    *("retention", "concurrencyKey", "keyInherited", "metadata", "maxPostponements", "collect"),
 )
 _DEADLINES = ("startWithin", "finishWithin", "succeedWithin", "cancelAfter")
 _DURATIONS = ("timeout", "expires", "base", "max", "completed", "failed", *_DEADLINES)
